@@ -104,49 +104,59 @@ impl Points {
     /// Renumbers points or leaves them out, and adds others, in place. `keep` must not change the
     /// order of those that it keeps.
     pub(super) fn merge(&mut self, keep: impl Fn(&Point) -> Option<Point>, others: &Unsorted) {
-        let mut kept = 0;
-        for place in 0..self.sorted().len() {
-            if let Some(point) = keep(&self.sorted[place]) {
-                self.sorted[kept] = point;
+        let (count, mut gone) = (self.sorted().len(), Vec::new());
+        let (points, mut kept) = (&mut self.sorted[..count], 0);
+        for place in 0..count {
+            if let Some(point) = keep(&points[place]) {
+                points[kept] = point;
                 kept += 1;
+            } else {
+                gone.push(points[place]);
             }
         }
         self.sorted.truncate(kept);
-        self.add(others);
-    }
-
-    /// The result of [`merge`](Self::merge). These points stay as they are.
-    pub(super) fn merged(&self, keep: impl Fn(&Point) -> Option<Point>, others: &Unsorted) -> Self {
-        let room = self.sorted.len() + others.hashes.len();
-        let mut sorted = Vec::with_capacity(room);
-        sorted.extend(self.sorted().iter().filter_map(keep));
-        let mut merged = Self { sorted, ..Self::default() };
-        merged.add(others);
-        merged
-    }
-
-    /// Adds points to sorted ones that are neither closed nor indexed.
-    fn add(&mut self, others: &Unsorted) {
         let others = Self::of(others);
-        let mut kept = self.sorted.len();
         if kept == 0 {
             *self = others;
             return;
         }
-        let count = kept + others.sorted().len();
-        self.sorted.reserve_exact(count + AHEAD - kept);
-        self.sorted.resize(count, Point::default());
-        // From the end, so that nothing is overwritten before it has moved.
-        for (before, other) in others.sorted().iter().enumerate().rev() {
-            while kept > 0 && self.sorted[kept - 1] > *other {
-                kept -= 1;
-                self.sorted[kept + before + 1] = self.sorted[kept];
-            }
-            self.sorted[kept + before] = *other;
+        self.add(others.sorted());
+        let shift = shift_for(self.sorted.len());
+        if shift == self.shift {
+            self.move_starts(&gone, |start, before| start - before);
+            self.move_starts(others.sorted(), |start, before| start + before);
+        } else {
+            self.shift = shift;
+            count_starts(&mut self.starts, self.sorted.iter().map(|point| point.hash), shift);
         }
-        self.shift = shift_for(count);
-        count_starts(&mut self.starts, self.sorted.iter().map(|point| point.hash), self.shift);
         self.close();
+    }
+
+    /// Adds sorted points to sorted ones that are not closed. The index stays as it is.
+    fn add(&mut self, others: &[Point]) {
+        let mut end = self.sorted.len();
+        self.sorted.reserve_exact(others.len() + AHEAD);
+        self.sorted.resize(end + others.len(), Point::default());
+        // From the end, so that nothing is overwritten before it has moved.
+        for (before, other) in others.iter().enumerate().rev() {
+            let later = self.sorted[..end].iter().rev().take_while(|point| *point > other);
+            let place = end - later.count();
+            self.sorted.copy_within(place..end, place + before + 1);
+            self.sorted[place + before] = *other;
+            end = place;
+        }
+    }
+
+    /// Moves the start of each arc by the number of these sorted points that are before the arc.
+    fn move_starts(&mut self, points: &[Point], moved: impl Fn(u32, u32) -> u32) {
+        let mut end = self.starts.len();
+        for (place, point) in points.iter().enumerate().rev() {
+            let next_arc = (point.hash >> self.shift) as usize + 1;
+            for start in &mut self.starts[next_arc..end] {
+                *start = moved(*start, place as u32 + 1);
+            }
+            end = next_arc;
+        }
     }
 
     /// The first point at or after a hash, going round at the end; `None` if there are no points.
@@ -261,12 +271,12 @@ mod tests {
 
     #[test]
     fn merging_is_building_anew() {
-        let hashes = [9, 3, 3, u64::MAX, 0, 3, 1 << 50];
+        let hashes =
+            [9, 5 << 61, 3, 3, u64::MAX, 0, 1 << 62, 3, 1 << 50, 1 << 63, 5 << 61, 3 << 60];
         let all = Points::of(&at(&hashes));
         for split in 0..=hashes.len() {
             let [first, rest] = [0..split, split..hashes.len()].map(|nodes| part(&hashes, nodes));
             let mut merged = Points::of(&first);
-            assert_eq!(merged.merged(|point| Some(*point), &rest), all);
             merged.merge(|point| Some(*point), &rest);
             assert_eq!(merged, all);
             let mut left = all.clone();

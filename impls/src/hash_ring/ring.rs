@@ -169,11 +169,7 @@ impl<N: AsRef<[u8]> + Clone, H: RingHash> HashRing<N, H> {
     ) -> Result<(), TooManyPoints> {
         let next = changed(self, changes.into_iter().collect())?;
         if !next.same_points {
-            let keep = |point: &Point| next.kept(point);
-            match Arc::get_mut(&mut self.points) {
-                Some(points) => points.merge(keep, &next.fresh),
-                None => self.points = Arc::new(self.points.merged(keep, &next.fresh)),
-            }
+            Arc::make_mut(&mut self.points).merge(|point| next.kept(point), &next.fresh);
         }
         let Inner { ref hash, virtual_nodes, .. } = *self.inner;
         let has_points = |member: &&Member<N>| member.weight > 0 && virtual_nodes > 0;
