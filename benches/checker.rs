@@ -3,8 +3,9 @@
 //! Stateright is called as its users call it, on the model itself. In all three models some
 //! property always holds, so that it explores everything. The subjects take turns.
 //!
-//! `cargo bench -p bisim-benches --bench checker` prints one table, in six minutes. `ratio` is how
-//! many times as long Stateright takes as our search with one worker.
+//! `cargo bench -p bisim-benches --bench checker` prints one table, in five minutes. The times
+//! are medians, in seconds. `ratio` is Stateright's time divided by ours, with one worker each.
+//! `speed-up` is our time with one worker divided by that with two.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -18,9 +19,9 @@ use bisim_models::raft::Raft;
 use stateright::Checker;
 
 fn main() {
-    println!("{:<18} {:>10}  {:<16} {:>8} {:>6}", "model", "states", "", "seconds", "ratio");
-    compare::<Paxos>(Preset::Standard, 9);
-    compare::<Raft>(Preset::Standard, 9);
+    println!("model                states  stateright  1 worker  2 workers  ratio  speed-up");
+    compare::<Paxos>(Preset::Standard, 21);
+    compare::<Raft>(Preset::Standard, 21);
     compare::<TwoPhaseCommit>(Preset::Deep, 3);
 }
 
@@ -51,9 +52,10 @@ fn compare<S: Spec>(preset: Preset, turns: usize) {
         times.sort_unstable();
         times[turns / 2].as_secs_f64()
     });
+    let [one, two, theirs] = medians;
+    let times = format!("{theirs:>11.2} {one:>9.2} {two:>10.2}");
+    println!("{:<16} {distinct:>10} {times} {:>6.2} {:>9.2}", S::NAME, theirs / one, one / two);
     for ((name, _), seconds) in subjects.iter().zip(medians) {
-        let ratio = seconds / medians[0];
-        println!("{:<18} {distinct:>10}  {name:<16} {seconds:>8.2} {ratio:>6.2}", S::NAME);
         store(&format!("checker/{}", S::NAME), name, seconds * 1e9);
     }
 }

@@ -116,7 +116,10 @@ pub trait Spec: Model<State: Value, Action: Value> + Send + Sync + 'static {
         action: &Self::Action,
         next: &mut Draft<Self::State>,
     ) -> Result<(), Disabled> {
-        next.put(self.step(state, action)?);
+        let state = self.step(state, action)?;
+        if !next.sleeps() {
+            next.put(state);
+        }
         Ok(())
     }
 

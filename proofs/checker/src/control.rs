@@ -54,6 +54,16 @@ impl Control {
         Self::new(Options { max_depth, symmetry, interrupt, ..options })
     }
 
+    /// The number of workers in this process.
+    pub(super) fn workers(&self) -> usize {
+        self.options.hosts.as_ref().map_or(self.options.workers.max(1), |hosts| hosts.workers)
+    }
+
+    /// Returns whether a worker, and the shard of its number, belong to another process.
+    pub(super) fn is_elsewhere(&self, worker: usize) -> bool {
+        self.options.hosts.as_ref().is_some_and(|hosts| hosts.is_elsewhere(worker))
+    }
+
     /// Distinct states so far.
     pub(super) fn distinct(&self) -> u64 {
         self.own() + self.elsewhere.load(Relaxed)
@@ -124,6 +134,11 @@ impl Control {
         self.deeper.store(true, Relaxed);
     }
 
+    /// Returns whether such a state is known.
+    pub(super) fn has_met_deeper(&self) -> bool {
+        self.deeper.load(Relaxed)
+    }
+
     /// Notes a violation.
     pub(super) fn met_violation(&self, depth: u32) {
         self.violation.fetch_min(depth, Relaxed);
@@ -170,7 +185,7 @@ impl Control {
             Some(Cut::States)
         } else if self.violated_by(u32::MAX - 1) {
             Some(Cut::Violation)
-        } else if self.deeper.load(Relaxed) {
+        } else if self.has_met_deeper() {
             Some(Cut::Depth)
         } else {
             None

@@ -6,13 +6,17 @@
 //!   exchange by fingerprint ──► visit ──► feedback: time + 1
 //! ```
 //!
-//! States of depth `d` arrive at time `2 d`. `visit` takes them in at once: the worker that owns a
-//! state's fingerprint looks it up and checks it. But it explores them only when its input frontier
-//! has passed the time `2 d + 1`: then no worker can send another state of this depth. So every
-//! state is reached by a shortest path first, whatever the number of workers.
+//! States of depth `d` arrive at time `2 d`. `visit` looks them up and checks them at once. But it
+//! explores them only when its input frontier has passed the time `2 d + 1`: then no worker can
+//! reach another state of this depth. So every state is reached by a shortest path first, whatever
+//! the number of workers.
 //!
-//! If a state of this depth is a violation, the other processes hear of it at time `2 d + 1`. Then
+//! If a state of depth `d` is a violation, the other processes hear of it by time `2 d + 1`. Then
 //! no process explores depth `d`.
+//!
+//! Only the states that another process owns go round the loop. A worker looks the others up
+//! itself, while it explores depth `d - 1`. In their place, one message goes to each worker of its
+//! process, and says that depth `d` has states.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -28,25 +32,25 @@ use timely::dataflow::operators::{Capability, ConnectLoop, Feedback};
 use timely::execute::execute_from;
 use timely::worker::Worker;
 
-use super::batch::Batch;
+use super::batch::{Batch, Contents};
 use super::control::Control;
 use super::hosts;
 use super::progress::Progress;
 use super::search::Found;
 
-/// The work of one worker on the states that it owns. The dataflow knows nothing of their type.
+/// The work of one worker. The dataflow knows nothing of the type of its states.
 pub(super) trait Work: Send {
-    /// Sends the initial states, as states of depth 1.
+    /// Visits or sends the initial states, as states of depth 1.
     fn start(&mut self, send: &mut dyn FnMut(Batch));
 
-    /// Takes in states of this depth that the worker owns.
-    fn arrive(&mut self, depth: u32, batch: Batch);
+    /// Visits states of this depth that another process has sent.
+    fn arrive(&mut self, depth: u32, states: &[u8]);
 
-    /// Begins to explore the states that have arrived at this depth.
+    /// Begins to explore the states of this depth.
     fn begin_level(&mut self, depth: u32);
 
-    /// Explores the next block of states of this level, and sends their successors. Returns whether
-    /// there are more.
+    /// Explores some states of this level, and visits or sends their successors. Returns whether
+    /// there may be more.
     fn explore(&mut self, send: &mut dyn FnMut(Batch)) -> bool;
 
     /// The depth of the deepest state so far.
@@ -95,7 +99,7 @@ fn build(scope: Scope<'_, u32>, control: &Arc<Control>, part: &Rc<RefCell<Box<dy
     let (control, part) = (Arc::clone(control), Rc::clone(part));
     let mut progress = Progress::start(&control.options).filter(|_| scope.index() == 0);
     let (handle, arrivals) = scope.feedback::<Vec<Batch>>(1);
-    let owner = Exchange::new(|batch: &Batch| batch.to);
+    let owner = Exchange::new(|batch: &Batch| batch.to as u64);
     arrivals
         .unary_frontier(owner, "visit", move |initially, info| {
             let activator = scope.activator_for(info.address);
@@ -108,16 +112,15 @@ fn build(scope: Scope<'_, u32>, control: &Arc<Control>, part: &Rc<RefCell<Box<dy
                         let begin = capability.delayed(&1);
                         let mut session = output.session(&begin);
                         part.start(&mut |batch| session.give(batch));
+                        session.give_iterator(news(&control));
                     }
                     let port = output.output_index();
                     input.for_each(|capability, batches| {
                         let time = *capability.least().expect("a message has a time");
                         let depth = time / 2;
-                        for batch in batches.drain(..) {
-                            if !control.ended() {
-                                part.arrive(depth, batch);
-                            }
-                        }
+                        batches
+                            .drain(..)
+                            .for_each(|batch| receive(&mut **part, &control, depth, batch));
                         let now = capability.delayed(&time, port);
                         output.session(&now).give_iterator(news(&control));
                         levels
@@ -141,6 +144,8 @@ fn build(scope: Scope<'_, u32>, control: &Arc<Control>, part: &Rc<RefCell<Box<dy
                 });
                 if let Err(payload) = catch_unwind(visit) {
                     control.end_with_panic(payload);
+                    // Messages that are still unread would keep the dataflow from ending.
+                    activator.activate();
                 }
                 if control.ended() {
                     levels = Levels::default();
@@ -151,6 +156,16 @@ fn build(scope: Scope<'_, u32>, control: &Arc<Control>, part: &Rc<RefCell<Box<dy
             }
         })
         .connect_loop(handle);
+}
+
+fn receive(part: &mut dyn Work, control: &Control, depth: u32, batch: Batch) {
+    match batch.contents {
+        Contents::States(_) if control.ended() => {}
+        Contents::States(states) => part.arrive(depth, &states),
+        Contents::Violation(depth) => control.heard_of_violation(depth),
+        // The operator keeps a capability for the level of each message. That is all it takes.
+        Contents::Queued => {}
+    }
 }
 
 /// Waits a moment if the network is slower than the search. Returns whether it is.
@@ -170,7 +185,9 @@ fn explored_at(depth: u32) -> u32 {
 /// The news of a violation for the other processes, if there are any and they do not know it.
 fn news(control: &Control) -> impl Iterator<Item = Batch> + '_ {
     control.options.hosts.iter().flat_map(|hosts| {
-        let told = |depth| hosts.others().map(move |to| Batch::violation(to, depth));
+        let told = |depth| {
+            hosts.others().map(move |to| Batch { to, contents: Contents::Violation(depth) })
+        };
         control.untold_violation().into_iter().flat_map(told)
     })
 }

@@ -217,7 +217,7 @@ mod tests {
     #[test]
     fn values_that_are_close_differ_in_each_half() {
         // Half of a fingerprint has 32 bits: 40,000 random values share one about 0.2 times. The
-        // bits that pick the worker and those that pick the slot must both be good.
+        // bits that pick the shard and those that pick the slot must both be good.
         let values: Vec<u64> =
             (0..200u32).flat_map(|a| (0..200u16).map(move |b| fingerprint(&(a, b)))).collect();
         for half in [0, 32] {

@@ -21,14 +21,16 @@
 //! # How
 //!
 //! - The search is a timely dataflow with one operator in a loop, the same for 1 and for n workers.
-//!   States travel to the worker that owns their [`fingerprint()`]. A timestamp stands for a depth.
-//!   A worker explores a depth when no state of it can arrive any more. So all counts and verdicts,
-//!   the last state of each path, and as a rule the paths themselves, are the same whatever the
-//!   number of workers.
-//! - A worker keeps the fingerprints of its states in a table of 8 bytes a slot, their parents'
-//!   fingerprints in a list of 16 bytes a state, and the states themselves for two levels only. A
+//!   States travel to the process that owns their [`fingerprint()`]. A timestamp stands for a
+//!   depth. A worker explores a depth when no state of it can arrive any more. So all counts and
+//!   verdicts, the length of each path, and as a rule the paths themselves, are the same whatever
+//!   the number of workers.
+//! - A process keeps the fingerprints of its states in tables of 8 bytes a slot, their parents'
+//!   fingerprints in lists of 16 bytes a state, and the states themselves for two levels only. A
 //!   path is found by running the model again along the fingerprints.
-//! - Most duplicates never travel: each worker knows the states that it sent lately.
+//! - The workers of a process share the tables. Each explores the states that it has found, and
+//!   then steals those of others.
+//! - Most duplicates are never looked up: each worker knows the states that it reached lately.
 //!
 //! # Limits
 //!

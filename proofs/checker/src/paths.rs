@@ -39,13 +39,13 @@ pub(super) fn path_of_step(
 
 /// The fingerprints from the end to an initial state.
 fn ancestors(end: End, found: &[Found]) -> Vec<u64> {
-    let owners = found.len() as u64;
+    let shards = found.len() as u64;
     let mut parents: Vec<_> = found.iter().map(|part| part.parents.finder()).collect();
     let mut path = vec![end.fingerprint];
     let mut at = end.fingerprint;
     for _ in 1..end.depth {
-        let owner = (at % owners) as usize;
-        at = parents[owner](at).expect("a state that was visited has an entry with its parent");
+        let shard = (at % shards) as usize;
+        at = parents[shard](at).expect("a state that was visited has an entry with its parent");
         path.push(at);
     }
     path

@@ -1,5 +1,4 @@
-//! Properties of steps: they are judged where a state is explored, for its owner alone sees each of
-//! its steps once.
+//! Properties of steps. The worker that explores a state judges them: it sees each step once.
 
 use bisim_models::common::{Plain, StepProperty};
 use serde::{Deserialize, Serialize};

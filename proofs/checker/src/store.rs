@@ -1,8 +1,5 @@
-//! The data that a worker stores besides its table: parents, levels, and the states that it sent
-//! lately.
+//! The parents of states, and the states that a worker has reached lately.
 
-use std::any::Any;
-use std::collections::VecDeque;
 use std::sync::Arc;
 
 use super::hosts::Line;
@@ -42,43 +39,8 @@ impl Parents {
     }
 }
 
-/// The states of a level in blocks, first in, first out. Only the search knows the type of a block,
-/// so that nothing here is compiled for each model.
-#[derive(Default)]
-pub(super) struct Level(VecDeque<Box<dyn Any + Send>>);
-
-/// The number of states that are explored between two looks at the arrivals: enough to hide the
-/// cost of the look, few enough that little is in transit.
-pub(super) const BLOCK: usize = 1 << 9;
-
-impl Level {
-    /// Puts a block behind the others.
-    pub(super) fn push<T: Send + 'static>(&mut self, block: Vec<T>) {
-        self.0.push_back(Box::new(block));
-    }
-
-    /// Takes the last block back if it has room, or else a new one.
-    pub(super) fn open<T: Send + 'static>(&mut self) -> Vec<T> {
-        let has_room = |block: &mut Box<dyn Any + Send>| {
-            block.downcast_ref().is_some_and(|block: &Vec<T>| block.len() < BLOCK)
-        };
-        let last = self.0.pop_back_if(has_room).and_then(|block| block.downcast().ok());
-        last.map_or_else(|| Vec::with_capacity(BLOCK), |block| *block)
-    }
-
-    /// Takes the first block.
-    pub(super) fn pop<T: Send + 'static>(&mut self) -> Option<Vec<T>> {
-        let block = self.0.pop_front()?.downcast();
-        Some(*block.expect("all blocks of a search have states of one type"))
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-}
-
-/// The fingerprints that this worker sent lately, one for each slot: most duplicates are stopped
-/// here, before they are sent.
+/// The fingerprints that a worker has reached lately, one for each slot. They fit into the cache,
+/// and stop most duplicates before they are looked up or sent.
 pub(super) struct Recent {
     slots: Vec<u64>,
 }

@@ -2,12 +2,14 @@
 
 use std::hint::black_box;
 
+use memmap2::MmapMut;
+
 /// A set of non-zero words: open addressing with linear probing, 8 bytes a slot.
 ///
 /// A word's home is given by its high bits, so that the words lie almost sorted and growth is one
 /// pass over both tables from front to back.
 pub(super) struct Table {
-    slots: Vec<u64>,
+    memory: MmapMut,
     /// The home of a word is `word >> shift`.
     shift: u32,
     len: usize,
@@ -23,7 +25,27 @@ impl Table {
 
     fn with_capacity(capacity: usize) -> Self {
         debug_assert!(capacity.is_power_of_two() && capacity > 1);
-        Self { slots: vec![0; capacity], shift: u64::BITS - capacity.trailing_zeros(), len: 0 }
+        let memory = MmapMut::map_anon(8 * capacity).expect("there is memory for the table");
+        // Look-ups go all over the table. With small pages, each one also misses the processor's
+        // cache of addresses. A system that has no huge pages refuses, and is only slower.
+        #[cfg(target_os = "linux")]
+        let _ = memory.advise(memmap2::Advice::HugePage);
+        Self { memory, shift: u64::BITS - capacity.trailing_zeros(), len: 0 }
+    }
+
+    #[inline]
+    fn capacity(&self) -> usize {
+        self.memory.len() / 8
+    }
+
+    #[inline]
+    fn get(&self, slot: usize) -> u64 {
+        u64::from_ne_bytes(self.memory.as_chunks().0[slot])
+    }
+
+    #[inline]
+    fn set(&mut self, slot: usize, word: u64) {
+        self.memory.as_chunks_mut().0[slot] = word.to_ne_bytes();
     }
 
     /// Inserts a word; whether it was new.
@@ -31,10 +53,10 @@ impl Table {
     pub(super) fn insert(&mut self, word: u64) -> bool {
         debug_assert!(word != 0, "0 marks a free slot");
         let slot = self.find(word);
-        if self.slots[slot] == word {
+        if self.get(slot) == word {
             return false;
         }
-        self.slots[slot] = word;
+        self.set(slot, word);
         self.len += 1;
         if self.len > self.most() {
             self.grow();
@@ -44,22 +66,22 @@ impl Table {
 
     /// Returns whether the word is in the set.
     pub(super) fn contains(&self, word: u64) -> bool {
-        self.slots[self.find(word)] == word
+        self.get(self.find(word)) == word
     }
 
     /// Loads the homes of the words. The loads do not wait for each other, as those of a series
     /// of insertions would, and the insertions that follow find their slots in the cache.
     #[inline]
     pub(super) fn touch(&self, words: impl Iterator<Item = u64>) {
-        black_box(words.fold(0, |sum, word| sum ^ self.slots[(word >> self.shift) as usize]));
+        black_box(words.fold(0, |sum, word| sum ^ self.get((word >> self.shift) as usize)));
     }
 
     /// The slot that holds the word, or the free one where it belongs.
     #[inline]
     fn find(&self, word: u64) -> usize {
-        let mask = self.slots.len() - 1;
+        let mask = self.capacity() - 1;
         let mut slot = (word >> self.shift) as usize;
-        while self.slots[slot] != 0 && self.slots[slot] != word {
+        while self.get(slot) != 0 && self.get(slot) != word {
             slot = (slot + 1) & mask;
         }
         slot
@@ -67,21 +89,21 @@ impl Table {
 
     /// The most words before the table grows.
     fn most(&self) -> usize {
-        self.slots.len() / 8 * 5
+        self.capacity() / 8 * 5
     }
 
     /// The bytes of a larger table, if so many new words would need one; 0 for a small table.
     pub(super) fn growth(&self, new: usize) -> u64 {
-        let grows = self.len + new > self.most() && self.slots.len() >= 1 << 20;
-        if grows { 16 * self.slots.len() as u64 } else { 0 }
+        let grows = self.len + new > self.most() && self.capacity() >= 1 << 20;
+        if grows { 16 * self.capacity() as u64 } else { 0 }
     }
 
     #[cold]
     fn grow(&mut self) {
-        let mut larger = Self::with_capacity(self.slots.len() * 2);
-        for &word in self.slots.iter().filter(|&&word| word != 0) {
+        let mut larger = Self::with_capacity(self.capacity() * 2);
+        for word in (0..self.capacity()).map(|slot| self.get(slot)).filter(|&word| word != 0) {
             let slot = larger.find(word);
-            larger.slots[slot] = word;
+            larger.set(slot, word);
         }
         larger.len = self.len;
         *self = larger;

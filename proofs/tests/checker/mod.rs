@@ -9,3 +9,4 @@ mod stateright_is_wrong;
 mod symmetry;
 mod untyped;
 mod verdicts;
+mod workers;

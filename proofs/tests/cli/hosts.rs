@@ -53,23 +53,26 @@ fn findings(output: &Output) -> Vec<Value> {
 #[test]
 fn several_processes_find_what_one_finds() {
     let folder = folder("hosts");
-    for (processes, model) in [
-        (2, "raft --preset quick"),
-        (4, "raft --preset quick --bug raft/longest-log"),
-        (4, "paxos --preset quick"),
-        (2, "paxos --bug paxos/adopts-any-value"),
-        (2, "two-phase-commit"),
-        (4, "two-phase-commit --bug classics/commit-before-all-prepared"),
+    for model in [
+        "raft --preset quick",
+        "raft --preset quick --bug raft/longest-log",
+        "paxos --preset quick",
+        "paxos --bug paxos/adopts-any-value",
+        "two-phase-commit",
+        "two-phase-commit --bug classics/commit-before-all-prepared",
     ] {
-        let args = format!("{model} --safety --workers 1 --json");
-        let alone = bisim(&folder, &format!("check {args}"));
-        hosts(&folder, processes);
-        let all: Vec<_> = (0..processes).map(|process| start(&folder, &args, process)).collect();
-        let all: Vec<_> = all.into_iter().map(end).collect();
-        assert_eq!(findings(&all[0]), findings(&alone), "{model}: {}", stderr(&all[0]));
-        assert_eq!(exit(&all[0]), exit(&alone), "{model}");
-        for other in &all[1..] {
-            assert!(stdout(other).ends_with("process 0 has the verdict\n"), "{}", stderr(other));
+        let args = |workers| format!("{model} --safety --workers {workers} --json");
+        let alone = bisim(&folder, &format!("check {}", args(1)));
+        for (processes, args) in [(2, args(3)), (4, args(1))] {
+            hosts(&folder, processes);
+            let all: Vec<_> = (0..processes).map(|i| start(&folder, &args, i)).collect();
+            let all: Vec<_> = all.into_iter().map(end).collect();
+            assert_eq!(findings(&all[0]), findings(&alone), "{args}: {}", stderr(&all[0]));
+            assert_eq!(exit(&all[0]), exit(&alone), "{args}");
+            for other in &all[1..] {
+                let said = stdout(other);
+                assert!(said.ends_with("process 0 has the verdict\n"), "{}", stderr(other));
+            }
         }
     }
 }

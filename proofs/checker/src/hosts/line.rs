@@ -28,7 +28,7 @@ pub(super) enum Word {
     Alive(u64, bool),
     /// The findings of each worker, and the reason why the search was cut.
     Found(Vec<Found>, Option<Cut>),
-    /// Process 0 asks for the parent of a state that a worker owns.
+    /// Process 0 asks for the parent of a state in a worker's shard.
     Parent { worker: usize, of: u64 },
     /// The answer.
     Is(Option<u64>),
@@ -88,7 +88,7 @@ impl Line {
         heard.recv().expect("the line keeps a sender")
     }
 
-    /// Asks for the parent of a state that a worker there owns.
+    /// Asks for the parent of a state in the shard of a worker there.
     pub(crate) fn parent(&self, worker: usize, of: u64) -> Option<u64> {
         self.say(&Word::Parent { worker, of });
         match self.hear() {

@@ -35,7 +35,7 @@ pub struct Hosts {
     process: usize,
     processes: usize,
     /// Workers in each process.
-    workers: usize,
+    pub(super) workers: usize,
     /// The sockets for the states, one for each other process, until the search takes them.
     sockets: Mutex<Vec<Option<TcpStream>>>,
     /// Process 0 has a line to each other process, and the others have one to process 0.
@@ -56,14 +56,14 @@ impl Hosts {
     }
 
     /// Returns whether a worker belongs to another process.
-    pub(super) fn is_elsewhere(&self, worker: u64) -> bool {
-        worker as usize / self.workers != self.process
+    pub(super) fn is_elsewhere(&self, worker: usize) -> bool {
+        worker / self.workers != self.process
     }
 
     /// The first worker of each other process.
-    pub(super) fn others(&self) -> impl Iterator<Item = u64> + '_ {
+    pub(super) fn others(&self) -> impl Iterator<Item = usize> + '_ {
         let others = (0..self.processes).filter(|process| *process != self.process);
-        others.map(|process| (process * self.workers) as u64)
+        others.map(|process| process * self.workers)
     }
 
     /// The channels between all workers, for the workers of this process.

@@ -25,7 +25,7 @@ pub(crate) struct Found {
     pub(crate) depth: u32,
     /// The steps that were taken, for each class of actions.
     pub(crate) taken: Vec<u64>,
-    /// The states that the worker owns, each with its parent.
+    /// The states in the shard that has the worker's number, each with its parent.
     #[serde(skip)]
     pub(crate) parents: Parents,
     /// The end of the shortest path that decides each property of states, if there is one.

@@ -1,11 +1,17 @@
 //! Judging the properties of a state, as far as they are not decided yet.
 
 use bisim_models::common::Plain;
-use stateright::{Expectation, Model};
+use stateright::{Expectation, Model, Property};
 
 use super::{End, Worker};
 use crate::fingerprint::fingerprint;
 use crate::steps;
+
+/// Returns whether a state violates an invariant, or is one that must be reachable.
+#[inline]
+fn decides<M: Model>(model: &M, property: &Property<M>, state: &M::State) -> bool {
+    (property.condition)(model, state) == (property.expectation == Expectation::Sometimes)
+}
 
 impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
     /// Evaluates the properties that this state can still decide.
@@ -17,8 +23,7 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
             if end.is_some_and(|end| end < here || first && end.depth == here.depth) {
                 continue;
             }
-            let holds = (property.condition)(&search.model, state);
-            if holds == (property.expectation == Expectation::Sometimes) {
+            if decides(&*search.model, property, state) {
                 *end = Some(here);
                 if property.expectation == Expectation::Always {
                     self.control.met_violation(here.depth);
@@ -64,20 +69,18 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
     }
 
     /// Returns whether a state outside the boundary, at this depth, decides a property that no
-    /// state of a smaller depth has decided. If not, there is no need to send it to its owner.
+    /// state of a smaller depth has decided. If not, there is no need to look it up.
     #[inline]
     pub(super) fn is_decisive(&self, state: &M::State, depth: u32) -> bool {
         let search = &self.search;
         let mut properties = self.found.ends.iter().zip(&search.properties);
         properties.any(|(end, property)| {
-            end.is_none_or(|end| end.depth >= depth)
-                && (property.condition)(&search.model, state)
-                    == (property.expectation == Expectation::Sometimes)
+            end.is_none_or(|end| end.depth >= depth) && decides(&*search.model, property, state)
         })
     }
 
     /// Returns whether a step may write no next state: it changes nothing, or it leads outside the
-    /// boundary and decides nothing.
+    /// boundary and decides nothing that the state before it does not decide.
     pub(super) fn may_write_nothing(
         &self,
         state: &M::State,
@@ -93,7 +96,9 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
             let decided = steps.any(|(end, property)| {
                 end.is_none() && property.is_decided_by(model, state, action, &to)
             });
-            !model.within_boundary(&to) && !self.is_decisive(&to, self.at + 1) && !decided
+            let decides_more = (self.search.properties.iter())
+                .any(|property| decides(model, property, &to) && !decides(model, property, state));
+            !model.within_boundary(&to) && !decides_more && !decided
         })
     }
 }

@@ -1,6 +1,6 @@
 //! One worker of the search, whatever carries the states between workers.
 
-use std::collections::BTreeMap;
+use std::hint::black_box;
 use std::sync::Arc;
 
 use bisim_models::common::{Draft, Plain, StepProperty};
@@ -9,19 +9,22 @@ use stateright::{Model, Property};
 mod arrival;
 mod found;
 mod judge;
+mod queues;
 mod sleep;
+mod visited;
 
 use arrival::{Arrival, ArrivalOf};
 pub(crate) use found::{End, Found};
+use queues::Queues;
+use visited::Visited;
 
-use super::batch::{Batch, Opened};
+use super::batch::Batch;
 use super::classes::{IsFinal, Key, Step};
 use super::codec::Codec;
 use super::control::Control;
 use super::dataflow::{self, Work};
 use super::fingerprint::fingerprint;
-use super::store::{BLOCK, Level, Recent};
-use super::table::Table;
+use super::store::Recent;
 use super::{Classes, state_properties};
 
 /// The subject of a search: a model with its types, and its properties. Nothing but the search
@@ -73,33 +76,47 @@ impl<M: Model<State: Plain>> Search<M> {
 
 impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Explore for Search<M> {
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found> {
-        let (search, shared) = (self, Arc::clone(control));
+        let shared = Arc::clone(control);
+        let visited = Arc::new(Visited::new(control.workers()));
+        let queues = Arc::new(Queues::new(control.workers()));
         let worker = move |index, peers| -> Box<dyn Work> {
-            Box::new(Worker::new(Arc::clone(&search), Arc::clone(&shared), index, peers))
+            Box::new(Worker {
+                search: Arc::clone(&self),
+                control: Arc::clone(&shared),
+                visited: Arc::clone(&visited),
+                queues: Arc::clone(&queues),
+                index,
+                outgoing: (0..peers).map(|_| Vec::new()).collect(),
+                at: 0,
+                recent: Recent::new(),
+                actions: Vec::new(),
+                old: Vec::new(),
+                expected: Vec::new(),
+                undecided: Vec::new(),
+                found: Found {
+                    taken: vec![0; self.classes],
+                    ends: vec![None; self.properties.len()],
+                    step_ends: vec![None; self.steps.len()],
+                    ..Found::default()
+                },
+            })
         };
         dataflow::run(control, Arc::new(worker))
     }
 }
 
-/// One worker: the states that it owns, and its share of the counts.
+/// One worker, with its share of the counts.
 struct Worker<M: Model> {
     search: Arc<Search<M>>,
     control: Arc<Control>,
-    /// Its number.
+    visited: Arc<Visited>,
+    queues: Arc<Queues>,
+    /// Its number, among the workers of all processes.
     index: usize,
-    /// Successors that are not sent yet, for each worker.
+    /// Successors that are not looked up or sent yet, for each shard.
     outgoing: Vec<Vec<ArrivalOf<M>>>,
-    /// The memory of batches that have arrived, for the next ones.
-    spare: Vec<Vec<ArrivalOf<M>>>,
-    table: Table,
-    /// The rest of the level that is being explored.
-    level: Level,
-    /// Its depth.
+    /// The depth of the level that is being explored.
     at: u32,
-    /// The states that have arrived of the levels after it. There can be two such levels: a worker
-    /// that knows earlier that a level is complete may already send states of the level after the
-    /// next.
-    waiting: BTreeMap<u32, Level>,
     recent: Recent,
     actions: Vec<M::Action>,
     /// States that are not needed any more: the next ones are written into their memory.
@@ -112,134 +129,18 @@ struct Worker<M: Model> {
 }
 
 impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
-    /// The number of states that are sent together: enough to make the transport cheap, few enough
-    /// to stay in the cache.
-    const BATCH: usize = 1 << 8;
-
-    fn new(search: Arc<Search<M>>, control: Arc<Control>, index: usize, peers: usize) -> Self {
-        Self {
-            index,
-            outgoing: vec![Vec::new(); peers],
-            spare: Vec::new(),
-            table: Table::new(),
-            level: Level::default(),
-            at: 0,
-            waiting: BTreeMap::new(),
-            recent: Recent::new(),
-            actions: Vec::new(),
-            old: Vec::new(),
-            expected: Vec::new(),
-            undecided: Vec::new(),
-            found: Found {
-                taken: vec![0; search.classes],
-                ends: vec![None; search.properties.len()],
-                step_ends: vec![None; search.steps.len()],
-                ..Found::default()
-            },
-            search,
-            control,
-        }
-    }
-}
-
-impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Worker<M> {
-    fn start(&mut self, send: &mut dyn FnMut(Batch)) {
-        // One worker sends the initial states to their owners.
-        if self.index > 0 {
-            return;
-        }
-        let states = self.search.model.init_states();
-        self.found.initial = states.len() as u64;
-        for state in states {
-            let fingerprint = self.search.key(&self.control, &state);
-            self.pack(Arrival { state, fingerprint, parent: fingerprint, last: None }, send);
-        }
-        self.send_rest(send);
-    }
-
-    fn arrive(&mut self, depth: u32, batch: Batch) {
-        let mut arrivals = match batch.open() {
-            Opened::States(arrivals) => arrivals,
-            Opened::Written(bytes) => self.read(&bytes),
-            Opened::Violation(depth) => return self.control.heard_of_violation(depth),
-        };
-        let growth = self.table.growth(arrivals.len());
-        if growth > 0 && !self.control.promises(growth) {
-            return;
-        }
-        self.table.touch(arrivals.iter().map(|arrival| arrival.fingerprint));
-        let (search, shared) = (Arc::clone(&self.search), Arc::clone(&self.control));
-        let (model, control) = (&*search.model, &*shared);
-        let too_deep = control.too_deep(depth);
-        let (one_by_one, mut new) = (control.options.max_states.is_some(), 0);
-        let mut level = self.waiting.remove(&depth).unwrap_or_default();
-        let mut block = level.open();
-        for arrival in arrivals.drain(..) {
-            let Arrival { ref state, fingerprint, parent, .. } = arrival;
-            if too_deep {
-                // Not explored, but told of; a state outside the boundary is checked below.
-                if self.table.contains(fingerprint) {
-                    continue;
-                }
-                if model.within_boundary(state) {
-                    control.met_deeper();
-                    continue;
-                }
-            }
-            if !self.table.insert(fingerprint) {
-                self.recycle(arrival.state);
-                continue;
-            }
-            let within = model.within_boundary(state);
-            new += u64::from(within);
-            if within && one_by_one && !control.admit(std::mem::take(&mut new)) {
-                return;
-            }
-            self.found.parents.push(fingerprint, parent);
-            self.judge(state, End { depth, fingerprint });
-            if within {
-                self.found.distinct += 1;
-                self.found.depth = depth;
-                block.push(arrival);
-                if block.len() == BLOCK {
-                    level.push(std::mem::replace(&mut block, Vec::with_capacity(BLOCK)));
-                }
-            }
-        }
-        if new > 0 && !control.admit(new) {
-            return;
-        }
-        if self.spare.len() < self.outgoing.len() {
-            self.spare.push(arrivals);
-        }
-        if !block.is_empty() {
-            level.push(block);
-        }
-        self.waiting.insert(depth, level);
-        if growth > 0 {
-            control.has_taken(growth);
-        }
-    }
-
-    fn begin_level(&mut self, depth: u32) {
-        self.level = self.waiting.remove(&depth).unwrap_or_default();
-        self.at = depth;
-        self.check_sleeping_steps(depth);
-        self.find_undecided();
-        if self.control.violated_by(depth) {
-            self.level = Level::default();
-        }
-    }
-
-    fn explore(&mut self, send: &mut dyn FnMut(Batch)) -> bool {
-        let Some(block) = self.level.pop::<ArrivalOf<M>>() else { return false };
+    /// Takes every step from these states.
+    fn expand(&mut self, block: &[ArrivalOf<M>], send: &mut dyn FnMut(Batch)) {
         let search = Arc::clone(&self.search);
         let mut actions = std::mem::take(&mut self.actions);
         let mut next = Draft::OF_SEARCH;
-        for Arrival { state, fingerprint: parent, last, .. } in &block {
+        // The states have left the cache since they were queued. A short look at each loads them
+        // side by side; the steps would wait for one after the other.
+        black_box(block.iter().all(|arrival| search.model.within_boundary(&arrival.state)));
+        for Arrival { state, fingerprint: parent, last, .. } in block {
             let (at, parent) = (self.at, *parent);
             if self.control.ended() {
-                return false;
+                return;
             }
             actions.clear();
             search.model.actions(state, &mut actions);
@@ -269,7 +170,7 @@ impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Wor
                     continue;
                 }
                 let fingerprint = search.key(&self.control, to);
-                if self.recent.insert(fingerprint) && !self.leaves_out(fingerprint) {
+                if self.recent.insert(fingerprint) {
                     let last = (!self.control.options.symmetry).then(|| action.clone());
                     self.pack(Arrival { state: next.take(), fingerprint, parent, last }, send);
                     if let Some(old) = self.old.pop() {
@@ -282,9 +183,53 @@ impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Wor
             }
         }
         self.actions = actions;
-        block.into_iter().for_each(|arrival| self.recycle(arrival.state));
-        self.send_rest(send);
-        !self.level.is_empty()
+    }
+}
+
+impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Worker<M> {
+    fn start(&mut self, send: &mut dyn FnMut(Batch)) {
+        // One worker makes the initial states.
+        if self.index > 0 {
+            return;
+        }
+        let states = self.search.model.init_states();
+        self.found.initial = states.len() as u64;
+        for state in states {
+            let fingerprint = self.search.key(&self.control, &state);
+            self.pack(Arrival { state, fingerprint, parent: fingerprint, last: None }, send);
+        }
+        self.end_level(send);
+    }
+
+    fn arrive(&mut self, depth: u32, states: &[u8]) {
+        self.visit(self.index, depth, &mut self.read(states));
+    }
+
+    fn begin_level(&mut self, depth: u32) {
+        self.at = depth;
+        self.check_sleeping_steps(depth);
+        self.find_undecided();
+    }
+
+    fn explore(&mut self, send: &mut dyn FnMut(Batch)) -> bool {
+        /// The number of states that are explored between two looks at the messages: enough to hide
+        /// the cost of the look, few enough that little is in transit.
+        const TURN: usize = 1 << 10;
+        let mut explored = 0;
+        while explored < TURN {
+            if self.control.ended() || self.control.violated_by(self.at) {
+                return false;
+            }
+            let Some(block) = self.queues.pop(self.index, self.at) else {
+                self.end_level(send);
+                return false;
+            };
+            let mut block: Vec<_> = *block.downcast().expect("all workers explore one model");
+            explored += block.len();
+            self.expand(&block, send);
+            self.recycle_all(&mut block);
+        }
+        true
     }
 
     fn depth(&self) -> u32 {
@@ -294,6 +239,7 @@ impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Wor
     fn finish(mut self: Box<Self>) -> Found {
         let next = self.at + 1;
         self.check_sleeping_steps(next);
-        self.found
+        let parents = std::mem::take(&mut self.visited.lock(self.index).parents);
+        Found { parents, ..self.found }
     }
 }

@@ -33,8 +33,7 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
         let decides = steps.any(|property| property.is_decided_by(model, state, action, &next));
         assert!(model.within_boundary(&next) && !decides, "{action:?} may not sleep in {state:?}");
         let fingerprint = self.search.key(&self.control, &next);
-        let knows = self.owner(fingerprint) == self.index as u64;
-        if knows && self.expected.len() < MOST_EXPECTED && !self.table.contains(fingerprint) {
+        if self.expected.len() < MOST_EXPECTED && !self.is_visited(fingerprint) {
             self.expected.push(fingerprint);
         }
     }
@@ -47,7 +46,7 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
     pub(super) fn check_sleeping_steps(&mut self, depth: u32) {
         let expected = std::mem::take(&mut self.expected);
         if !self.control.ended() && !self.control.too_deep(depth) {
-            let reached = expected.iter().all(|&fingerprint| self.table.contains(fingerprint));
+            let reached = expected.into_iter().all(|next| self.is_visited(next));
             assert!(reached, "a step slept, but the search does not reach its next state");
         }
     }

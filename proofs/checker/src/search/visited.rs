@@ -1,0 +1,65 @@
+//! The states that a process has visited. All its workers look them up here.
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use crate::control::Control;
+use crate::store::Parents;
+use crate::table::Table;
+
+/// The visited states, in one shard for each worker, so that workers seldom need the same lock.
+/// Shards are numbered like workers, through all processes.
+pub(super) struct Visited(Vec<Mutex<Shard>>);
+
+/// The states whose fingerprints have one remainder. No two shards share a cache line.
+#[repr(align(128))]
+pub(super) struct Shard {
+    pub(super) table: Table,
+    pub(super) parents: Parents,
+}
+
+impl Visited {
+    /// No state, for a process with so many workers.
+    pub(super) fn new(workers: usize) -> Self {
+        let shard = |_| Mutex::new(Shard { table: Table::new(), parents: Parents::default() });
+        Self((0..workers).map(shard).collect())
+    }
+
+    /// Waits for a shard of this process.
+    pub(super) fn lock(&self, shard: usize) -> MutexGuard<'_, Shard> {
+        // A worker that panics ends the search, and the caller of the search sees that panic.
+        self.0[shard % self.0.len()].lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns whether another worker uses a shard of this process at the moment.
+    pub(super) fn is_busy(&self, shard: usize) -> bool {
+        self.0[shard % self.0.len()].try_lock().is_err()
+    }
+
+    /// Inserts the fingerprints of states, each with that of its parent. Returns for each whether
+    /// it is new; or `None` if there is no memory for them, which ends the search.
+    pub(super) fn insert(
+        &self,
+        shard: usize,
+        states: &[(u64, u64)],
+        control: &Control,
+    ) -> Option<Vec<bool>> {
+        let Shard { table, parents } = &mut *self.lock(shard);
+        let growth = table.growth(states.len());
+        if growth > 0 && !control.promises(growth) {
+            return None;
+        }
+        table.touch(states.iter().map(|&(fingerprint, _)| fingerprint));
+        let insert = |&(fingerprint, parent)| {
+            let is_new = table.insert(fingerprint);
+            if is_new {
+                parents.push(fingerprint, parent);
+            }
+            is_new
+        };
+        let are_new = states.iter().map(insert).collect();
+        if growth > 0 {
+            control.has_taken(growth);
+        }
+        Some(are_new)
+    }
+}
