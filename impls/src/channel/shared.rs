@@ -25,6 +25,12 @@ const PATIENCE: u32 = sync::production_or_explored(10, 0);
 /// The length of such a pause, in turns of a loop: enough for some tens of sends or receives.
 const PAUSE: u32 = 32;
 
+/// The number of times that a call looks at a full or empty buffer again before it joins the queue.
+/// A look changes nothing, so that it is no step of the model.
+const LOOKS: u32 = sync::production_or_explored(8, 0);
+/// The pause between two looks, in turns of a loop: enough for another core to take the lock.
+const BETWEEN_LOOKS: u32 = 8;
+
 impl<T> Shared<T> {
     pub(super) fn new(capacity: Option<usize>) -> Self {
         let buffered = capacity.is_none_or(|capacity| capacity > 1);
@@ -41,6 +47,23 @@ impl<T> Shared<T> {
             (0..PAUSE).for_each(|_| sync::spin_loop());
         }
         self.state.lock()
+    }
+
+    /// Takes the lock when the buffer is ready for a call, or after a few looks at it. A value that
+    /// goes through the buffer moves much less memory between cores than one that is handed to a
+    /// waiting thread.
+    #[inline]
+    fn lock_when(&self, is_ready: impl Fn(&State<T>) -> bool) -> MutexGuard<'_, State<T>> {
+        let mut looks = LOOKS;
+        loop {
+            let state = self.lock();
+            if is_ready(&state) || looks == 0 || state.is_closed() || state.capacity() == Some(0) {
+                return state;
+            }
+            drop(state);
+            looks -= 1;
+            (0..BETWEEN_LOOKS).for_each(|_| sync::spin_loop());
+        }
     }
 
     #[inline]
@@ -60,7 +83,7 @@ impl<T> Shared<T> {
         value: T,
         timeout: Option<Duration>,
     ) -> Result<(), SendTimeoutError<T>> {
-        let mut state = self.lock();
+        let mut state = self.lock_when(State::has_room);
         let value = match state.send(value) {
             Ok(woken) => {
                 drop(state);
@@ -88,7 +111,7 @@ impl<T> Shared<T> {
     /// Receives, and waits for as long as it takes or as `timeout` says.
     #[inline]
     pub(super) fn recv(&self, timeout: Option<Duration>) -> Result<T, RecvTimeoutError> {
-        let mut state = self.lock();
+        let mut state = self.lock_when(|state| state.len() > 0);
         match state.recv() {
             Ok((value, woken)) => {
                 drop(state);

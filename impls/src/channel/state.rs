@@ -72,7 +72,7 @@ impl<T> State<T> {
         self.closed
     }
 
-    fn has_room(&self) -> bool {
+    pub(super) fn has_room(&self) -> bool {
         self.capacity.is_none_or(|capacity| self.buffer.len() < capacity)
     }
 
