@@ -31,8 +31,9 @@ pub(super) struct Control {
 
 impl Control {
     pub(super) fn new(options: Options) -> Self {
+        let workers = options.workers.min(memory::room_for_workers());
         Self {
-            options,
+            options: Options { workers, ..options },
             distinct: AtomicU64::new(0),
             elsewhere: AtomicU64::new(0),
             promised: AtomicU64::new(0),

@@ -37,23 +37,38 @@ fn reserve() -> u64 {
 /// Returns whether the process can take so many bytes more. Where the system does not tell, it can.
 pub(super) fn has_room(bytes: u64) -> bool {
     let reserve = reserve();
-    free().is_none_or(|free| free >= bytes.saturating_add(reserve))
+    free().is_none_or(|free| free > bytes.saturating_add(reserve))
 }
 
 /// The bytes that the process can still take: the least of what the machine has, its control groups
 /// (cgroup v2) and its address space allow.
 fn free() -> Option<u64> {
-    let limits = fs::read_to_string("/proc/self/limits").unwrap_or_default();
-    let space = limits.lines().find_map(|line| line.strip_prefix("Max address space"));
-    let space: Option<u64> = space.and_then(|limit| limit.split_whitespace().next()?.parse().ok());
-    let space = space.and_then(|most| Some(most.saturating_sub(status("VmSize:")?)));
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
     let group = groups.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default();
     let groups = Path::new(group).ancestors().filter_map(free_in_group);
-    groups.chain(field("/proc/meminfo", "MemAvailable:")).chain(space).min()
+    groups.chain(field("/proc/meminfo", "MemAvailable:")).chain(free_address_space()).min()
 }
 
-/// The same for a control group. The system takes the pages of files back when it needs them.
+/// The address space that the allocator of glibc reserves at once for a thread, in bytes.
+const ARENA: u64 = 64 << 20;
+
+/// The address space that is left if each thread reserves once more; `None` without a limit.
+fn free_address_space() -> Option<u64> {
+    let limits = fs::read_to_string("/proc/self/limits").ok()?;
+    let limit = limits.lines().find_map(|line| line.strip_prefix("Max address space"))?;
+    let most: u64 = limit.split_whitespace().next()?.parse().ok()?;
+    // The main thread grows its heap in small steps.
+    let threads = fs::read_dir("/proc/self/task").ok()?.skip(1).count() as u64;
+    Some(most.saturating_sub(status("VmSize:")? + threads * ARENA))
+}
+
+/// The most workers that leave half of the address space to the states; at least one.
+pub(super) fn room_for_workers() -> usize {
+    free_address_space().map_or(usize::MAX, |free| (free / (4 * ARENA)).max(1) as usize)
+}
+
+/// The bytes that a control group can still take.
+/// The system takes the pages of files back when it needs them.
 fn free_in_group(group: &Path) -> Option<u64> {
     let folder = Path::new("/sys/fs/cgroup").join(group);
     let read = |file: &str| fs::read_to_string(folder.join(file)).ok();

@@ -25,7 +25,7 @@ impl Table {
 
     fn with_capacity(capacity: usize) -> Self {
         debug_assert!(capacity.is_power_of_two() && capacity > 1);
-        let memory = MmapMut::map_anon(8 * capacity).expect("there is memory for the table");
+        let memory = MmapMut::map_anon(8 * capacity).expect("a table needs more memory");
         // Look-ups go all over the table. With small pages, each one also misses the processor's
         // cache of addresses. A system that has no huge pages refuses, and is only slower.
         #[cfg(target_os = "linux")]

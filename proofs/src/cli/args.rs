@@ -77,7 +77,9 @@ pub(super) struct CheckArgs {
     /// Leave out the temporal properties: they need all states in the memory of one process.
     #[arg(long)]
     pub(super) safety: bool,
-    /// Explore one of all states that differ in the names of equal processes only.
+    /// Explore one of all states that differ in the names of equal processes only. The model must
+    /// declare them, as paxos does. Needs --safety and no --bug: fairness and bugs may tell
+    /// processes apart.
     #[arg(long, requires = "safety", conflicts_with_all = ["engine", "bug", "bless"])]
     pub(super) symmetry: bool,
     /// Search with several processes. Each line of the file is the `HOST:PORT` at which one of them

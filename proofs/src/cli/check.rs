@@ -13,7 +13,7 @@ use super::exit::Exit;
 use super::findings::{document, print};
 use super::select::{self, Folders, Subject};
 use super::{pages, write};
-use crate::checker::{Engine, Hosts, Options, Verdict};
+use crate::checker::{Cut, Engine, Hosts, Options, Verdict};
 use crate::evidence::{CheckReport, Instance};
 use crate::report::{count, line};
 
@@ -28,7 +28,8 @@ pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
     let subjects = chosen.iter().map(subject).collect::<Result<Vec<_>, _>>()?;
     let unequal = |subject: &&Subject<'_>| !subject.model.prepared().knows_equal_processes();
     if let Some(subject) = subjects.iter().find(unequal).filter(|_| args.symmetry) {
-        return Err(format!("{} knows no equal processes", subject.target.name()));
+        let name = subject.target.name();
+        return Err(format!("the model {name} declares no symmetry: leave out --symmetry"));
     }
     let hosts = match (&args.hosts, &subjects[..]) {
         (None, _) => None,
@@ -177,6 +178,10 @@ impl Findings {
         interrupt: &Arc<AtomicBool>,
     ) -> Result<Self, String> {
         let mut exit = Exit::from(report.verdict);
+        // The signal may have gone to another process of the search.
+        if report.outcome.cut == Some(Cut::Interrupt) {
+            interrupt.store(true, Ordering::Relaxed);
+        }
         // Stateright's search explores all states.
         let other = || second_opinion(&subject.model, report, interrupt);
         let stateright = (!args.symmetry).then(other).flatten();

@@ -3,7 +3,7 @@
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
-use std::process::{Child, Output, Stdio};
+use std::process::{Child, Command, Output, Stdio};
 use std::thread::sleep;
 use std::time::Duration;
 
@@ -93,6 +93,18 @@ fn a_process_that_is_killed_ends_the_search() {
         assert!(said.contains("has ended before the search was over") && said.lines().count() == 1);
         assert_eq!(exit(&other), Exit::Lost as i32);
     }
+}
+
+#[test]
+fn a_signal_to_another_process_interrupts_the_first() {
+    let folder = folder("hosts-signal");
+    hosts(&folder, 2);
+    let args = "two-phase-commit --set managers=15 --safety --workers 1";
+    let all = [0, 1].map(|process| start(&folder, args, process));
+    // By now they have met.
+    sleep(Duration::from_secs(6));
+    assert!(Command::new("kill").arg(all[1].id().to_string()).status().unwrap().success());
+    assert_eq!(all.map(|process| exit(&end(process))), [Exit::Interrupted as i32; 2]);
 }
 
 #[test]

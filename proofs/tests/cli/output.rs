@@ -12,12 +12,17 @@ use super::{bisim, command, exit, folder, stderr, stdout, traces};
 #[test]
 fn a_search_ends_with_a_verdict_before_the_memory_does() {
     let program = env!("CARGO_BIN_EXE_bisim");
-    let limited = format!("ulimit -v 450000; exec {program} check two-phase-commit --workers 1");
-    let mut shell = Command::new("sh");
-    shell.args(["-c", &format!("{limited} --set managers=12")]).current_dir(folder("memory"));
-    let output = shell.output().expect("there is a shell");
-    assert_eq!(exit(&output), Exit::Truncated as i32, "{}", stderr(&output));
-    assert!(stdout(&output).contains("truncated because the memory is full"));
+    for (kibibytes, args) in [
+        (450_000, "two-phase-commit --set managers=12 --workers 1"),
+        (300_000, "raft --set servers=4 --workers 4"),
+    ] {
+        let limited = format!("ulimit -v {kibibytes}; exec {program} check {args}");
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &limited]).current_dir(folder("memory"));
+        let output = shell.output().expect("there is a shell");
+        assert_eq!(exit(&output), Exit::Truncated as i32, "{args}: {}", stderr(&output));
+        assert!(stdout(&output).contains("truncated because the memory is full"));
+    }
 }
 
 #[test]
