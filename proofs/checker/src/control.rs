@@ -8,6 +8,7 @@ use super::{Cut, Options, memory};
 
 /// The bounds of a search, and how far it is.
 pub(super) struct Control {
+    /// The options, with the number of workers that this process really starts.
     pub(super) options: Options,
     /// Distinct states so far: those of this process, and those of the others.
     distinct: AtomicU64,
@@ -31,7 +32,10 @@ pub(super) struct Control {
 
 impl Control {
     pub(super) fn new(options: Options) -> Self {
-        let workers = options.workers.min(memory::room_for_workers());
+        let workers = match &options.hosts {
+            Some(hosts) => hosts.workers,
+            None => options.workers.clamp(1, memory::room_for_workers()),
+        };
         Self {
             options: Options { workers, ..options },
             distinct: AtomicU64::new(0),
@@ -53,11 +57,6 @@ impl Control {
         let (max_depth, interrupt) = (Some(depth), Arc::clone(interrupt));
         let options = Options { workers: 1, keep_going: true, ..Options::default() };
         Self::new(Options { max_depth, symmetry, interrupt, ..options })
-    }
-
-    /// The number of workers in this process.
-    pub(super) fn workers(&self) -> usize {
-        self.options.hosts.as_ref().map_or(self.options.workers.max(1), |hosts| hosts.workers)
     }
 
     /// Returns whether a worker, and the shard of its number, belong to another process.

@@ -29,6 +29,16 @@ fn start(folder: &Path, args: &str, process: usize) -> Child {
     command.spawn().expect("the binary runs")
 }
 
+/// Starts a search of hours on `N` processes, and gives them time to meet.
+fn long_search<const N: usize>(name: &str) -> [Child; N] {
+    let folder = folder(name);
+    hosts(&folder, N);
+    let args = "two-phase-commit --set managers=15 --safety --workers 1";
+    let all = std::array::from_fn(|process| start(&folder, args, process));
+    sleep(Duration::from_secs(6));
+    all
+}
+
 /// Waits until a process ends by itself: half a minute, and not for ever.
 fn end(child: Child) -> Output {
     ended_within(35, child, "a process of a search")
@@ -79,12 +89,7 @@ fn several_processes_find_what_one_finds() {
 
 #[test]
 fn a_process_that_is_killed_ends_the_search() {
-    let folder = folder("hosts-killed");
-    hosts(&folder, 3);
-    let args = "two-phase-commit --set managers=15 --safety --workers 1";
-    let [first, mut killed, last] = [0, 1, 2].map(|process| start(&folder, args, process));
-    // By now they have met.
-    sleep(Duration::from_secs(6));
+    let [first, mut killed, last] = long_search("hosts-killed");
     killed.kill().expect("it runs");
     killed.wait().expect("it is a child");
     for other in [first, last].map(end) {
@@ -97,12 +102,7 @@ fn a_process_that_is_killed_ends_the_search() {
 
 #[test]
 fn a_signal_to_another_process_interrupts_the_first() {
-    let folder = folder("hosts-signal");
-    hosts(&folder, 2);
-    let args = "two-phase-commit --set managers=15 --safety --workers 1";
-    let all = [0, 1].map(|process| start(&folder, args, process));
-    // By now they have met.
-    sleep(Duration::from_secs(6));
+    let all = long_search("hosts-signal");
     assert!(Command::new("kill").arg(all[1].id().to_string()).status().unwrap().success());
     assert_eq!(all.map(|process| exit(&end(process))), [Exit::Interrupted as i32; 2]);
 }

@@ -134,7 +134,7 @@ pub(super) fn wait_for_the_end() -> ! {
 /// Runs on threads of this process alone.
 pub(super) fn alone(workers: usize) -> (Vec<AllocatorBuilder>, Box<dyn Any + Send>) {
     let config = match workers {
-        0 | 1 => CommunicationConfig::Thread,
+        1 => CommunicationConfig::Thread,
         workers => CommunicationConfig::Process(workers),
     };
     config.try_build().expect("threads of one process need no network")

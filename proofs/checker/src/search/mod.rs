@@ -77,8 +77,8 @@ impl<M: Model<State: Plain>> Search<M> {
 impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Explore for Search<M> {
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found> {
         let shared = Arc::clone(control);
-        let visited = Arc::new(Visited::new(control.workers()));
-        let queues = Arc::new(Queues::new(control.workers()));
+        let visited = Arc::new(Visited::new(control.options.workers));
+        let queues = Arc::new(Queues::new(control.options.workers));
         let worker = move |index, peers| -> Box<dyn Work> {
             Box::new(Worker {
                 search: Arc::clone(&self),
