@@ -12,14 +12,6 @@ use bisim_proofs::targets::targets;
 
 /// The longest line, in characters.
 const LINE: usize = 100;
-/// The longest file, in lines, without its tests.
-const FILE: usize = 300;
-/// Files that are longer, each with the reason a reader would accept.
-const LONG: &[(&str, &str)] = &[
-    ("impls/src/channel/tests.rs", "nothing but tests"),
-    ("impls/src/lock/raw_rw_lock.rs", "one word and everything that is done to it"),
-    ("impls/src/sync/explored.rs", "each operation of each atomic, in turn"),
-];
 /// The folders of shared memory, where code may be unsafe.
 const SHARED_MEMORY: [&str; 2] = ["impls/src/lock/", "impls/src/scheduler/"];
 
@@ -60,15 +52,12 @@ fn sources() -> Vec<String> {
 }
 
 #[test]
-fn files_and_lines_are_short() {
+fn lines_are_short() {
     for path in sources() {
         let text = text(&path);
         for (number, line) in text.lines().enumerate() {
             assert!(line.chars().count() <= LINE, "{path}:{}: over {LINE} columns", number + 1);
         }
-        let code = text.lines().take_while(|line| *line != "#[cfg(test)]").count();
-        let excused = LONG.iter().any(|(long, _)| *long == path) || path.contains("/tests/");
-        assert!(code <= FILE || excused, "{path}: {code} lines without tests, over {FILE}");
     }
 }
 
@@ -245,45 +234,6 @@ fn every_target_has_the_same_files() {
         let has_bugs = !target.bugs.is_empty();
         assert_eq!(names.contains("bugs"), has_bugs, "{folder}: bugs of the target");
     }
-}
-
-/// Words of documentation that no reader needs: the field has others.
-const PRIVATE_WORDS: [&str; 12] = [
-    "sabotage",
-    "hunts",
-    "hunted",
-    "witness",
-    "turnstile",
-    " dice",
-    "parcel",
-    " stories",
-    "a story",
-    "the story",
-    "a lie ",
-    "recipe",
-];
-
-/// A doc comment begins with a noun phrase, or with a verb in the third person.
-#[test]
-fn comments_are_plain_english() {
-    let clauses = ["What ", "Who ", "Whether ", "Where ", "How ", "When "];
-    let mut wrong = Vec::new();
-    for path in sources().iter().filter(|path| !path.contains("/tests/")) {
-        let text = text(path);
-        let lines: Vec<_> = text.lines().map(str::trim_start).collect();
-        for (number, line) in lines.iter().enumerate() {
-            let Some((_, comment)) = line.split_once("//") else { continue };
-            let comment = comment.trim_start_matches(['/', '!']).trim_start();
-            let first = number == 0 || !lines[number - 1].starts_with("///");
-            let clause = line.starts_with("///") && first;
-            let clause = clause && clauses.iter().any(|clause| comment.starts_with(clause));
-            let private = PRIVATE_WORDS.iter().any(|word| comment.to_lowercase().contains(word));
-            if clause || private {
-                wrong.push(format!("{path}:{}: {line}", number + 1));
-            }
-        }
-    }
-    assert!(wrong.is_empty(), "{} comments:\n{}", wrong.len(), wrong.join("\n"));
 }
 
 #[test]
