@@ -3,9 +3,12 @@
 mod bugs;
 mod exercise;
 mod explorer;
+mod files;
+mod history;
 mod hosts;
 mod output;
 mod pages;
+mod scopes;
 mod signals;
 
 use std::io::Read;

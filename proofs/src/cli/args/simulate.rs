@@ -1,0 +1,40 @@
+//! The arguments of `bisim simulate`.
+
+use std::path::PathBuf;
+
+use clap::Args as ClapArgs;
+
+use crate::simulation::{Healed, LINES, PATIENCE, SECOND};
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct SimulateArgs {
+    /// The protocol.
+    pub(crate) protocol: String,
+    /// The first seed [default: 0].
+    #[arg(long, value_name = "S")]
+    pub(crate) seed: Option<u64>,
+    /// The number of seeds, counted upwards [default: 1 with --seed, else 100].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) seeds: Option<u64>,
+    /// The nodes of the cluster.
+    #[arg(long, default_value_t = 5, value_name = "N",
+          value_parser = clap::value_parser!(u32).range(1..=15))]
+    pub(crate) nodes: u32,
+    /// The virtual seconds within which every user must be served after the cluster is healed.
+    #[arg(long, default_value_t = PATIENCE / SECOND, value_name = "SECONDS",
+          value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
+    pub(crate) patience: u64,
+    /// The links of the second phase: those of a majority, or all nodes in a chain or a star, whose
+    /// members hear each other only in part.
+    #[arg(long, value_enum, default_value = "majority")]
+    pub(crate) healed: Healed,
+    /// The number of events that are printed of a failed run, the last ones.
+    #[arg(long, default_value_t = LINES, value_name = "N")]
+    pub(crate) lines: usize,
+    /// Write a page that shows the runs, to be opened in a browser.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) html: Option<PathBuf>,
+    /// Print one JSON object.
+    #[arg(long)]
+    pub(crate) json: bool,
+}

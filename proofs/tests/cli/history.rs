@@ -1,0 +1,1 @@
+//! `bisim history` on files that other programs write.

@@ -1,0 +1,1 @@
+//! `bisim check` with named scopes and with random walks.
