@@ -7,6 +7,7 @@ mod logs;
 mod models;
 mod protocols;
 mod refinement;
+mod released;
 mod targets;
 mod threads;
 mod tidy;

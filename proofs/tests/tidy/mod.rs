@@ -27,6 +27,9 @@ fn files(folder: &str, ending: &str) -> Vec<String> {
         for item in fs::read_dir(&folder).expect("the folder can be read") {
             let path = item.expect("the item can be read").path();
             let name = path.file_name().and_then(|name| name.to_str()).expect("names are UTF-8");
+            if path.is_symlink() {
+                continue;
+            }
             if path.is_dir() && name != "target" && !name.starts_with('.') && name != "out" {
                 folders.push(path);
             } else if name.ends_with(ending) {
