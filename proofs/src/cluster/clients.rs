@@ -7,7 +7,7 @@ use bisim::protocol::{NodeId, Protocol};
 use bisim::store::{Calls, Message, Operation, Request, Server, Store, Timer, Txn};
 use proptest::strategy::Strategy;
 
-use super::{Checked, Cluster, ClusterAction, ClusterState, Network, Role, Shared, Site, scope};
+use super::{Checked, Cluster, ClusterAction, Network, Role, Site, scope};
 
 scope! {
     /// The bounds of a cluster whose nodes have users.
@@ -99,51 +99,10 @@ impl Bounds {
     }
 }
 
-impl<C, S, N> Cluster<Role<C, S>, N>
-where
-    C: Checked,
-    S: Checked + Protocol<Message = C::Message>,
-    N: Network<C::Message>,
-{
-    /// So many clients with the requests of their users, and a server as the last node.
-    pub fn of_clients(
-        clients: u32,
-        client: impl Fn(u32) -> C,
-        server: S,
-        network: N,
-        requests: impl Fn(u32) -> Vec<C::Request>,
-    ) -> Self {
-        let nodes = (0..clients).map(|id| Role::Client(client(id))).chain([Role::Server(server)]);
-        let requests = (0..clients).flat_map(|id| {
-            requests(id).into_iter().map(move |request| (NodeId(id), Role::Client(request)))
-        });
-        Self::new(nodes.collect(), network).with_requests(requests.collect())
-    }
-}
-
 /// A client of a store that keeps a lease alive.
 pub trait Leaseholder: Checked + Protocol<Message = Message, Timer = Timer> {
     /// Its requests to the store.
     fn calls(&self) -> &Calls;
-}
-
-impl<C: Checked, S: Checked + Protocol<Message = C::Message>, N> ClusterState<Role<C, S>, N> {
-    /// The server, which is the last node.
-    pub fn server(&self) -> &Site<Role<C, S>> {
-        self.sites.last().expect("there is a server")
-    }
-
-    /// The clients, as far as they run.
-    pub fn clients(&self) -> impl Iterator<Item = Option<&C>> {
-        self.sites[..self.sites.len() - 1].iter().map(|site| Self::client(site))
-    }
-
-    fn client(site: &Shared<Site<Role<C, S>>>) -> Option<&C> {
-        match &site.node {
-            Some(Role::Client(client)) => Some(client),
-            _ => None,
-        }
-    }
 }
 
 /// The node `id` of so many clients and their store, which is the last node.

@@ -51,6 +51,7 @@ pub trait Scope: Copy + Debug + Serialize + DeserializeOwned + Send + Sync + 'st
 
 /// The struct of some bounds. Each line is a field, and a [`Parameter`] of this kind with its text,
 /// range and presets. Methods of [`Scope`] may follow.
+#[macro_export]
 macro_rules! scope {
     ($(#[$doc:meta])* $name:ident {
         $($field:ident: $kind:ident($text:literal, $($rest:expr),+),)+
@@ -58,12 +59,12 @@ macro_rules! scope {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
         pub struct $name {
-            $(#[doc = $text] pub $field: $crate::cluster::scope!(@ $kind),)+
+            $(#[doc = $text] pub $field: $crate::scope!(@ $kind),)+
         }
 
         impl $crate::cluster::Scope for $name {
-            const PARAMETERS: &'static [bisim_models::common::Parameter] = &[
-                $(bisim_models::common::Parameter::$kind(stringify!($field), $text, $($rest),+),)+
+            const PARAMETERS: &'static [$crate::spec::Parameter] = &[
+                $($crate::spec::Parameter::$kind(stringify!($field), $text, $($rest),+),)+
             ];
 
             $($methods)*
@@ -72,5 +73,3 @@ macro_rules! scope {
     (@ flag) => { bool };
     (@ $number:ident) => { u32 };
 }
-
-pub(crate) use scope;

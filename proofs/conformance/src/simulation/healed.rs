@@ -1,7 +1,8 @@
 //! The links that work in the second phase of a simulation.
 
 /// The cluster of the second phase.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
 pub enum Healed {
     /// A majority is healed, and the rest is broken for good. This is what a cluster must survive.
     #[default]

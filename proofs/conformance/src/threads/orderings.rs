@@ -19,7 +19,7 @@ pub struct Ordered(Site);
 /// The files whose orderings are weakened, as they are compiled.
 macro_rules! sources {
     ($($file:literal)*) => {
-        &[$(($file, include_str!(concat!("../../../impls/src/", $file)))),*]
+        &[$(($file, include_str!(concat!("../../../../impls/src/", $file)))),*]
     };
 }
 

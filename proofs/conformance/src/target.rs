@@ -4,7 +4,7 @@ use std::sync::atomic::AtomicBool;
 
 use bisim_models::common::Spec;
 
-use super::{Bug, Conformance, Deferred, Evidence, TargetModel, stale};
+use crate::evidence::{Bug, Conformance, Deferred, Evidence, TargetModel, stale};
 use crate::report::{Replayed, TraceError, TraceFile};
 use crate::simulation::{Simulation, Summary};
 

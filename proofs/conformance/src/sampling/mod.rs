@@ -7,9 +7,11 @@
 //! recorded is taken on the model, and the model must end in the image of the implementation's
 //! state. A schedule that fails shrinks to a short one. The seed decides everything.
 
+mod evidence;
 mod run;
 mod walk;
 
+pub use evidence::{Schedules, schedules};
 pub use run::{Choice, Failed, Sampled, Sampling, sample};
 pub use walk::Walk;
 

@@ -144,6 +144,11 @@ impl<M> Bag<M> {
     pub fn under_way(&self) -> &[Envelope<M>] {
         &self.0
     }
+
+    /// Drops every message for which `keeps` is false.
+    pub fn keep_only(&mut self, keeps: impl Fn(&Envelope<M>) -> bool) {
+        self.0.retain(keeps);
+    }
 }
 
 impl<M: Value + Ord> Network<M> for Bag<M> {
@@ -218,76 +223,5 @@ impl<M: Value + Ord> Network<M> for RememberedBag<M> {
 impl<M: Value + Ord> Remembers<M> for RememberedBag<M> {
     fn sent(&self) -> &SentSet<M> {
         &self.sent
-    }
-}
-
-/// A note of a message that was sent, for maps: a message of the model, or a part of it.
-pub trait Note<M>: Value + Ord {
-    /// The notes of a message; none if the map needs nothing of it.
-    fn of(envelope: &Envelope<M>) -> impl IntoIterator<Item = Self>;
-}
-
-/// For a model without messages.
-impl<M> Note<M> for () {
-    fn of(_: &Envelope<M>) -> impl IntoIterator<Item = ()> {
-        []
-    }
-}
-
-/// A [`Bag`] that also keeps a note of each message ever sent. Unlike a [`RememberedBag`], it
-/// forgets what the map does not need, so that there are fewer states.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[serde(bound(
-    serialize = "M: Serialize, T: Clone + Serialize",
-    deserialize = "M: Deserialize<'de>, T: Ord + Deserialize<'de>"
-))]
-pub struct NotedBag<M, T> {
-    under_way: Bag<M>,
-    sent: SortedSet<T>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    without_notes: bool,
-}
-
-impl<M, T> NotedBag<M, T> {
-    /// The notes of all messages ever sent.
-    pub fn sent(&self) -> &SortedSet<T> {
-        &self.sent
-    }
-
-    /// The messages under way, in order; one that is under way twice is there twice.
-    pub fn under_way(&self) -> &[Envelope<M>] {
-        self.under_way.under_way()
-    }
-
-    /// A bag that keeps notes only if the map needs them.
-    pub fn noting(notes: bool) -> Self {
-        Self { without_notes: !notes, ..Self::default() }
-    }
-}
-
-impl<M, T> Default for NotedBag<M, T> {
-    fn default() -> Self {
-        Self { under_way: Bag::default(), sent: SortedSet::EMPTY, without_notes: false }
-    }
-}
-
-impl<M: Value + Ord, T: Note<M>> Network<M> for NotedBag<M, T> {
-    fn send(&mut self, envelope: Envelope<M>) {
-        if !self.without_notes {
-            T::of(&envelope).into_iter().for_each(|note| _ = self.sent.insert(note));
-        }
-        self.under_way.send(envelope);
-    }
-
-    fn offer(&self, moves: &mut Vec<Move<M>>) {
-        self.under_way.offer(moves);
-    }
-
-    fn make(&mut self, of: &Move<M>) -> Result<Option<Envelope<M>>, NoSuchMessage> {
-        self.under_way.make(of)
-    }
-
-    fn retain(&mut self, keeps: impl Fn(&Envelope<M>) -> bool) {
-        self.under_way.0.retain(keeps);
     }
 }

@@ -1,14 +1,11 @@
-//! The evidence on a target, without its types, as the commands run and print it. The targets
-//! themselves are listed in `targets`.
+//! The evidence on a target, without its types, as the commands run and print it.
 
 mod bug;
 mod conformance;
 mod explored;
-mod target;
 
 pub use bisim_checker::report::{CheckReport, PropertyInfo, PropertyReport};
 pub use bisim_checker::{Instance, TargetModel, breaks, params_of, replay_path, stale, verdict_of};
 pub use bug::{Bug, BugOptions, Deferred, Fate, Known, Mutant, Seeded, deferred, known};
 pub use conformance::{ConformOptions, ConformReport, Conformance, Evidence, Figure};
 pub use explored::{MutatedModel, explored, explored_at};
-pub use target::{Simulate, Target};

@@ -4,13 +4,14 @@ use bisim::protocol::{NodeId, Protocol};
 use bisim_models::common::{Model, Spec};
 use proptest::strategy::Strategy;
 
-use super::{
+use crate::cluster::{
     Checked, Cluster, ClusterAction, ClusterState, Move, Network, NodeMutation, NodeRefinement,
-    Schedules, Scope, Site, Transition,
+    Scope, Site, Transition,
 };
-use crate::evidence::{ConformOptions, Mutant, Target};
+use crate::evidence::{ConformOptions, Mutant};
 use crate::refinement::{Edges, Exception, Failure, LabelledEnd, Refinement};
-use crate::sampling::Scheduled;
+use crate::sampling::{Scheduled, Schedules};
+use crate::target::Target;
 
 /// The map from clusters of shipped nodes to their model, and what is explored.
 pub trait NodeMapping: Sized + Send + Sync + 'static {
@@ -18,8 +19,7 @@ pub trait NodeMapping: Sized + Send + Sync + 'static {
     type Node: Checked;
     /// The model.
     type Model: Spec;
-    /// The network between the nodes. A [`NotedBag`](super::NotedBag) keeps the messages that the
-    /// map needs.
+    /// The network between the nodes. It keeps the messages that the map needs.
     type Network: Network<<Self::Node as Protocol>::Message> + Sync;
     /// The bounds of a cluster.
     type Scope: Scope;

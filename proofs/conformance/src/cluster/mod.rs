@@ -6,14 +6,12 @@
 //! becomes durable, which message arrives, when a timer fires and which node crashes; nothing else.
 //! The driver holds back a message that waits for a write. A crash loses the message and the write.
 
-mod clients;
-mod evidence;
 mod links;
 mod local;
 mod memo;
 mod mutation;
 mod network;
-mod nodes;
+mod refinement;
 mod role;
 mod run;
 mod scope;
@@ -26,19 +24,14 @@ use stateright::Property;
 
 use memo::Memo;
 
-pub use clients::{Bounds, Leaseholder, client_or_store, small, store_of, txn_in};
-pub use evidence::{NodeRefinement, Schedules, schedules};
 pub use links::{Links, OnLink};
 pub use mutation::{ChangeEffects, NodeMutation};
 pub(crate) use mutation::{Reaction, handle, write};
-pub use network::{
-    Bag, Envelope, Move, Network, NoSuchMessage, Note, NotedBag, RememberedBag, Remembers, SentSet,
-};
-pub use nodes::{ActionOf, NodeMapping, Nodes, NodesOf, StateOf, kind_of, kinds};
+pub use network::{Bag, Envelope, Move, Network, NoSuchMessage, RememberedBag, Remembers, SentSet};
+pub use refinement::NodeRefinement;
 pub use role::Role;
 pub use run::Transition;
 pub use scope::Scope;
-pub(crate) use scope::scope;
 pub use shared::Shared;
 pub use state::{Before, ClusterAction, ClusterState, Pending, Site};
 

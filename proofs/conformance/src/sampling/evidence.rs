@@ -1,70 +1,24 @@
-//! The evidence of a message-passing protocol, the same for every protocol whose shipped nodes run
-//! in a [`Cluster`](super::Cluster): every step within small bounds, and random schedules.
+//! Random schedules as the evidence of a target, and as the check that kills a mutant.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use bisim_models::common::{Parameter, Params, Spec};
+use bisim_models::common::Spec;
 
-use super::{Checked, NodeMutation, Scope};
+use super::{Failed, Sampled, Sampling, Scheduled, sample};
 use crate::checker::Verdict;
+use crate::cluster::{NodeMutation, Scope};
 use crate::evidence::{
     BugOptions, ConformOptions, ConformReport, Conformance, Evidence, Fate, Mutant, Seeded,
 };
-use crate::refinement::{BoundedRefinement, Claim, Failure, Refinement, replayed};
+use crate::refinement::{Claim, Failure, replayed};
 use crate::report::{Replayed, TraceError, TraceFile};
-use crate::sampling::{Failed, Sampled, Sampling, Scheduled, sample};
-
-/// A cluster of shipped nodes within some bounds, which refines its model.
-pub trait NodeRefinement: Refinement {
-    /// The nodes.
-    type Node: Checked;
-    /// The bounds.
-    type Scope: Scope;
-
-    /// The cluster within these bounds, of the shipped nodes or of nodes with a bug.
-    fn new(scope: Self::Scope, bug: Option<NodeMutation<Self::Node>>) -> Self;
-
-    /// The same for an exhaustive search: see [`Cluster::memoized`](super::Cluster::memoized).
-    #[must_use]
-    fn memoized(self) -> Self;
-
-    /// The bounds.
-    fn scope(&self) -> &Self::Scope;
-
-    /// The bounds within which every step is checked.
-    fn bounds(options: &ConformOptions) -> Vec<Self::Scope>;
-}
 
 /// The length of the longest schedule, in choices.
 const LONGEST: usize = 500;
 
 /// The number of schedules within which a bug must show.
 const CASES: u32 = 20_000;
-
-impl<I: NodeRefinement> BoundedRefinement for I {
-    type Bug = NodeMutation<I::Node>;
-
-    const TARGET: &'static str = I::Abstract::NAME;
-    const SYSTEM: &'static str = "nodes";
-    const PARAMETERS: &'static [Parameter] = I::Scope::PARAMETERS;
-
-    fn within(params: &Params, bug: Option<Self::Bug>) -> Option<Self> {
-        Some(I::new(I::Scope::from_params(params)?, bug))
-    }
-
-    fn for_search(self) -> Self {
-        self.memoized()
-    }
-
-    fn bounds(options: &ConformOptions) -> Vec<Params> {
-        <I as NodeRefinement>::bounds(options).iter().map(Scope::params).collect()
-    }
-
-    fn describe(params: &Params) -> String {
-        I::Scope::from_params(params).map(|scope| scope.describe()).unwrap_or_default()
-    }
-}
 
 /// The shipped nodes, or nodes with a bug, on random schedules.
 pub struct Schedules<I: Scheduled>(Option<NodeMutation<I::Node>>, PhantomData<fn() -> I>);

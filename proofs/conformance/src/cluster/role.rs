@@ -5,6 +5,8 @@ use std::marker::PhantomData;
 use bisim::protocol::{Event, NodeId, Out, Protocol, WriteId};
 use serde::{Deserialize, Serialize};
 
+use super::{Checked, Cluster, ClusterState, Network, Shared, Site};
+
 /// A client or a server: two protocols that exchange the same messages. Their records, requests,
 /// timers and steps are told apart in the same way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -118,6 +120,47 @@ impl<C: Protocol, S: Protocol<Message = C::Message>> Protocol for Role<C, S> {
                 let Some(event) = event_of!(Server, 1, event) else { return };
                 node.handle(event, &mut ServerOut::<C, O>(out, PhantomData));
             }
+        }
+    }
+}
+
+impl<C, S, N> Cluster<Role<C, S>, N>
+where
+    C: Checked,
+    S: Checked + Protocol<Message = C::Message>,
+    N: Network<C::Message>,
+{
+    /// So many clients with the requests of their users, and a server as the last node.
+    pub fn of_clients(
+        clients: u32,
+        client: impl Fn(u32) -> C,
+        server: S,
+        network: N,
+        requests: impl Fn(u32) -> Vec<C::Request>,
+    ) -> Self {
+        let nodes = (0..clients).map(|id| Role::Client(client(id))).chain([Role::Server(server)]);
+        let requests = (0..clients).flat_map(|id| {
+            requests(id).into_iter().map(move |request| (NodeId(id), Role::Client(request)))
+        });
+        Self::new(nodes.collect(), network).with_requests(requests.collect())
+    }
+}
+
+impl<C: Checked, S: Checked + Protocol<Message = C::Message>, N> ClusterState<Role<C, S>, N> {
+    /// The server, which is the last node.
+    pub fn server(&self) -> &Site<Role<C, S>> {
+        self.sites.last().expect("there is a server")
+    }
+
+    /// The clients, as far as they run.
+    pub fn clients(&self) -> impl Iterator<Item = Option<&C>> {
+        self.sites[..self.sites.len() - 1].iter().map(|site| Self::client(site))
+    }
+
+    fn client(site: &Shared<Site<Role<C, S>>>) -> Option<&C> {
+        match &site.node {
+            Some(Role::Client(client)) => Some(client),
+            _ => None,
         }
     }
 }

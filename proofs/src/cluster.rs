@@ -1,0 +1,12 @@
+//! Clusters of protocol nodes: [`bisim_conformance::cluster`], with the traits that the targets
+//! implement for types of other crates. The orphan rule keeps those traits in this crate.
+
+mod clients;
+mod noted;
+
+pub use bisim_conformance::cluster::*;
+pub use bisim_conformance::nodes::*;
+pub use bisim_conformance::sampling::{Schedules, schedules};
+pub(crate) use bisim_conformance::scope;
+pub use clients::{Bounds, Leaseholder, client_or_store, small, store_of, txn_in};
+pub use noted::{Note, NotedBag};
