@@ -21,6 +21,9 @@ impl Cases<'_> {
     /// Runs cases until one fails or the run is interrupted. Returns the smallest case that fails.
     /// `run` is also told whether the case belongs to the sample; after a failure it is given
     /// smaller cases, which do not.
+    ///
+    /// # Panics
+    /// If the strategy cannot generate a case: a run without cases must not pass.
     pub(crate) fn failing<S: Strategy>(
         &self,
         strategy: &S,
@@ -36,7 +39,9 @@ impl Cases<'_> {
             }
             // Each case has a generator of its own, as in proptest's own loop.
             *runner.rng() = runner.new_rng();
-            let mut case = strategy.new_tree(&mut runner).ok()?;
+            let mut case = strategy.new_tree(&mut runner).unwrap_or_else(|why| {
+                panic!("the strategy cannot generate a case ({why}): loosen its filter")
+            });
             if run(case.current(), true).is_err() {
                 self.shrink(&mut case, |smaller| run(smaller, false).is_err());
                 return Some(case.current());
@@ -59,6 +64,28 @@ impl Cases<'_> {
     }
 }
 
+/// Removes the steps without which a run still fails: halves first, then ever smaller pieces, down
+/// to single steps. `failing` runs some steps, and returns those that it took if the run fails.
+pub(crate) fn minimize<A: Clone>(
+    steps: Vec<A>,
+    mut failing: impl FnMut(Vec<A>) -> Option<Vec<A>>,
+) -> Vec<A> {
+    let (mut best, mut piece) = (steps, usize::MAX);
+    while piece > 1 {
+        piece = piece.min(best.len()).div_ceil(2);
+        let mut start = 0;
+        while start < best.len() {
+            let mut fewer = best.clone();
+            fewer.drain(start..best.len().min(start + piece));
+            match failing(fewer) {
+                Some(fewer) => best = fewer,
+                None => start += piece,
+            }
+        }
+    }
+    best
+}
+
 #[cfg(test)]
 mod tests {
     use std::cell::Cell;
@@ -67,6 +94,13 @@ mod tests {
     use proptest::strategy::Strategy as _;
 
     use super::Cases;
+
+    #[test]
+    #[should_panic(expected = "cannot generate a case")]
+    fn a_strategy_without_cases_does_not_pass() {
+        let cases = Cases { seed: 1, number: 1, shrinks: 0, interrupt: &AtomicBool::new(false) };
+        cases.failing(&(0..9_u8).prop_filter("too small", |case| *case > 9), |_, _| Ok(()));
+    }
 
     #[test]
     fn an_interrupt_ends_the_run_at_once() {

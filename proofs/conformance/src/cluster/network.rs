@@ -1,7 +1,7 @@
 //! Networks: the fate of a message that was sent.
 
 use bisim::protocol::NodeId;
-use bisim_models::common::{SortedSet, Value};
+use bisim_models::common::Value;
 use serde::{Deserialize, Serialize};
 
 use super::Shared;

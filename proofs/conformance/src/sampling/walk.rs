@@ -3,6 +3,7 @@
 use bisim_models::common::{Expectation, Spec};
 use stateright::{Model, Property};
 
+use crate::cases::minimize;
 use crate::checker::Path;
 use crate::refinement::{
     AbstractState, ConcreteAction, ConcreteState, Divergence, Failure, Refinement, check_edge,
@@ -104,26 +105,12 @@ pub(super) fn divergence<R: Refinement>(
     Some(Divergence { failure, explanation, path: Some(path), cycle: Vec::new() })
 }
 
-/// Leaves out of a failing path all actions without which it still fails: halves first, then ever
-/// smaller pieces, down to single actions.
+/// Leaves out of a failing path all actions without which it still fails.
 pub(super) fn shortest<R: Refinement>(
     refinement: &R,
     actions: Vec<ConcreteAction<R>>,
 ) -> Vec<ConcreteAction<R>> {
-    let (mut best, mut piece) = (actions, usize::MAX);
-    while piece > 1 {
-        piece = piece.min(best.len()).div_ceil(2);
-        let mut start = 0;
-        while start < best.len() {
-            let mut fewer = best.clone();
-            fewer.drain(start..best.len().min(start + piece));
-            match failing(refinement, fewer) {
-                Some(fewer) => best = fewer,
-                None => start += piece,
-            }
-        }
-    }
-    best
+    minimize(actions, |fewer| failing(refinement, fewer))
 }
 
 /// Takes the possible ones of these actions. Returns them if the path fails in the end.
