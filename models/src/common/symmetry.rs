@@ -5,9 +5,6 @@ use std::sync::Arc;
 
 /// The processes of a model that could take each other's names: of all states that differ in these
 /// names only, a search needs to explore one.
-///
-/// A state may say something of each process, but nothing of two of them: it does not say that one
-/// has voted for the other, for example.
 pub struct Symmetry<S> {
     /// The number of these processes.
     pub processes: usize,
@@ -18,6 +15,9 @@ pub struct Symmetry<S> {
 
 impl<S: 'static> Symmetry<S> {
     /// Processes that are equal. `facts` is all that a state says of one of them, without its name.
+    ///
+    /// A state may say something of each process, but nothing of two of them: it does not say that
+    /// one has voted for the other, for example.
     pub fn new<F: Ord + 'static>(
         processes: usize,
         facts: fn(&S, usize) -> F,
@@ -28,6 +28,16 @@ impl<S: 'static> Symmetry<S> {
             order.sort_by_cached_key(|process| facts(state, *process));
             rename(state, &order)
         };
+        Self::with_representative(processes, rename, representative)
+    }
+
+    /// Processes that are equal, with any function that picks the representative of a state. States
+    /// with one representative must be bisimilar, and agree in every property.
+    pub fn with_representative(
+        processes: usize,
+        rename: fn(&S, &[usize]) -> S,
+        representative: impl Fn(&S) -> S + Send + Sync + 'static,
+    ) -> Self {
         Self { processes, rename, representative: Arc::new(representative) }
     }
 
