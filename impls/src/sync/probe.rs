@@ -208,3 +208,16 @@ fn rest(asleep: usize) {
         "lost wake-up: every thread that has not ended sleeps, and no thread will wake it"
     );
 }
+
+macro_rules! sources {
+    ($($file:literal)*) => {
+        &[$(($file, include_str!(concat!("../", $file)))),*]
+    };
+}
+
+/// The files whose orderings are weakened, each with its text, from which a [`Site`] gets its name.
+pub const SOURCES: &[(&str, &str)] = sources! {
+    "channel/waiter.rs" "counter/bounded.rs" "lock/eventcount.rs" "lock/raw_mutex.rs"
+    "lock/raw_rw_lock.rs" "lock/semaphore.rs" "lock/ticket_lock.rs" "lock/wait_group.rs"
+    "scheduler/deque.rs" "scheduler/sleep.rs"
+};
