@@ -4,7 +4,7 @@ use std::io;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::server::{Process, Server, read};
+use crate::server::{Process, Server, is_installed, read};
 use bisim::store::{Bytes, KeyValue, Keys, Operation, Put, Request};
 use bisim_client::{Error, Etcd, Lock};
 use tokio::time::{sleep, timeout};
@@ -53,6 +53,9 @@ async fn one_client_at_a_time_holds_the_lock() {
 
 #[tokio::test]
 async fn the_lock_and_that_of_etcdctl_exclude_each_other() {
+    if !is_installed("etcdctl", "etcd-client") {
+        return;
+    }
     let Some((server, etcd)) = Server::start().await else { return };
     let etcdctl = |arguments: &[&str]| {
         let mut command = Command::new("etcdctl");
@@ -61,9 +64,7 @@ async fn the_lock_and_that_of_etcdctl_exclude_each_other() {
     };
     // It holds the lock until there is a key `end`.
     let wait = "while end=$(etcdctl get end) && [ -z \"$end\" ]; do sleep 0.05; done";
-    let Ok(mut other) = etcdctl(&["lock", "lock", "--", "sh", "-c", wait]) else {
-        return eprintln!("skipped: there is no etcdctl (package etcd-client) on the PATH");
-    };
+    let mut other = etcdctl(&["lock", "lock", "--", "sh", "-c", wait]).unwrap();
     until_queue_has(&etcd, 1).await;
     let (lock, connection) = (Lock::new(&etcd, "lock", 10), etcd.clone());
     let acquired = tokio::spawn(async move {

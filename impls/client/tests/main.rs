@@ -1,4 +1,5 @@
-//! Tests on real etcd servers, which they start. Without one on the PATH they are skipped.
+//! Tests on real etcd servers, which they start. Without one on the PATH they are skipped; with
+//! `CI=true` they fail.
 
 #![expect(clippy::unwrap_used, reason = "a test may panic")]
 
@@ -9,4 +10,5 @@ mod examples;
 mod faults;
 mod lock;
 mod queue;
+mod released;
 mod server;

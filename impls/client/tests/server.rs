@@ -1,10 +1,10 @@
 //! The etcd servers of one test, with an empty store.
 
-use std::io;
 use std::net::TcpListener;
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
+use std::{env, io};
 
 use bisim::store::{Answer, KeyValue, Keys, Range};
 use bisim_client::Etcd;
@@ -12,6 +12,18 @@ use tokio::time::sleep;
 
 /// The longest time until new servers answer.
 const START: Duration = Duration::from_secs(30);
+
+/// Returns whether a program is on the PATH. With `CI=true` a missing one fails the test.
+pub(crate) fn is_installed(program: &str, package: &str) -> bool {
+    let path = env::var_os("PATH").unwrap_or_default();
+    let found = env::split_paths(&path).any(|folder| folder.join(program).is_file());
+    if !found {
+        let why = format!("there is no {program} on the PATH: install the package {package}");
+        assert!(!env::var("CI").is_ok_and(|value| value == "true"), "{why}");
+        eprintln!("skipped: {why}");
+    }
+    found
+}
 
 /// A process that does not outlive its test.
 pub(crate) struct Process(pub(crate) Child);
@@ -40,16 +52,12 @@ impl Server {
 
     /// Starts a cluster of so many servers.
     pub(crate) async fn cluster(size: usize) -> Option<(Vec<Self>, Etcd)> {
+        if !is_installed("etcd", "etcd-server") {
+            return None;
+        }
         let began = Instant::now();
         loop {
-            let mut servers = match Self::spawn(size) {
-                Ok(servers) => servers,
-                Err(why) if why.kind() == io::ErrorKind::NotFound => {
-                    eprintln!("skipped: there is no etcd (package etcd-server) on the PATH");
-                    return None;
-                }
-                Err(why) => panic!("etcd does not start: {why}"),
-            };
+            let mut servers = Self::spawn(size).expect("etcd starts");
             // One ends at once if another process has taken one of its ports meanwhile.
             while servers.iter_mut().all(|server| server.process.0.try_wait().unwrap().is_none()) {
                 let endpoints = servers.iter().map(|server| &server.endpoint);
@@ -79,7 +87,7 @@ impl Server {
     fn member(endpoint: &str, peer: &str, cluster: &str) -> io::Result<Self> {
         // Memory, where there is some, since a disk takes most of the time.
         let memory = PathBuf::from("/dev/shm");
-        let parent = if memory.is_dir() { memory } else { std::env::temp_dir() };
+        let parent = if memory.is_dir() { memory } else { env::temp_dir() };
         let folder = parent.join(format!("bisim-etcd-{}", name(peer)));
         let mut command = Command::new("etcd");
         command

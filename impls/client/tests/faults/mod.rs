@@ -2,7 +2,7 @@
 //! lock stands still for longer than its lease.
 //!
 //! The long form takes 5 minutes:
-//! `cargo test -p bisim-client faults::five_minutes -- --ignored --nocapture`
+//! `cargo test -p bisim-client faults::deep_five_minutes -- --ignored --nocapture`
 
 mod check;
 mod client;
@@ -17,7 +17,7 @@ use bisim::store::{Answer, Keys, Range, Request};
 use bisim_client::Etcd;
 use tokio::time::{sleep, timeout};
 
-use crate::server::{Process, Server};
+use crate::server::{Process, Server, is_installed};
 use client::submit;
 use history::History;
 
@@ -31,8 +31,8 @@ async fn twenty_seconds() {
 }
 
 #[tokio::test]
-#[ignore = "takes 5 minutes"]
-async fn five_minutes() {
+#[ignore = "deep: .ci/deep runs it"]
+async fn deep_five_minutes() {
     run(Duration::from_secs(300), "five-minutes").await;
 }
 
@@ -57,8 +57,8 @@ fn spawn(endpoints: &str, history: &Path, number: usize) -> Process {
 
 async fn run(time: Duration, name: &str) {
     let Some((mut servers, etcd)) = Server::cluster(3).await else { return };
-    if leader(&servers).is_none() {
-        return eprintln!("skipped: there is no etcdctl (package etcd-client) on the PATH");
+    if !is_installed("etcdctl", "etcd-client") {
+        return;
     }
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("{name}.jsonl"));
     // There may be that of an earlier run.
@@ -73,6 +73,7 @@ async fn run(time: Duration, name: &str) {
         end_leases(&etcd, until),
         submit(&etcd, History::open(&path, 3 * CLIENTS), until),
     );
+    assert!(kills > 0, "etcdctl names no leader, so that none was killed");
     let results = client::results(&etcd, tasks);
     timeout(END, results).await.expect("the workers do all tasks");
     // A client ends when its input does.
