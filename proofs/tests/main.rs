@@ -8,6 +8,7 @@ mod models;
 mod protocols;
 mod refinement;
 mod released;
+mod stored;
 mod targets;
 mod threads;
 mod tidy;

@@ -40,7 +40,7 @@ pub struct Record<C, H> {
     pub compaction: Option<Arc<Compaction<C>>>,
 }
 
-/// No change.
+/// The record of an empty log. Applied as it is, it removes every entry: set `last_index`.
 impl<C, H> Default for Record<C, H> {
     fn default() -> Self {
         let (append, last_index, compaction) = Default::default();

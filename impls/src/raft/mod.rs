@@ -9,6 +9,8 @@ mod server;
 mod step;
 #[cfg(test)]
 mod tests;
+#[cfg(feature = "serde")]
+pub mod v1;
 
 pub use crate::consensus::{
     Compaction, Comparison, Entries, Entry, Log, LogIndex, Members, Snapshot, Term, quorum,
