@@ -1,7 +1,8 @@
 //! Baselines: the counts that a preset is known to have.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 
 use bisim_models::common::Preset;
 use serde::{Deserialize, Serialize};
@@ -9,6 +10,9 @@ use serde::{Deserialize, Serialize};
 use crate::checker::Verdict;
 use crate::evidence::CheckReport;
 use crate::report::{count, write_whole};
+
+/// Each target with the text of its file in `baselines`, at the time of the build.
+const EMBEDDED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/baselines.rs"));
 
 /// The known counts of one preset.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -29,46 +33,72 @@ pub struct Known {
 pub struct Baseline(BTreeMap<String, Known>);
 
 impl Baseline {
-    fn path(target: &str) -> PathBuf {
-        [env!("CARGO_MANIFEST_DIR"), "baselines", &format!("{target}.toml")].iter().collect()
-    }
-
-    /// Reads the baseline of a target; none where there is no such file.
+    /// The baseline of a target, as it was built into the program; none if the target has none.
     ///
     /// # Errors
     /// One line, when the file is damaged.
     pub fn read(target: &str) -> Result<Option<Self>, String> {
-        let path = Self::path(target);
-        let Ok(text) = std::fs::read_to_string(&path) else { return Ok(None) };
-        let baseline = toml::from_str(&text);
-        baseline.map(Some).map_err(|why| format!("{}: {}", path.display(), why.message()))
+        let embedded = EMBEDDED.iter().find(|(name, _)| *name == target);
+        embedded.map(|(_, text)| Self::parse(target, text)).transpose()
+    }
+
+    fn parse(target: &str, text: &str) -> Result<Self, String> {
+        toml::from_str(text)
+            .map_err(|why| format!("proofs/baselines/{target}.toml: {}", why.message()))
     }
 
     /// The known counts of a preset.
     pub fn known(&self, preset: Preset) -> Option<&Known> {
-        self.0.get(preset.name())
+        self.named(preset.name())
     }
 
-    /// Replaces the counts of a preset by those of a run, and writes the file. The source stays if
-    /// the counts are the same.
+    /// The known counts of the bounds with this name.
+    pub fn named(&self, name: &str) -> Option<&Known> {
+        self.0.get(name)
+    }
+
+    /// See [`bless_named`](Self::bless_named).
+    pub(super) fn bless(&mut self, preset: Preset, report: &CheckReport) -> Result<(), String> {
+        self.bless_named(preset.name(), report)
+    }
+
+    /// Replaces the counts of some bounds by those of a run, in the file that the next build
+    /// embeds. The source stays if the counts are the same.
     ///
     /// # Errors
-    /// One line, when the file cannot be written.
-    pub(super) fn bless(&mut self, preset: Preset, report: &CheckReport) -> Result<(), String> {
+    /// One line, when there is no checkout or the file cannot be written.
+    pub(super) fn bless_named(&mut self, name: &str, report: &CheckReport) -> Result<(), String> {
+        let path = folder()?.join(format!("{}.toml", report.target));
+        // The file may have changed since the build.
+        *self = match std::fs::read_to_string(&path) {
+            Ok(text) => Self::parse(report.target, &text)?,
+            Err(why) if why.kind() == ErrorKind::NotFound => Self::default(),
+            Err(why) => return Err(format!("{}: {why}", path.display())),
+        };
         let found = Known {
             source: "own".to_owned(),
             verdict: report.verdict,
             distinct: report.outcome.distinct,
             depth: report.outcome.depth,
         };
-        let known = self.0.entry(preset.name().to_owned()).or_insert_with(|| found.clone());
+        let known = self.0.entry(name.to_owned()).or_insert_with(|| found.clone());
         if !agrees(known, report) {
             *known = found;
         }
-        let path = Self::path(report.target);
         let text = toml::to_string(self).expect("a baseline is a table of tables");
         write_whole(&path, &text).map_err(|why| format!("{}: {why}", path.display()))
     }
+}
+
+/// The folder of the baselines in the checkout that the program was built from.
+fn folder() -> Result<PathBuf, String> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("baselines");
+    // Cargo marks the sources in its cache, which nothing may change.
+    let cached = folder.ancestors().any(|parent| parent.join(".cargo-ok").exists());
+    if folder.is_dir() && !cached {
+        return Ok(folder);
+    }
+    Err("--bless needs a checkout of bisim: run it there with `cargo run --release --`".to_owned())
 }
 
 /// Returns whether a run has the known counts.
