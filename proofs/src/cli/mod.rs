@@ -14,6 +14,7 @@ mod interrupt;
 mod list;
 mod log;
 mod nearest;
+mod overview;
 mod pages;
 mod quick;
 mod replay;
@@ -58,7 +59,10 @@ pub fn main() -> ExitCode {
 /// Runs one command. An error is a line about wrong usage.
 fn run(args: Args, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     match args.command {
-        None => Ok(quick::run(interrupt)),
+        None => Ok(quick::run(args.verbose, interrupt)),
+        Some(_) if args.verbose => {
+            Err("--verbose is for `bisim` without a command: leave it out".to_owned())
+        }
         Some(Command::List(list)) => list::run(&list),
         Some(Command::Check(check)) => check::run(&check, interrupt),
         Some(Command::Conform(conform)) => conform::run(&conform, interrupt),

@@ -9,10 +9,13 @@ use bisim_models::common::{Params, Preset};
 use super::check::second_opinion;
 use super::conform::{figures, mark};
 use super::exit::Exit;
+use super::overview::{self, Entry};
 use super::side_by_side::side_by_side;
-use super::{baseline, bugs, select};
+use super::{Baseline, baseline, bugs, select};
 use crate::checker::Options;
-use crate::evidence::{BugOptions, ConformOptions, Conformance, Simulate, Target};
+use crate::evidence::{
+    BugOptions, CheckReport, ConformOptions, ConformReport, Conformance, Evidence, Simulate, Target,
+};
 use crate::report::count;
 use crate::simulation::{Failed, SECOND, Simulation};
 use crate::targets::targets;
@@ -30,14 +33,16 @@ const SHOWN: &str = "lock/late-sleeper";
 
 /// Checks every model at its quick preset and every implementation at a small size, and shows one
 /// bug with its trace.
-pub(super) fn run(interrupt: &Arc<AtomicBool>) -> Exit {
+pub(super) fn run(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     let started = Instant::now();
-    let mut exit = everything(interrupt);
+    let mut exit = everything(verbose, interrupt);
     if interrupt.load(Ordering::Relaxed) {
         exit = Exit::Interrupted;
     }
     println!("\n{} · {:.1} s", last_line(exit), started.elapsed().as_secs_f64());
-    println!("next: bisim list · bisim check paxos · bisim conform mutex · bisim bugs");
+    println!(
+        "next: bisim --verbose · bisim list · bisim check paxos · bisim conform mutex · bisim bugs"
+    );
     exit
 }
 
@@ -49,47 +54,104 @@ enum Check {
     Simulation(&'static str, Simulate),
 }
 
-/// The lines that a check prints, and its end.
-type Checked = (Vec<String>, Exit);
-
 impl Check {
-    fn run(self, interrupt: &Arc<AtomicBool>) -> Checked {
+    /// The checks of a target.
+    fn of(target: &'static Target) -> impl Iterator<Item = Self> {
+        let systems = target.systems.iter().map(|system| Self::System(&**system));
+        let simulation = target.simulation.map(|run| Self::Simulation(target.name(), run));
+        [Self::Model(target)].into_iter().chain(systems).chain(simulation)
+    }
+
+    /// The title of its section under `--verbose`.
+    fn section(self) -> &'static str {
         match self {
-            Self::Model(target) => check(target, interrupt),
+            Self::Model(_) => "models, every state within the bounds:",
+            Self::System(_) => "\nimplementations, step by step against the models:",
+            Self::Simulation(..) => "\nimplementations in virtual time, with faults and clients:",
+        }
+    }
+
+    fn run(self, interrupt: &Arc<AtomicBool>) -> Vec<Entry> {
+        match self {
+            Self::Model(target) => vec![check(target, interrupt)],
             Self::System(system) => conform(system, interrupt),
-            Self::Simulation(name, run) => simulate(name, run, interrupt),
+            Self::Simulation(name, run) => vec![simulate(name, run, interrupt)],
         }
     }
 }
 
-/// The worst result of all checks, or of those before an interrupt.
-fn everything(interrupt: &Arc<AtomicBool>) -> Exit {
-    // Other threads refer to the targets until the process ends.
-    let targets: &'static [Target] = targets().leak();
-    let systems = targets.iter().flat_map(|target| &target.systems);
-    let simulated = targets.iter().filter_map(|target| Some((target.name(), target.simulation?)));
-    let steps = format!("\nimplementations, step by step against the models (seed {SEED}):");
-    let sections: [(_, Vec<_>); 3] = [
-        ("models, every state within the bounds:", targets.iter().map(Check::Model).collect()),
-        (&steps, systems.map(|system| Check::System(&**system)).collect()),
-        (
-            "\nimplementations in virtual time, with faults and clients:",
-            simulated.map(|(name, run)| Check::Simulation(name, run)).collect(),
-        ),
-    ];
-    let checks = sections.iter().flat_map(|(_, checks)| checks).copied().collect();
+/// All checks: by section if `verbose`, and else by family.
+fn groups(targets: &'static [Target], verbose: bool) -> Vec<(&'static str, Vec<Check>)> {
+    let mut groups: Vec<(_, Vec<_>)> = Vec::new();
+    for target in targets {
+        for check in Check::of(target) {
+            let name = if verbose { check.section() } else { target.folder };
+            match groups.iter_mut().find(|(known, _)| *known == name) {
+                Some((_, checks)) => checks.push(check),
+                None => groups.push((name, vec![check])),
+            }
+        }
+    }
+    groups
+}
+
+/// Runs all checks, and prints each section or row as soon as it is known.
+fn run_checks(
+    targets: &'static [Target],
+    verbose: bool,
+    interrupt: &Arc<AtomicBool>,
+) -> Vec<Entry> {
+    let groups = groups(targets, verbose);
+    let checks = groups.iter().flat_map(|(_, checks)| checks).copied().collect();
     let shared = Arc::clone(interrupt);
     let mut checked = side_by_side(checks, move |check: Check| check.run(&shared), interrupt);
-    let mut exit = Exit::Holds;
-    for (title, checks) in &sections {
-        println!("{title}");
-        for (lines, end) in checked.by_ref().take(checks.len()) {
-            lines.iter().for_each(|line| println!("{line}"));
-            exit = exit.worst(end);
+    let mut all = Vec::new();
+    for (name, checks) in &groups {
+        let entries = checked.by_ref().take(checks.len()).flatten();
+        let start = all.len();
+        if verbose {
+            println!("{name}");
+            all.extend(entries.inspect(print));
+        } else {
+            all.extend(entries);
         }
         if interrupt.load(Ordering::Relaxed) {
-            return exit;
+            break;
         }
+        if !verbose {
+            let models = targets.iter().filter(|target| target.folder == *name).count();
+            println!("{}", overview::row(name, models, &all[start..]));
+        }
+    }
+    all
+}
+
+fn print(entry: &Entry) {
+    entry.lines.iter().for_each(|line| println!("{line}"));
+}
+
+/// The worst result of all checks, or of those before an interrupt.
+fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
+    // Other threads refer to the targets until the process ends.
+    let targets: &'static [Target] = targets().leak();
+    if !verbose {
+        println!("{}", overview::header());
+    }
+    let entries = run_checks(targets, verbose, interrupt);
+    let exit = overview::worst(&entries);
+    if !verbose {
+        println!("\n{}", overview::LEGEND);
+        for entry in entries.iter().filter(|entry| entry.exit != Exit::Holds) {
+            println!();
+            print(entry);
+        }
+    }
+    if interrupt.load(Ordering::Relaxed) {
+        return exit;
+    }
+    let models = entries.iter().filter(|entry| entry.evidence == Evidence::Explored);
+    if overview::worst(models) == Exit::Holds {
+        println!("\n✓ all {} models match their baselines in states and depth", targets.len());
     }
     println!("\na known bug, seeded and killed:");
     let options = BugOptions { preset: Preset::Quick, interrupt: Arc::clone(interrupt) };
@@ -97,7 +159,7 @@ fn everything(interrupt: &Arc<AtomicBool>) -> Exit {
     exit.worst(shown.and_then(|bug| bugs::show(bug, &options)).unwrap_or(Exit::Violated))
 }
 
-fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Checked {
+fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Entry {
     let params = Params::preset(target.model.parameters, Preset::Quick);
     let options = Options { interrupt: Arc::clone(interrupt), ..Options::default() };
     let model = target.model.at(&params).expect("every preset makes a model");
@@ -120,14 +182,25 @@ fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Checked {
     if opinion.starts_with('✗') {
         end = end.worst(Exit::Internal);
     }
-    if let Some(changed) = baseline::change(Preset::Quick, &report) {
+    if let Some(changed) = against_baseline(&report).filter(|_| report.outcome.cut.is_none()) {
         lines.push(format!("      ✗ {changed}"));
         end = end.worst(Exit::BaselineChanged);
     }
-    (lines, end)
+    Entry { evidence: Evidence::Explored, amount: report.outcome.distinct, exit: end, lines }
 }
 
-fn conform(system: &dyn Conformance, interrupt: &Arc<AtomicBool>) -> Checked {
+/// The difference from the baseline. A missing baseline is a difference too.
+fn against_baseline(report: &CheckReport) -> Option<String> {
+    let name = report.target;
+    match Baseline::read(name).map(Option::unwrap_or_default) {
+        Ok(baseline) if baseline.known(Preset::Quick).is_none() => {
+            Some(format!("no baseline: run `bisim check {name} --preset quick --bless`"))
+        }
+        _ => baseline::change(Preset::Quick, report),
+    }
+}
+
+fn conform(system: &dyn Conformance, interrupt: &Arc<AtomicBool>) -> Vec<Entry> {
     let options = ConformOptions {
         exhaustive: false,
         weaken: false,
@@ -136,26 +209,31 @@ fn conform(system: &dyn Conformance, interrupt: &Arc<AtomicBool>) -> Checked {
         quick: true,
         interrupt: Arc::clone(interrupt),
     };
-    let (mut lines, mut exit) = (Vec::new(), Exit::Holds);
-    for report in system.conform(&options) {
-        let (mark, target) = (mark(report.verdict), report.target);
-        lines.push(format!("  {mark} {target} · {} · {}", report.evidence, report.scope));
-        lines.push(format!("      {}", figures(&report)));
-        lines.extend(report.divergence.map(|divergence| format!("      {divergence}")));
-        exit = exit.worst(report.verdict.into());
-    }
-    (lines, exit)
+    let entry = |report: ConformReport| {
+        let (mark, target, evidence) = (mark(report.verdict), report.target, report.evidence);
+        let mut lines = vec![
+            format!("  {mark} {target} · {evidence} · {}", report.scope),
+            format!("      {}", figures(&report)),
+        ];
+        let exit = Exit::from(report.verdict);
+        let notes = report.notes.iter().filter(|_| exit == Exit::Vacuous);
+        lines.extend(notes.chain(&report.divergence).map(|why| format!("      {why}")));
+        Entry { evidence, amount: overview::amount(&report), exit, lines }
+    };
+    system.conform(&options).into_iter().map(entry).collect()
 }
 
-fn simulate(name: &str, run: Simulate, interrupt: &AtomicBool) -> Checked {
+fn simulate(name: &str, run: Simulate, interrupt: &AtomicBool) -> Entry {
     let summary = run(&Simulation::of(SEED, SEEDS, NODES), interrupt);
+    let entry =
+        |lines, exit| Entry { evidence: Evidence::Simulated, amount: summary.runs, exit, lines };
     if let Some(Failed { seed, why, .. }) = &summary.failed {
         let failed = format!("  ✗ {name} · simulated · seed {seed}: {why}");
         let again = format!("      again: bisim simulate {name} --nodes {NODES} --seed {seed}");
-        return (vec![failed, again], Exit::Violated);
+        return entry(vec![failed, again], Exit::Violated);
     }
     if summary.interrupted {
-        return (Vec::new(), Exit::Interrupted);
+        return entry(Vec::new(), Exit::Interrupted);
     }
     let counted = |name| count(summary.counts.get(name).copied().unwrap_or_default());
     let last = SEED + SEEDS - 1;
@@ -167,7 +245,7 @@ fn simulate(name: &str, run: Simulate, interrupt: &AtomicBool) -> Checked {
         counted("partitions"),
         counted("operations acknowledged"),
     );
-    (vec![scope, figures], Exit::Holds)
+    entry(vec![scope, figures], Exit::Holds)
 }
 
 fn last_line(exit: Exit) -> &'static str {

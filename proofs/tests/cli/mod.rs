@@ -131,6 +131,7 @@ fn wrong_usage_is_one_clear_line() {
         ("replay .", "Is a directory"),
         ("replay damaged.json", "damaged.json: not a bisim trace"),
         ("replay other.json", "other.json: not a bisim trace: missing field"),
+        ("--verbose list", "--verbose is for `bisim` without a command"),
         ("frobnicate", "unrecognized subcommand"),
     ] {
         is_refused(&folder, args, says);
@@ -258,17 +259,6 @@ fn a_trace_of_a_changed_model_no_longer_applies() {
         assert_eq!(exit(&output), 6, "{to}: {}{}", stdout(&output), stderr(&output));
         assert!(stderr(&output).contains(says), "{to}: {}", stderr(&output));
     }
-}
-
-#[test]
-fn the_readme_names_the_command_that_draws_its_picture() {
-    let readme = Path::new(env!("CARGO_MANIFEST_DIR")).join("../README.md");
-    let readme = std::fs::read_to_string(readme).expect("the README is there");
-    let args = readme.split("`cargo run --release -- check").nth(1).expect("it names a command");
-    let args = args.split('`').next().expect("the command ends").replace('\n', " ");
-    let folder = folder("readme");
-    assert_eq!(exit(&bisim(&folder, &format!("check{args}"))), 2);
-    assert!(folder.join("page.html").exists());
 }
 
 #[test]

@@ -23,6 +23,9 @@ pub(super) use simulate::SimulateArgs;
 pub(super) struct Args {
     #[command(subcommand)]
     pub(super) command: Option<Command>,
+    /// Without a command: print every check with its bounds and counts, instead of the table.
+    #[arg(long, short)]
+    pub(super) verbose: bool,
 }
 
 #[derive(Debug, Subcommand)]
