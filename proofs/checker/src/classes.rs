@@ -10,6 +10,7 @@ use stateright::{Expectation, Model};
 
 use super::codec::Codec;
 use super::fingerprint::fingerprint;
+use super::identity::{Identity, Key};
 use super::report::{from_debug, state_from_debug, to_value};
 use super::value::ToJson;
 
@@ -21,6 +22,7 @@ pub struct Classes<M: Model> {
     pub(super) of: fn(&M::Action) -> usize,
     pub(super) step: Step<M>,
     pub(super) to_json: (ToJson<M::State>, ToJson<M::Action>),
+    pub(super) identity: Identity<M::State>,
     /// The fingerprint of the state that stands for all states that differ from one in the names of
     /// equal processes only; `None` if the model knows no such processes.
     pub(super) symmetry: Option<Arc<Key<M::State>>>,
@@ -33,9 +35,6 @@ pub struct Classes<M: Model> {
     /// None for a model that may stop anywhere.
     pub(crate) is_final: Option<Arc<IsFinal<M>>>,
 }
-
-/// Makes the fingerprint of a state.
-pub(super) type Key<S> = dyn Fn(&S) -> u64 + Send + Sync;
 
 /// Returns whether a model may stop in a state.
 pub(crate) type IsFinal<M> = dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync;
@@ -72,6 +71,7 @@ impl<M: Model> Clone for Classes<M> {
     fn clone(&self) -> Self {
         Self {
             names: self.names.clone(),
+            identity: self.identity.clone(),
             codec: self.codec.clone(),
             symmetry: self.symmetry.clone(),
             steps: self.steps.clone(),
@@ -98,6 +98,7 @@ impl<M: Model> Classes<M> {
             of,
             step,
             to_json: (state_from_debug, from_debug),
+            identity: Identity::by_debug(),
             codec: None,
             symmetry: None,
             steps: Vec::new(),
@@ -136,6 +137,7 @@ impl<M: Model> Classes<M> {
             of: M::class_of,
             step,
             to_json: (to_value, to_value),
+            identity: Identity::by_hash(Some(PartialEq::eq)),
             codec: Some(Codec::new()),
             steps: spec.step_properties(),
             temporal: spec.temporal_properties(),
@@ -159,6 +161,23 @@ impl<M: Model> Classes<M> {
     #[must_use]
     pub fn stopping_anywhere(self) -> Self {
         Self { is_final: None, ..self }
+    }
+
+    /// The same for a search that keeps every state, and compares whole states by `==`. It loses no
+    /// state to a `Hash` that leaves something out. It runs in one process only.
+    #[must_use]
+    pub fn comparing_states(self) -> Self
+    where
+        M: Model<State: Clone + Hash + PartialEq>,
+    {
+        Self { identity: Identity::by_equality(), codec: None, ..self }
+    }
+
+    /// The same for a model whose `Hash` defines which states are one, as a `VIEW` of TLC does. The
+    /// search then neither adds to the hash nor looks for unequal states that share one.
+    #[must_use]
+    pub fn trusting_hash(self) -> Self {
+        Self { identity: Identity::by_hash(None), ..self }
     }
 
     /// The same with properties of steps.
@@ -195,13 +214,13 @@ impl<A, C, H> Classes<ActorModel<A, C, H>>
 where
     A: Actor<Msg: Ord, Timer: Ord>,
     H: Clone + Debug + Hash,
-    ActorModel<A, C, H>: Model<State: Debug, Action = Action<A::Msg, A::Timer, A::Random>>,
 {
     /// One class for all actions of an actor system, which may stop anywhere, with a lane for each
-    /// actor.
+    /// actor. The search compares the state, timers and storage of each actor by `==`.
     pub fn of_actors(model: &ActorModel<A, C, H>) -> Self {
         let lanes = (0..model.actors.len()).map(|actor| format!("actor {actor}")).collect();
-        Self::one("step").stopping_anywhere().with_lanes(lanes, |_, action| match action {
+        let classes = Self { identity: Identity::of_actors(), ..Self::one("step") };
+        classes.stopping_anywhere().with_lanes(lanes, |_, action| match action {
             Action::Deliver { dst: actor, .. }
             | Action::Timeout(actor, _)
             | Action::Crash(actor)

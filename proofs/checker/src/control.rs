@@ -4,12 +4,14 @@ use std::any::Any;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
+use super::audit::Audit;
 use super::{Cut, Options, memory};
 
 /// The bounds of a search, and how far it is.
 pub(super) struct Control {
     /// The options, with the number of workers that this process really starts.
     pub(super) options: Options,
+    pub(super) audit: Option<Audit>,
     /// Distinct states so far: those of this process, and those of the others.
     distinct: AtomicU64,
     elsewhere: AtomicU64,
@@ -31,13 +33,14 @@ pub(super) struct Control {
 }
 
 impl Control {
-    pub(super) fn new(options: Options) -> Self {
+    pub(super) fn new(options: Options, audit: Option<Audit>) -> Self {
         let workers = match &options.hosts {
             Some(hosts) => hosts.workers,
             None => options.workers.clamp(1, memory::room_for_workers()),
         };
         Self {
             options: Options { workers, ..options },
+            audit,
             distinct: AtomicU64::new(0),
             elsewhere: AtomicU64::new(0),
             promised: AtomicU64::new(0),
@@ -56,7 +59,7 @@ impl Control {
     pub(super) fn alone(depth: u32, symmetry: bool, interrupt: &Arc<AtomicBool>) -> Self {
         let (max_depth, interrupt) = (Some(depth), Arc::clone(interrupt));
         let options = Options { workers: 1, keep_going: true, ..Options::default() };
-        Self::new(Options { max_depth, symmetry, interrupt, ..options })
+        Self::new(Options { max_depth, symmetry, interrupt, ..options }, None)
     }
 
     /// Returns whether a worker, and the shard of its number, belong to another process.
@@ -79,7 +82,7 @@ impl Control {
         self.elsewhere.fetch_add(distinct, Relaxed);
     }
 
-    /// Ends the search because another process has ended it.
+    /// Ends the search because another process has ended it, or the model has a fault.
     pub(super) fn end(&self) {
         self.ended.store(true, Relaxed);
     }

@@ -34,6 +34,7 @@ use timely::worker::Worker;
 
 use super::batch::{Batch, Contents};
 use super::control::Control;
+use super::fault::Payload;
 use super::hosts;
 use super::progress::Progress;
 use super::search::Found;
@@ -52,6 +53,9 @@ pub(super) trait Work: Send {
     /// Explores some states of this level, and visits or sends their successors. Returns whether
     /// there may be more.
     fn explore(&mut self, send: &mut dyn FnMut(Batch)) -> bool;
+
+    /// Notes where the call before this one has panicked.
+    fn panicked(&mut self, payload: &Payload);
 
     /// The depth of the deepest state so far.
     fn depth(&self) -> u32;
@@ -143,6 +147,7 @@ fn build(scope: Scope<'_, u32>, control: &Arc<Control>, part: &Rc<RefCell<Box<dy
                     }
                 });
                 if let Err(payload) = catch_unwind(visit) {
+                    part.panicked(&payload);
                     control.end_with_panic(payload);
                     // Messages that are still unread would keep the dataflow from ending.
                     activator.activate();

@@ -94,13 +94,18 @@ impl<S> Explorer<S> {
         S: Hash,
         M::Action: Clone,
     {
+        walk(model, self.ancestors(to), &fingerprint)
+    }
+
+    /// The fingerprints of the states of that path.
+    pub(crate) fn ancestors(&self, to: Id) -> Vec<u64> {
         let mut ids = vec![to];
         while let Some(&id) = ids.last()
             && self.parents[id as usize] != id
         {
             ids.push(self.parents[id as usize]);
         }
-        walk(model, ids.iter().rev().map(|&id| self.fingerprint(id)), &fingerprint)
+        ids.iter().rev().map(|&id| self.fingerprint(id)).collect()
     }
 }
 
@@ -117,17 +122,34 @@ pub fn walk<M>(
 where
     M: Model<State: Hash, Action: Clone>,
 {
+    try_walk(model, along, key).unwrap_or_else(|part| {
+        let steps = part.map_or(0, |part| part.steps.len());
+        panic!("the model is not deterministic: after {steps} steps it leaves a path that it took")
+    })
+}
+
+type PathOf<M> = Path<<M as Model>::State, <M as Model>::Action>;
+
+/// As [`walk`]. If the model has no such path, the error is the part that it has.
+pub(crate) fn try_walk<M>(
+    model: &M,
+    along: impl IntoIterator<Item = u64>,
+    key: &dyn Fn(&M::State) -> u64,
+) -> Result<PathOf<M>, Option<PathOf<M>>>
+where
+    M: Model<State: Hash, Action: Clone>,
+{
     let mut along = along.into_iter();
     let first = along.next().expect("a path has a state");
-    let mut initial = model.init_states().into_iter();
-    let initial = initial.find(|state| key(state) == first);
-    let initial = initial.expect("the model has the same initial states as during the search");
+    let initial = model.init_states().into_iter().find(|state| key(state) == first).ok_or(None)?;
     let mut path = Path { initial, steps: Vec::new() };
     for to in along {
-        let step = step_to(model, path.last(), to, key, |_, _| true);
-        path.steps.push(step.expect("the model takes the same steps as during the search"));
+        match step_to(model, path.last(), to, key, |_, _| true) {
+            Some(step) => path.steps.push(step),
+            None => return Err(Some(path)),
+        }
     }
-    path
+    Ok(path)
 }
 
 /// A step from a state to the state with this fingerprint, if the model has one that is accepted.

@@ -2,127 +2,111 @@
 
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 
-// The fractional parts of the square roots of 2, 3, 5 and 7: odd constants without a pattern.
-const SEED: u64 = 0x6a09_e667_f3bc_c909;
-const KEY: u64 = 0xbb67_ae85_84ca_a73b;
-const FIRST: u64 = 0x3c6e_f372_fe94_f82b;
-const LAST: u64 = 0xa54f_f53a_5f1d_36f1;
-/// Marks a number that does not fit in 8 bits.
-const ESCAPE: u64 = 0xff;
+use siphasher::sip::SipHasher13;
 
-/// The fingerprint of a value. It is never 0, so that 0 can mark a free slot.
+/// Marks a `usize` that does not fit in one byte.
+const ESCAPE: u8 = 0xff;
+
+/// The fingerprint of a value: SipHash-1-3 with a fixed key. It is never 0, so that 0 can mark a
+/// free slot.
 #[inline]
 pub fn fingerprint<T: Hash>(value: &T) -> u64 {
-    let mut hasher = Fingerprinter::new();
-    value.hash(&mut hasher);
-    hasher.finish().max(1)
+    fingerprint_and_digests(value).0
 }
 
-/// Both halves of the product of two words: each bit of the result depends on all bits of both.
+/// The fingerprint of a value, and whether it has hashed a `u64` as large as a digest is.
 #[inline]
-fn fold(left: u64, right: u64) -> u64 {
-    let product = u128::from(left) * u128::from(right);
-    (product as u64) ^ (product >> 64) as u64
+pub(crate) fn fingerprint_and_digests<T: Hash>(value: &T) -> (u64, bool) {
+    let mut hasher = Fingerprinter { buffer: [0; BUFFER], used: 0, sip: None, words: 0 };
+    value.hash(&mut hasher);
+    (hasher.finish().max(1), hasher.words >> 32 != 0)
 }
 
-/// A hasher without a random key. The input fills a word of 64 bits, and a full word is folded into
-/// the accumulator by one multiplication.
+const BUFFER: usize = 192;
+
+/// Collects the many small numbers of a state, which SipHash takes faster in one piece.
 ///
-/// Numbers are taken by their value. `usize` and `isize`, which are lengths and the variants of
-/// enums as a rule, are taken as 8 bits if they are below [`ESCAPE`], and with that mark as 64
-/// bits, so that the result does not depend on the width of a pointer. They begin a new word: so a
-/// compiler knows where in its word each of the numbers after them lies. (A slice of integers
-/// reaches a hasher as its bytes in memory: such states have the same fingerprints on all
-/// little-endian machines only.)
+/// `usize` and `isize`, which are lengths and the variants of enums as a rule, take one byte if
+/// they are below [`ESCAPE`], and nine otherwise. Other numbers take their bytes in memory, so all
+/// little-endian machines agree on them.
 struct Fingerprinter {
-    accumulator: u64,
-    word: u64,
-    bits: u32,
+    buffer: [u8; BUFFER],
+    used: usize,
+    /// The hash of the bytes before those in the buffer, if there are any.
+    sip: Option<SipHasher13>,
+    /// The bitwise or of each `u64`.
+    words: u64,
 }
 
 impl Fingerprinter {
-    #[inline]
-    fn new() -> Self {
-        Self { accumulator: SEED, word: 0, bits: 0 }
+    #[cold]
+    fn spill(&mut self, bytes: &[u8]) {
+        let sip = self.sip.get_or_insert_default();
+        sip.write(&self.buffer[..self.used]);
+        sip.write(bytes);
+        self.used = 0;
     }
 
+    /// Takes a number, whose size the compiler knows.
     #[inline]
-    fn folded(&self) -> u64 {
-        fold(self.word ^ self.accumulator, KEY)
-    }
-
-    #[inline]
-    fn take(&mut self, value: u64, bits: u32) {
-        if self.bits + bits > u64::BITS {
-            self.accumulator = self.folded();
-            (self.word, self.bits) = (value, bits);
-        } else {
-            self.word |= value << self.bits;
-            self.bits += bits;
+    fn take<const N: usize>(&mut self, bytes: [u8; N]) {
+        match self.buffer.get_mut(self.used..).and_then(<[u8]>::first_chunk_mut) {
+            Some(room) => {
+                *room = bytes;
+                self.used += N;
+            }
+            None => self.spill(&bytes),
         }
     }
 
-    /// Begins a new word with a number that is small as a rule.
+    #[cold]
+    fn take_escaped(&mut self, value: u64) {
+        self.take([ESCAPE]);
+        self.take(value.to_le_bytes());
+    }
+
     #[inline]
     fn take_small(&mut self, value: u64) {
-        self.accumulator = self.folded();
-        if value < ESCAPE {
-            self.word = value;
-        } else {
-            self.accumulator = fold(self.accumulator ^ value, KEY);
-            self.word = ESCAPE;
-        }
-        self.bits = 8;
+        if value < u64::from(ESCAPE) { self.take([value as u8]) } else { self.take_escaped(value) }
     }
 }
 
 impl Hasher for Fingerprinter {
     #[inline]
     fn write(&mut self, bytes: &[u8]) {
-        let mut words = bytes.chunks_exact(8);
-        for word in &mut words {
-            self.take(u64::from_le_bytes(word.try_into().expect("the chunk has 8 bytes")), 64);
-        }
-        let rest = words.remainder();
-        let at = |place: usize| u64::from(rest[place]) << (8 * place);
-        let word = match *rest {
-            [] => return,
-            [a, b, c, d, ..] => {
-                // Two words that overlap, and agree where they do.
-                let last = rest.len() - 4;
-                let start = u32::from_le_bytes([a, b, c, d]);
-                let end = [rest[last], rest[last + 1], rest[last + 2], rest[last + 3]];
-                u64::from(start) | u64::from(u32::from_le_bytes(end)) << (8 * last)
+        match self.buffer.get_mut(self.used..self.used + bytes.len()) {
+            Some(room) => {
+                room.copy_from_slice(bytes);
+                self.used += bytes.len();
             }
-            _ => at(0) | at(rest.len() / 2) | at(rest.len() - 1),
-        };
-        self.take(word, 8 * rest.len() as u32);
+            None => self.spill(bytes),
+        }
     }
 
     #[inline]
     fn write_u8(&mut self, value: u8) {
-        self.take(u64::from(value), 8);
+        self.take([value]);
     }
 
     #[inline]
     fn write_u16(&mut self, value: u16) {
-        self.take(u64::from(value), 16);
+        self.take(value.to_le_bytes());
     }
 
     #[inline]
     fn write_u32(&mut self, value: u32) {
-        self.take(u64::from(value), 32);
+        self.take(value.to_le_bytes());
     }
 
     #[inline]
     fn write_u64(&mut self, value: u64) {
-        self.take(value, 64);
+        self.words |= value;
+        self.take(value.to_le_bytes());
     }
 
     #[inline]
-    fn write_u128(&mut self, value: u128) {
-        self.take(value as u64, 64);
-        self.take((value >> 64) as u64, 64);
+    fn write_i64(&mut self, value: i64) {
+        self.take(value.to_le_bytes());
     }
 
     #[inline]
@@ -135,11 +119,10 @@ impl Hasher for Fingerprinter {
         self.take_small(value as i64 as u64);
     }
 
-    #[inline]
     fn finish(&self) -> u64 {
-        // The rest of the word, and its length: so a value that is the beginning of another one
-        // differs from it. The second fold spreads the last word over all bits.
-        fold(self.folded() ^ FIRST, u64::from(self.bits) ^ LAST)
+        let mut sip = self.sip.unwrap_or_default();
+        sip.write(&self.buffer[..self.used]);
+        sip.finish()
     }
 }
 
@@ -172,25 +155,22 @@ mod tests {
     use super::fingerprint;
 
     #[test]
-    fn known_values_stay() {
-        // The meaning of a seed and the names of trace files rest on these values.
-        let values = [
-            fingerprint(&0u64),
-            fingerprint(&1u8),
-            fingerprint(&(1u32, 2u32)),
-            fingerprint(&"two-phase commit"),
-            fingerprint(&vec![Some(3u16), None]),
-            fingerprint(&(u128::MAX, -1isize)),
-        ];
-        let known = [
-            16903414818486450999,
-            17422118614232331389,
-            3187941941063095817,
-            13186478097714162183,
-            8587043280133699122,
-            9336729180290161991,
-        ];
-        assert_eq!(values, known);
+    fn a_fingerprint_is_the_siphash_of_the_values_bytes() {
+        for length in 0..250u8 {
+            let pairs: Vec<_> = (0..length).map(|n| (n, u16::from(n))).collect();
+            let mut bytes = vec![length];
+            bytes.extend((0..length).flat_map(|n| [n, n, 0]));
+            bytes.extend([0xff, 0, 1, 0, 0, 0, 0, 0, 0, b'a', 0xff]);
+            let expected = super::SipHasher13::new().hash(&bytes);
+            assert_eq!(fingerprint(&(pairs, 256usize, "a")), expected, "{length} pairs");
+        }
+    }
+
+    /// A hash that folds the halves of a product confuses these states.
+    #[test]
+    fn a_word_and_its_complement_differ() {
+        let n = 1_835_524_564u64;
+        assert_ne!(fingerprint(&(n, 0i64)), fingerprint(&(n, -1i64)));
     }
 
     #[test]

@@ -26,7 +26,7 @@ pub struct Instance {
     /// The properties that are claimed, in the order of an outcome.
     pub(super) properties: Vec<PropertyInfo>,
     /// The classes of actions for which these constants leave no room.
-    absent: Vec<bool>,
+    pub(super) absent: Vec<bool>,
     lanes: Vec<String>,
     lane_of: Box<UntypedLaneOf>,
     /// The model as a log needs it; `None` if it is not one of the suite.
@@ -140,6 +140,22 @@ impl Instance {
         outcome
     }
 
+    /// Checks the model, and reports. A [`Fault`](crate::Fault) of the model is part of the report.
+    pub fn run(
+        &self,
+        params: &Params,
+        bug: Option<&'static str>,
+        options: &Options,
+    ) -> CheckReport {
+        let (mut outcome, fault) = self.prepared.try_check(options);
+        outcome.leave_out(|class| self.absent[class]);
+        let mut report = self.report(params, bug, outcome);
+        if let Some((fault, last)) = fault.zip(report.properties.last_mut()) {
+            last.info = PropertyInfo::of_fault(fault);
+        }
+        report
+    }
+
     /// The outcome of a check as a report.
     pub fn report(
         &self,
@@ -148,8 +164,18 @@ impl Instance {
         mut outcome: UntypedOutcome,
     ) -> CheckReport {
         let (verdict, violated) = (outcome.verdict(), outcome.violated());
-        let found = std::mem::take(&mut outcome.properties).into_iter().zip(&self.properties);
-        let properties = found.map(|(found, info)| self.judged(params, bug, found, info)).collect();
+        let found = std::mem::take(&mut outcome.properties).into_iter().enumerate();
+        let properties = found.map(|(index, found)| {
+            match self.properties.get(index).filter(|info| info.name == found.name) {
+                Some(info) => self.judged(params, bug, found, info),
+                // A fault is no claim of the model, so that it has no file to replay.
+                None => {
+                    let info = PropertyInfo::new(found.name, &found.expectation, "");
+                    PropertyReport { file: None, ..self.judged(params, bug, found, &info) }
+                }
+            }
+        });
+        let properties = properties.collect();
         CheckReport {
             target: self.target,
             params: params.clone(),
@@ -161,7 +187,7 @@ impl Instance {
         }
     }
 
-    fn judged(
+    pub(super) fn judged(
         &self,
         params: &Params,
         bug: Option<&'static str>,
@@ -201,7 +227,7 @@ impl Instance {
         taken(steps, &self.lane_of)
     }
 
-    fn trace(
+    pub(super) fn trace(
         &self,
         path: &Path<Untyped, UntypedAction>,
         cycle: Option<&[(UntypedAction, Untyped)]>,
@@ -222,7 +248,7 @@ impl Instance {
     pub fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let (model, classes) = (&self.prepared.model, &self.prepared.classes);
         let path = replay_path(model, file)?;
-        if let Some(property) = classes.temporal.iter().find(|p| p.name == file.property) {
+        if let Some(property) = classes.temporal(model).iter().find(|p| p.name == file.property) {
             let cycle = replay_cycle(model, file, path.last())?;
             breaks(model, property, &path, &cycle).map_err(stale)?;
             let verdict = if property.refuted { Verdict::Holds } else { Verdict::Violated };

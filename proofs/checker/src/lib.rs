@@ -36,14 +36,12 @@
 //!
 //! - Two states with one fingerprint are taken for one. The probability that this happened
 //!   anywhere in a run, if fingerprints are as good as random, is in the outcome.
-//! - A model whose `Hash` leaves something out, or whose steps depend on more than the state, is
-//!   not the model that was written down. Counting twice and by Stateright's searches
-//!   ([`Engine`]) finds some of that.
 //! - A `max_states` bound cuts within a level; which states of that level were seen depends on the
 //!   schedule, if there are several workers.
 
 #![forbid(unsafe_code)]
 
+mod audit;
 mod batch;
 mod browse;
 mod classes;
@@ -51,8 +49,10 @@ mod codec;
 mod control;
 mod dataflow;
 pub mod explorer;
+mod fault;
 mod fingerprint;
 mod hosts;
+mod identity;
 mod indexed;
 mod instance;
 mod interrupt;
@@ -68,6 +68,7 @@ mod prepared;
 mod progress;
 mod replay;
 pub mod report;
+mod safety;
 mod search;
 mod stateright;
 mod steps;
@@ -86,8 +87,10 @@ use bisim_models::common::{Params, Plain};
 pub use bisim_models::common::{Fairness, StepProperty, TemporalProperty};
 pub(crate) use classes::is_deadlock;
 pub use classes::{Classes, NO_DEADLOCK};
+pub use fault::{Fault, FaultKind};
 pub use fingerprint::{ByFingerprint, Unhashed, fingerprint};
 pub use hosts::{Hosts, LOST};
+pub use indexed::MOST_PROPERTIES;
 pub use instance::Instance;
 pub use interrupt::on_signals;
 pub use lasso::breaks;
@@ -134,10 +137,8 @@ fn omission_probability(distinct: u64) -> f64 {
 }
 
 /// Checks any model of Stateright's trait, and reports what `bisim check` does. Print the report,
-/// or read its [`verdict`](report::CheckReport::verdict).
-///
-/// # Panics
-/// As [`Prepared::check`].
+/// or read its [`verdict`](report::CheckReport::verdict). A [`Fault`] of the model, such as a
+/// panic, is part of the report.
 pub fn report<M>(
     name: &'static str,
     model: M,
@@ -147,6 +148,8 @@ pub fn report<M>(
 where
     M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
 {
-    let model = Instance::of_model(name, model, classes);
-    model.report(&Params::default(), None, model.check(options))
+    match indexed::within_limit(model.properties().len()) {
+        Ok(()) => Instance::of_model(name, model, classes).run(&Params::default(), None, options),
+        Err(fault) => report::CheckReport::refused(name, options.engine, fault),
+    }
 }

@@ -42,7 +42,7 @@ pub struct Options {
     /// The other processes of the search, if there are any. They set the number of workers.
     pub hosts: Option<Arc<Hosts>>,
     /// Explore one of all states that differ in the names of equal processes only. The temporal
-    /// properties are then left out.
+    /// properties then stay undecided.
     pub symmetry: bool,
     /// Find the same paths in each run, also to the states that were to be reached, which may take
     /// a second search by one worker. Without it, only the lengths of those paths are always the

@@ -17,7 +17,7 @@ pub enum Verdict {
     Holds,
     /// An action was never enabled, or a `sometimes` was never reached.
     Vacuous,
-    /// The search was cut before it had seen everything.
+    /// A property is undecided: the search was cut, or cannot decide a temporal property.
     Truncated,
     /// A property is violated, or an implementation diverges from its model.
     Violated,
@@ -54,7 +54,7 @@ pub enum Cut {
     Depth,
     /// The search stopped after the level of the first violation.
     Violation,
-    /// `max_states` distinct states were reached, and there are more.
+    /// There are more states: `max_states` was reached, or a [`Fault`](crate::Fault) hides them.
     States,
     /// The memory would not have been enough for more states.
     Memory,
@@ -66,14 +66,14 @@ pub enum Cut {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PropertyVerdict {
-    /// An invariant or a temporal property: nothing that was explored violates it.
+    /// An invariant or a temporal property: the search was complete, and nothing violates it.
     Holds,
     /// The path ends in a state that violates an `always`, or goes on for ever without the state
     /// that a temporal property promises.
     Violated,
     /// `sometimes`: the path ends in a state where it holds.
     Reached,
-    /// `sometimes`: no explored state reaches it.
+    /// `sometimes`: no explored state reaches it. Any other property: it is undecided.
     Unreached,
 }
 
@@ -105,6 +105,15 @@ impl<S, A> Path<S, A> {
     }
 }
 
+/// One line for the initial state, and one for each step.
+impl<S: fmt::Debug, A: fmt::Debug> fmt::Display for Path<S, A> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "   0  {:?}", self.initial)?;
+        let mut steps = (1..).zip(&self.steps);
+        steps.try_for_each(|(n, (action, state))| write!(f, "\n{n:>4}  {action:?} → {state:?}"))
+    }
+}
+
 /// The outcome of a check for one property.
 #[derive(Clone, Debug)]
 pub struct PropertyOutcome<S, A> {
@@ -132,6 +141,12 @@ impl<S, A> PropertyOutcome<S, A> {
             path: None,
             cycle: None,
         }
+    }
+
+    /// The outcome for a temporal property that is not decided.
+    pub(super) fn undecided(name: &'static str) -> Self {
+        let verdict = PropertyVerdict::Unreached;
+        Self { verdict, ..Self::of(name, &Expectation::Eventually, false) }
     }
 }
 
@@ -186,6 +201,67 @@ pub struct Outcome<S, A> {
 }
 
 impl<S, A> Outcome<S, A> {
+    /// The outcome of a search that has not run.
+    pub(super) fn empty(engine: Engine) -> Self {
+        Self {
+            distinct: 0,
+            generated: 0,
+            depth: 0,
+            cut: None,
+            properties: Vec::new(),
+            graph: None,
+            actions: Vec::new(),
+            engine,
+            workers: 0,
+            elapsed: Duration::ZERO,
+            peak_bytes: 0,
+            omission_probability: 0.0,
+        }
+    }
+
+    /// Notes why the search ended early, if it did. Then no property is known to hold.
+    pub(super) fn cut_by(&mut self, cut: Option<Cut>) {
+        self.cut = self.cut.max(cut);
+        for property in &mut self.properties {
+            if self.cut.is_some() && property.verdict == PropertyVerdict::Holds {
+                property.verdict = PropertyVerdict::Unreached;
+            }
+        }
+    }
+
+    /// The properties that the search has neither confirmed nor refuted.
+    pub fn undecided(&self) -> impl Iterator<Item = &PropertyOutcome<S, A>> {
+        self.properties.iter().filter(|property| {
+            property.verdict == PropertyVerdict::Unreached
+                && (self.cut.is_some() || property.expectation != Expectation::Sometimes)
+        })
+    }
+
+    /// Asserts that the verdict is [`Verdict::Holds`].
+    ///
+    /// # Panics
+    /// If it is any other, with the properties and actions that are the cause.
+    #[track_caller]
+    pub fn assert_holds(&self)
+    where
+        S: fmt::Debug,
+        A: fmt::Debug,
+    {
+        let verdict = self.verdict();
+        let why = if let Some(violated) = self.violated() {
+            let PropertyOutcome { name, path, cycle, .. } = &self.properties[violated];
+            let path = path.as_ref().map(|path| format!("\n{path}")).unwrap_or_default();
+            let cycle = cycle.as_ref().map(|cycle| format!("\nthen for ever: {cycle:?}"));
+            format!("{name}{path}{}", cycle.unwrap_or_default())
+        } else {
+            let open = self.properties.iter().filter(|p| p.verdict == PropertyVerdict::Unreached);
+            let dead = self.actions.iter().filter(|action| action.taken == 0);
+            let names: Vec<_> = open.map(|p| p.name).chain(dead.map(|a| a.name)).collect();
+            format!("undecided or not reached: {names:?}")
+        };
+        assert!(verdict == Verdict::Holds, "{verdict}: {why}");
+    }
+
     /// The same with other types of states and actions.
     pub(super) fn map<T, B>(
         self,
@@ -250,7 +326,7 @@ impl<S, A> Outcome<S, A> {
         let any = |verdict| self.properties.iter().any(|p| p.verdict == verdict);
         if any(PropertyVerdict::Violated) {
             Verdict::Violated
-        } else if self.cut.is_some() {
+        } else if self.cut.is_some() || self.undecided().next().is_some() {
             Verdict::Truncated
         } else if self.properties.is_empty()
             || any(PropertyVerdict::Unreached)

@@ -1,44 +1,44 @@
-//! From the end of a path back to the whole path.
+//! From the end of a path back to the whole path: the fingerprints of a state's ancestors are read
+//! from the workers' records, and the model is run again along them.
 
-use super::classes::Key;
+use super::audit::{OTHER_START, OTHER_STEPS};
+use super::fault::{Failure, Fault, guarded};
+use super::identity::Key;
 use super::search::{End, Found};
-use super::steps::StepEnd;
 use super::{Path, Untyped, UntypedAction, UntypedModel};
-use crate::explorer::{step_to, walk};
-use bisim_models::common::StepProperty;
+use crate::explorer::{step_to, try_walk};
 
 /// A path without the types of its model.
 pub(super) type UntypedPath = Path<Untyped, UntypedAction>;
 
-/// The path to a state: the fingerprints of its ancestors are read from the workers' records, and
-/// the model is run again along them. `key` has made the fingerprints.
-pub(super) fn path(
+/// The path along these fingerprints, which `key` has made.
+pub(super) fn along(
     model: &UntypedModel,
-    end: End,
-    found: &[Found],
+    fingerprints: Vec<u64>,
     key: &Key<Untyped>,
-) -> UntypedPath {
-    walk(model, ancestors(end, found).into_iter().rev(), key)
+) -> Result<UntypedPath, Failure> {
+    guarded(|| try_walk(model, fingerprints, key))?.map_err(|part| {
+        Fault::nondeterminism(if part.is_some() { OTHER_STEPS } else { OTHER_START }).at(part)
+    })
 }
 
-/// The path that ends in a step which decides a property of steps.
-pub(super) fn path_of_step(
+/// The path with one more step, which `accept` chooses among those to a fingerprint.
+pub(super) fn extended(
     model: &UntypedModel,
-    property: &StepProperty<UntypedModel>,
-    end: StepEnd,
-    found: &[Found],
-    key: &Key<Untyped>,
-) -> UntypedPath {
-    let mut path = path(model, end.from, found, key);
-    let step = step_to(model, path.last(), end.to, key, |action, next| {
-        property.is_decided_by(model, path.last(), action, next)
-    });
-    path.steps.push(step.expect("the model takes the same step as during the search"));
-    path
+    mut path: UntypedPath,
+    (to, key): (u64, &Key<Untyped>),
+    mut accept: impl FnMut(&Untyped, &UntypedAction, &Untyped) -> bool,
+) -> Result<UntypedPath, Failure> {
+    let from = path.last();
+    match guarded(|| step_to(model, from, to, key, |action, next| accept(from, action, next)))? {
+        Some(step) => path.steps.push(step),
+        None => return Err(Fault::nondeterminism(OTHER_STEPS).at(Some(path))),
+    }
+    Ok(path)
 }
 
-/// The fingerprints from the end to an initial state.
-fn ancestors(end: End, found: &[Found]) -> Vec<u64> {
+/// The fingerprints from an initial state to the end.
+pub(super) fn ancestors(end: End, found: &[Found]) -> Vec<u64> {
     let shards = found.len() as u64;
     let mut parents: Vec<_> = found.iter().map(|part| part.parents.finder()).collect();
     let mut path = vec![end.fingerprint];
@@ -48,5 +48,6 @@ fn ancestors(end: End, found: &[Found]) -> Vec<u64> {
         at = parents[shard](at).expect("a state that was visited has an entry with its parent");
         path.push(at);
     }
+    path.reverse();
     path
 }

@@ -4,18 +4,14 @@ use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::time::Instant;
 
-use ::stateright::{Expectation, Model, Property};
-use bisim_models::common::{Plain, StepProperty};
+use ::stateright::Model;
+use bisim_models::common::Plain;
 
-use super::classes::Key;
-use super::control::Control;
-use super::fingerprint::fingerprint;
-use super::search::{End, Explore, Found, Search};
-use super::steps::StepEnd;
+use super::fault::{Failure, Fault, FaultKind, guarded};
+use super::search::{Explore, Search};
 use super::{
-    ActionCount, Classes, Cut, Engine, Hosts, Mutation, NO_DEADLOCK, Options, Outcome,
-    PropertyOutcome, Untyped, UntypedAction, UntypedModel, memory, omission_probability, paths,
-    state_properties, stateright, temporal,
+    Classes, Cut, Engine, Hosts, Mutation, NO_DEADLOCK, Options, Outcome, PropertyOutcome,
+    PropertyVerdict, Untyped, UntypedAction, UntypedModel, memory, safety, stateright, temporal,
 };
 
 /// The outcome of a check without the types of the model.
@@ -41,8 +37,11 @@ impl Prepared {
     where
         M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
     {
-        let typed = Search::new(Arc::clone(&model), classes);
-        let (model, classes) = UntypedModel::new(model, classes, None);
+        let (key, to_json) = (classes.identity.key(), classes.to_json.0);
+        let shared = key.clone();
+        let untyped = move |it: &M::State| Untyped::keyed(it.clone(), to_json, shared.clone(), 0);
+        let typed = Search::new(Arc::clone(&model), classes, key.clone(), Box::new(untyped));
+        let (model, classes) = UntypedModel::keyed(model, classes, None, key);
         Self { model, classes, typed: Some(Arc::new(typed)) }
     }
 
@@ -78,42 +77,90 @@ impl Prepared {
     /// Temporal properties are decided by the suite itself, whatever the engine.
     ///
     /// # Panics
-    /// If the model panics, with its message; and if its temporal properties have more instances,
-    /// or its fairness more actions, than a [graph](crate::liveness::Graph) has room for.
+    /// If the model panics, with its message, after the trace to that step has gone to stderr; and
+    /// if the model is past a limit. [`try_check`](Self::try_check) returns these faults.
     pub fn check(&self, options: &Options) -> UntypedOutcome {
-        let memory = memory::Watch::start();
-        let mut outcome = match options.engine {
-            Engine::Bisim => self.explore(options),
-            Engine::StaterightBfs | Engine::StaterightDfs => {
-                stateright::explore(Arc::new(self.model.clone()), &self.classes, options)
-            }
-        };
-        let properties = self.classes.temporal(&self.model);
-        if properties.is_empty() || !options.temporal || options.symmetry {
+        let (outcome, failure) = self.decide(options);
+        let Some(Failure { fault, payload, .. }) = failure else { return outcome };
+        assert!(fault.kind != FaultKind::Limit, "{fault}");
+        eprintln!("{fault}");
+        if fault.kind != FaultKind::Panic {
             return outcome;
         }
-        let started = Instant::now();
-        let decided = temporal::decide(&self.model, &properties, options, outcome.cut);
-        outcome.properties.extend(decided.properties);
-        outcome.graph = decided.figures;
-        outcome.cut = outcome.cut.max(decided.cut);
-        outcome.elapsed += started.elapsed();
-        // Since the first start: the memory that the search has freed may be in use again.
-        outcome.peak_bytes = memory.peak_bytes();
-        outcome
+        for found in outcome.properties.iter().filter(|p| p.verdict == PropertyVerdict::Violated) {
+            found.path.iter().for_each(|path| eprintln!("violated: {}\n{path}", found.name));
+        }
+        resume_unwind(payload.unwrap_or_else(|| Box::new(fault.message)))
+    }
+
+    /// As [`check`](Self::check), with the fault of the model if the search has met one. The
+    /// outcome then lists it as its last property, with the path to it.
+    pub fn try_check(&self, options: &Options) -> (UntypedOutcome, Option<Fault>) {
+        let (outcome, failure) = self.decide(options);
+        (outcome, failure.map(|failure| failure.fault))
+    }
+
+    fn decide(&self, options: &Options) -> (UntypedOutcome, Option<Failure>) {
+        let memory = memory::Watch::start();
+        let (mut outcome, mut failure) = self.decide_safety(options);
+        let properties = self.classes.temporal(&self.model);
+        if options.temporal && !properties.is_empty() {
+            let first = outcome.properties.len();
+            let undecided = properties.iter().map(|it| PropertyOutcome::undecided(it.name));
+            outcome.properties.extend(undecided);
+            let stopped =
+                matches!(outcome.cut, Some(Cut::Violation | Cut::Memory | Cut::Interrupt));
+            if !stopped && failure.is_none() && !options.symmetry {
+                let started = Instant::now();
+                let outcomes = &mut outcome.properties[first..];
+                match temporal::decide(&self.model, &properties, options, outcomes) {
+                    Ok(figures) => outcome.graph = Some(figures),
+                    Err(temporal::Stop::Cut(cut)) => outcome.cut = outcome.cut.max(Some(cut)),
+                    Err(temporal::Stop::Failed(failed)) => failure = Some(failed),
+                }
+                outcome.elapsed += started.elapsed();
+                // Since the first start: the memory that the search has freed may be in use again.
+                outcome.peak_bytes = memory.peak_bytes();
+            }
+        }
+        match &failure {
+            Some(failure) => failure.enter(&mut outcome),
+            None => outcome.cut_by(outcome.cut),
+        }
+        (outcome, failure)
+    }
+
+    fn decide_safety(&self, options: &Options) -> (UntypedOutcome, Option<Failure>) {
+        let own = || safety::decide(&self.model, &self.classes, self.search(), options);
+        if options.engine == Engine::Bisim {
+            return own();
+        }
+        let options = Options { temporal: false, ..options.clone() };
+        let model = Arc::new(self.model.clone());
+        match guarded(|| stateright::explore(model, &self.classes, &options)) {
+            Ok(outcome) => (outcome, None),
+            // Stateright has no path to a panic.
+            Err(failure) => {
+                let (outcome, located) = own();
+                (outcome, located.or(Some(failure)))
+            }
+        }
     }
 
     /// Takes part in the search of another process, which has the verdict. Returns the number of
     /// states that were the share of this process.
     ///
     /// # Panics
-    /// As [`check`](Self::check); and if the model is no [`Spec`](bisim_models::common::Spec): only
-    /// the states of a `Spec` can travel.
+    /// If the model panics in this process; and if it is no [`Spec`](bisim_models::common::Spec):
+    /// only the states of a `Spec` can travel.
     pub fn assist(&self, hosts: &Arc<Hosts>, options: &Options) -> u64 {
         let options = Options { hosts: Some(Arc::clone(hosts)), ..options.clone() };
-        let (found, cut) = search_here(self.search(), &options);
+        let (found, control) = safety::search_here(&self.model, self.search(), &options);
         let share = found.iter().map(|part| part.distinct).sum();
-        hosts.report(found, cut);
+        hosts.report(found, control.cut());
+        if let Some(payload) = control.take_panic() {
+            resume_unwind(payload);
+        }
         share
     }
 
@@ -124,155 +171,9 @@ impl Prepared {
     }
 
     fn search(&self) -> Arc<dyn Explore> {
-        let untyped = || Search::new(Arc::new(self.model.clone()), &self.classes);
+        let untyped = || {
+            Search::new(Arc::new(self.model.clone()), &self.classes, None, Box::new(Untyped::clone))
+        };
         self.typed.clone().unwrap_or_else(|| Arc::new(untyped()))
     }
-
-    /// The suite's own search.
-    fn explore(&self, options: &Options) -> UntypedOutcome {
-        let started = Instant::now();
-        let memory = memory::Watch::start();
-        let search = self.search();
-        let (mut found, mut cut) = search_here(Arc::clone(&search), options);
-        if let Some(hosts) = &options.hosts {
-            let (others, cuts) = hosts.gather();
-            found.extend(others);
-            cut = cuts.into_iter().chain([cut]).max().flatten();
-        }
-        let distinct = found.iter().map(|part| part.distinct).sum();
-        let taken = |class| found.iter().map(|part| part.taken[class]).sum::<u64>();
-        let actions: Vec<_> = (self.classes.names.iter().enumerate())
-            .map(|(class, name)| ActionCount { name, taken: taken(class) })
-            .collect();
-        let initial: u64 = found.iter().map(|part| part.initial).sum();
-        let properties = self.outcomes(search, &found, distinct, options, cut);
-        if let Some(hosts) = &options.hosts {
-            hosts.dismiss();
-        }
-        Outcome {
-            distinct,
-            generated: initial + actions.iter().map(|action| action.taken).sum::<u64>(),
-            depth: found.iter().map(|part| part.depth).max().unwrap_or(0),
-            cut,
-            properties,
-            graph: None,
-            actions,
-            engine: options.engine,
-            workers: found.len(),
-            elapsed: started.elapsed(),
-            peak_bytes: memory.peak_bytes(),
-            omission_probability: omission_probability(distinct),
-        }
-    }
-
-    /// The outcome of each property of states, of the absence of deadlocks, and of each property of
-    /// steps, with their paths.
-    ///
-    /// With several workers the ancestors of a state depend on their race. Unless that would take
-    /// long, a single worker then finds the same states again, so that the paths are always the
-    /// same: all of them with [`Options::examples`], else those of violations.
-    fn outcomes(
-        &self,
-        search: Arc<dyn Explore>,
-        found: &[Found],
-        distinct: u64,
-        options: &Options,
-        cut: Option<Cut>,
-    ) -> Vec<PropertyOutcome<Untyped, UntypedAction>> {
-        /// As many distinct states as one worker explores in a second or so.
-        const SOON: u64 = 1_000_000;
-        let whole_levels = !matches!(cut, Some(Cut::States | Cut::Memory | Cut::Interrupt));
-        let (properties, steps) = (state_properties(&self.model), &self.classes.steps);
-        let matters = |kind: &Expectation| options.examples || *kind == Expectation::Always;
-        let of_states =
-            (0..properties.len()).filter(|index| matters(&properties[*index].expectation));
-        let of_states = of_states.filter_map(|index| end(found, index));
-        let of_steps = (0..steps.len()).filter(|index| matters(&steps[*index].expectation));
-        let of_steps = of_steps.filter_map(|index| step_end(found, index));
-        let depths = of_states.map(|end| end.depth).chain(of_steps.map(|end| end.from.depth));
-        let depths = depths.chain(deadlock(found).map(|end| end.depth));
-        let again = match depths.max() {
-            Some(depth) if found.len() > 1 && whole_levels && distinct <= SOON => {
-                let alone = Control::alone(depth, options.symmetry, &options.interrupt);
-                let control = Arc::new(alone);
-                let again = search.run(&control);
-                if control.ended() { Vec::new() } else { again }
-            }
-            _ => Vec::new(),
-        };
-        let symmetry = self.classes.symmetry.as_deref().filter(|_| options.symmetry);
-        let key: &Key<Untyped> = match symmetry {
-            Some(key) => key,
-            None => &fingerprint,
-        };
-        let searches = Searches { first: found, again: &again };
-        let of_end = |name, expectation: &Expectation, end: Option<(End, &[Found])>| {
-            let path = end.map(|(end, found)| paths::path(&self.model, end, found, key));
-            PropertyOutcome { path, ..PropertyOutcome::of(name, expectation, end.is_some()) }
-        };
-        let outcome = |(index, property): (usize, &Property<UntypedModel>)| {
-            let end = searches.end(|found| end(found, index));
-            of_end(property.name, &property.expectation, end)
-        };
-        let no_deadlock = self
-            .classes
-            .is_final
-            .as_ref()
-            .map(|_| of_end(NO_DEADLOCK, &Expectation::Always, searches.end(deadlock)));
-        let outcome_of_steps = |(index, property): (usize, &StepProperty<UntypedModel>)| {
-            let end = searches.end(|found| step_end(found, index));
-            let path =
-                end.map(|(end, found)| paths::path_of_step(&self.model, property, end, found, key));
-            let of = PropertyOutcome::of(property.name, &property.expectation, end.is_some());
-            PropertyOutcome { path, ..of }
-        };
-        let of_states = properties.iter().enumerate().map(outcome);
-        let of_steps = steps.iter().enumerate().map(outcome_of_steps);
-        of_states.chain(no_deadlock).chain(of_steps).collect()
-    }
-}
-
-/// The findings of all workers, and then of a single one, if it has searched again.
-struct Searches<'f> {
-    first: &'f [Found],
-    again: &'f [Found],
-}
-
-impl<'f> Searches<'f> {
-    /// The end of a path, with the findings that lead back from it. The single worker may go
-    /// further than the first search, which ends with a violation; what it finds there does not
-    /// count.
-    fn end<E>(&self, end: impl Fn(&[Found]) -> Option<E>) -> Option<(E, &'f [Found])> {
-        let first = end(self.first)?;
-        Some(end(self.again).map_or((first, self.first), |again| (again, self.again)))
-    }
-}
-
-/// Searches with the workers of this process. Returns what each has found, and why the search was
-/// cut.
-fn search_here(search: Arc<dyn Explore>, options: &Options) -> (Vec<Found>, Option<Cut>) {
-    let control = Arc::new(Control::new(options.clone()));
-    if let Some(hosts) = &options.hosts {
-        hosts.keep_in_touch(&control);
-    }
-    let found = search.run(&control);
-    if let Some(payload) = control.take_panic() {
-        resume_unwind(payload);
-    }
-    (found, control.cut())
-}
-
-/// The end of the shortest path of a property, if it has one.
-fn end(found: &[Found], property: usize) -> Option<End> {
-    found.iter().filter_map(|part| part.ends[property]).min()
-}
-
-/// The end of the shortest path to a deadlock, if there is one.
-fn deadlock(found: &[Found]) -> Option<End> {
-    found.iter().filter_map(|part| part.deadlock).min()
-}
-
-/// The same for a property of steps.
-fn step_end(found: &[Found], property: usize) -> Option<StepEnd> {
-    found.iter().filter_map(|part| part.step_ends[property]).min()
 }

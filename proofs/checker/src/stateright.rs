@@ -18,7 +18,7 @@ use bisim_models::common::{Plain, StepProperty};
 use stateright::{Checker, Expectation, HasDiscoveries, Model, Path as TheirPath, Property};
 
 use super::classes::{IsFinal, is_deadlock};
-use super::indexed::{MOST_PROPERTIES, conditions_by_index};
+use super::indexed::{Conditions, conditions_by_index, within_limit};
 use super::progress::Progress;
 use super::{
     ActionCount, Classes, Cut, Engine, NO_DEADLOCK, Options, Outcome, Path, PropertyOutcome,
@@ -26,7 +26,8 @@ use super::{
 };
 
 /// Explores a model with one of Stateright's searches. The command line does so without the types
-/// of the model; a benchmark, which compares speeds, does so with them.
+/// of the model; a benchmark, which compares speeds, does so with them. Temporal properties stay
+/// undecided.
 pub fn explore<M>(
     model: Arc<M>,
     classes: &Classes<M>,
@@ -38,6 +39,8 @@ where
     let started = Instant::now();
     let memory = memory::Watch::start();
     let stop = Arc::new(AtomicBool::new(false));
+    let temporal = classes.temporal(&model).into_iter().filter(|_| options.temporal);
+    let temporal = temporal.map(|property| PropertyOutcome::undecided(property.name));
     let whole = Whole::new(model, classes, Arc::clone(&stop));
     let (properties, taken) = (state_properties(&*whole.model), Arc::clone(&whole.taken));
     let steps = Arc::clone(&whole.steps);
@@ -68,14 +71,14 @@ where
     let of_steps = steps.iter().map(|(property, decided)| {
         PropertyOutcome::of(property.name, &property.expectation, decided.load(Relaxed))
     });
-    let properties: Vec<_> = properties.chain(of_steps).collect();
+    let properties: Vec<_> = properties.chain(of_steps).chain(temporal).collect();
     let violated = properties.iter().any(|p| p.verdict == PropertyVerdict::Violated);
     let violated = (violated && !options.keep_going).then_some(Cut::Violation);
-    Outcome {
+    let mut outcome = Outcome {
         distinct: found.distinct,
         generated: found.generated,
         depth: found.depth,
-        cut: found.cut.or(violated).or(found.too_deep),
+        cut: None,
         properties,
         graph: None,
         actions: actions.map(|(name, taken)| ActionCount { name, taken }).collect(),
@@ -84,7 +87,9 @@ where
         elapsed: started.elapsed(),
         peak_bytes: memory.peak_bytes(),
         omission_probability: omission_probability(found.distinct),
-    }
+    };
+    outcome.cut_by(found.cut.or(violated).or(found.too_deep));
+    outcome
 }
 
 /// The end of a search of Stateright.
@@ -175,7 +180,7 @@ struct Whole<M: Model> {
 impl<M: Model> Whole<M> {
     fn new(model: Arc<M>, classes: &Classes<M>, stop: Arc<AtomicBool>) -> Self {
         let properties = state_properties(&*model);
-        assert!(properties.len() <= MOST_PROPERTIES, "raise MOST_PROPERTIES");
+        within_limit(properties.len()).unwrap_or_else(|fault| panic!("{fault}"));
         let steps = classes.steps.iter().map(|property| (property.clone(), AtomicBool::new(false)));
         let taken = classes.names.iter().map(|_| AtomicU64::new(0)).collect();
         Self {
@@ -190,7 +195,7 @@ impl<M: Model> Whole<M> {
         }
     }
 
-    const CONDITIONS: [fn(&Self, &M::State) -> bool; MOST_PROPERTIES] = conditions_by_index!();
+    const CONDITIONS: Conditions<Self, M::State> = conditions_by_index!();
 
     fn nth<const N: usize>(&self, state: &M::State) -> bool {
         (self.properties[N].condition)(&self.model, state)
@@ -236,7 +241,7 @@ impl<M: Model<Action: Clone>> Model for Whole<M> {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        let own = self.properties.iter().zip(Self::CONDITIONS);
+        let own = self.properties.iter().zip(Self::CONDITIONS.concat());
         let own = own.map(|(property, condition)| Property {
             expectation: property.expectation.clone(),
             name: property.name,

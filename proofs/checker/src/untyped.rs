@@ -8,9 +8,9 @@ use std::sync::Arc;
 use bisim_models::common::{Plain, StepProperty, TemporalProperty};
 use stateright::{Expectation, Model, Property};
 
-use super::classes::Key;
 use super::fingerprint::fingerprint;
-use super::indexed::{MOST_PROPERTIES, conditions_by_index};
+use super::identity::{Identity, Key};
+use super::indexed::{Conditions, conditions_by_index, within_limit};
 use super::value::ToJson;
 use super::{Classes, Mutation, Untyped, UntypedAction};
 
@@ -23,6 +23,7 @@ trait AnyModel: Send + Sync {
     fn within_boundary(&self, state: &Untyped) -> bool;
     fn properties(&self) -> Vec<(Expectation, &'static str)>;
     fn holds(&self, property: usize, state: &Untyped) -> bool;
+    fn same(&self, a: &Untyped, b: &Untyped) -> bool;
 }
 
 /// A model with its types, and perhaps with a bug.
@@ -32,11 +33,13 @@ struct Typed<M: Model> {
     to_json: (ToJson<M::State>, ToJson<M::Action>),
     properties: Vec<Property<M>>,
     mutation: Option<Mutation<M>>,
+    identity: Identity<M::State>,
+    key: Option<Arc<Key<M::State>>>,
 }
 
 impl<M: Model<State: Plain>> Typed<M> {
     fn state(&self, state: M::State, memory: u64) -> Untyped {
-        Untyped::new(state, self.to_json.0, memory)
+        Untyped::keyed(state, self.to_json.0, self.key.clone(), memory)
     }
 }
 
@@ -88,6 +91,10 @@ where
     fn holds(&self, property: usize, state: &Untyped) -> bool {
         (self.properties[property].condition)(&self.model, state.get())
     }
+
+    fn same(&self, a: &Untyped, b: &Untyped) -> bool {
+        self.identity.same.is_none_or(|same| same(a.get(), b.get()))
+    }
 }
 
 /// A model without its types.
@@ -102,7 +109,7 @@ impl UntypedModel {
     /// A model without its types, and perhaps with a bug, with the facts that a check needs.
     ///
     /// # Panics
-    /// If the model has more than 16 properties of states.
+    /// If the model has more than [`MOST_PROPERTIES`](crate::MOST_PROPERTIES) properties.
     pub fn new<M>(
         model: Arc<M>,
         classes: &Classes<M>,
@@ -111,11 +118,24 @@ impl UntypedModel {
     where
         M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
     {
+        Self::keyed(model, classes, mutation, classes.identity.key())
+    }
+
+    /// The same with the key that a search on the model's own types uses too.
+    pub(crate) fn keyed<M>(
+        model: Arc<M>,
+        classes: &Classes<M>,
+        mutation: Option<Mutation<M>>,
+        key: Option<Arc<Key<M::State>>>,
+    ) -> (Self, Classes<Self>)
+    where
+        M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+    {
         let (properties, class_of, to_json) = (model.properties(), classes.of, classes.to_json);
-        assert!(properties.len() <= MOST_PROPERTIES, "raise MOST_PROPERTIES");
+        within_limit(properties.len()).unwrap_or_else(|fault| panic!("{fault}"));
         let steps = classes.steps.iter().map(untyped_step).collect();
         let temporal = classes.temporal.iter().map(untyped_temporal).collect();
-        let untyped = Classes::new(classes.names.clone(), UntypedAction::class);
+        let untyped = Classes::new(classes.names.clone(), UntypedAction::class).trusting_hash();
         let untyped = untyped.with_steps(steps).with_temporal(temporal);
         let untyped = match classes.is_final.clone() {
             None => untyped.stopping_anywhere(),
@@ -131,7 +151,9 @@ impl UntypedModel {
             })
         });
         let untyped = Classes { codec, symmetry, ..untyped };
-        let model = Arc::new(Typed { model, class_of, to_json, properties, mutation });
+        let identity = classes.identity.clone();
+        let model =
+            Arc::new(Typed { model, class_of, to_json, properties, mutation, identity, key });
         (Self { model, only: None }, untyped)
     }
 
@@ -140,7 +162,12 @@ impl UntypedModel {
         Self { only: Some(property), ..self.clone() }
     }
 
-    const CONDITIONS: [fn(&Self, &Untyped) -> bool; MOST_PROPERTIES] = conditions_by_index!();
+    /// Returns whether two states with one fingerprint are equal.
+    pub(crate) fn same(&self, a: &Untyped, b: &Untyped) -> bool {
+        self.model.same(a, b)
+    }
+
+    const CONDITIONS: Conditions<Self, Untyped> = conditions_by_index!();
 
     fn nth<const N: usize>(&self, state: &Untyped) -> bool {
         self.model.holds(N, state)
@@ -197,7 +224,7 @@ impl Model for UntypedModel {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        let properties = self.model.properties().into_iter().zip(Self::CONDITIONS);
+        let properties = self.model.properties().into_iter().zip(Self::CONDITIONS.concat());
         let judged = properties.filter(|((_, name), _)| self.only.is_none_or(|only| only == *name));
         let judged = judged.map(|((expectation, name), condition)| Property {
             expectation,

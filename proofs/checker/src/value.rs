@@ -10,6 +10,7 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use super::fingerprint;
+use super::identity::Key;
 
 /// Writes a value as JSON.
 pub(crate) type ToJson<T> = fn(&T) -> Value;
@@ -26,6 +27,7 @@ trait Object: Send + Sync {
 struct Typed<T> {
     value: T,
     to_json: ToJson<T>,
+    key: Option<Arc<Key<T>>>,
 }
 
 impl<T: Plain> Object for Typed<T> {
@@ -38,7 +40,10 @@ impl<T: Plain> Object for Typed<T> {
     }
 
     fn hash_into(&self, mut hasher: &mut dyn Hasher) {
-        self.value.hash(&mut hasher);
+        match &self.key {
+            Some(key) => hasher.write_u64(key(&self.value)),
+            None => self.value.hash(&mut hasher),
+        }
     }
 
     fn to_json(&self) -> Value {
@@ -46,8 +51,8 @@ impl<T: Plain> Object for Typed<T> {
     }
 }
 
-/// A state or an action of some model. It is hashed and serialized as with its type. Two of them
-/// are equal if their fingerprints are, as in the search: not every type can be compared.
+/// A state or an action of some model. It is serialized as with its type. Two of them are equal if
+/// the search takes them for one: not every type can be compared.
 ///
 /// A state of a model with a seeded bug also holds the memory of the bug. While that is 0 the state
 /// does not differ from the model's own.
@@ -60,7 +65,17 @@ pub struct Untyped {
 impl Untyped {
     /// A value without its type, and the memory of a bug.
     pub(crate) fn new<T: Plain>(value: T, to_json: ToJson<T>, memory: u64) -> Self {
-        Self { value: Arc::new(Typed { value, to_json }), memory }
+        Self::keyed(value, to_json, None, memory)
+    }
+
+    /// The same for a state whose key, if there is one, is hashed in its place.
+    pub(crate) fn keyed<T: Plain>(
+        value: T,
+        to_json: ToJson<T>,
+        key: Option<Arc<Key<T>>>,
+        memory: u64,
+    ) -> Self {
+        Self { value: Arc::new(Typed { value, to_json, key }), memory }
     }
 
     /// Returns the value.

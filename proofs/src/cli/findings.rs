@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::check::Findings;
 use super::select::Subject;
-use crate::checker::{PropertyVerdict, Verdict};
+use crate::checker::Verdict;
 use crate::evidence::CheckReport;
 use crate::report::{count, line};
 
@@ -65,12 +65,9 @@ pub(super) fn document(report: &CheckReport, findings: &Findings) -> Value {
             "kind": property.info.kind,
             "fairness": property.info.fairness,
             "source": property.info.source,
-            "verdict": match property.verdict {
-                // A search that was cut has not decided these.
-                PropertyVerdict::Holds | PropertyVerdict::Unreached if outcome.cut.is_some() => {
-                    json!("undecided")
-                }
-                verdict => json!(verdict),
+            "verdict": match report.is_undecided(property) {
+                true => json!("undecided"),
+                false => json!(property.verdict),
             },
             "steps": property.trace.as_ref().map(|trace| trace.len()),
             "trace": property.trace,
@@ -89,6 +86,7 @@ pub(super) fn document(report: &CheckReport, findings: &Findings) -> Value {
         "verdict": report.verdict,
         "complete": outcome.cut.is_none(),
         "cut": outcome.cut,
+        "fault": report.fault(),
         "properties": properties.collect::<Vec<_>>(),
         "actions": outcome.actions,
         "graph": outcome.graph.map(|graph| json!({

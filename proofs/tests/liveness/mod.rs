@@ -140,10 +140,17 @@ fn lasso_within(
     options: &Options,
 ) -> Option<(Vec<u8>, Vec<u8>)> {
     let outcome = run(&Arc::new(graph.clone()), property, options);
+    let whole = outcome.complete() && outcome.graph.is_some_and(|graph| !graph.left_boundary);
     let found = outcome.properties.into_iter().find(|p| p.name == "goal").expect("it is judged");
     let PropertyOutcome { verdict, path, cycle, .. } = found;
     let Some((path, cycle)) = path.zip(cycle) else {
-        assert_eq!(verdict, PropertyVerdict::Holds);
+        if whole {
+            assert_eq!(verdict, PropertyVerdict::Holds);
+        } else if verdict != PropertyVerdict::Unreached {
+            // A claim that is settled within the boundary holds without it too.
+            let unbounded = Graph { outside: BTreeSet::new(), ..graph.clone() };
+            assert_eq!((verdict, lasso(&unbounded, property)), (PropertyVerdict::Holds, None));
+        }
         return None;
     };
     assert_eq!(verdict, PropertyVerdict::Violated);
@@ -311,7 +318,7 @@ fn a_path_over_the_boundary_is_no_lasso() {
     let fair = property(Kind::Eventually, &weak(&[0]));
     assert_eq!(lasso(&graph, &fair), None);
     let outcome = run(&Arc::new(graph.clone()), &fair, &Options::default());
-    assert_eq!(outcome.verdict(), Verdict::Holds);
+    assert_eq!(outcome.verdict(), Verdict::Truncated);
     assert!(outcome.graph.expect("a graph was stored").left_boundary);
     // A cycle within is one, unless fairness leads out of it.
     let graph = Graph::new(&[(0, 1, 0), (1, 0, 0), (1, 2, 1), (0, 2, 1)]).goal(&[9]).outside(&[2]);

@@ -218,6 +218,11 @@ impl Graph {
         path
     }
 
+    /// The states in which a behaviour may still wait for the goal of a claim.
+    pub(crate) fn waiting(&self, claim: &Claim) -> Vec<u32> {
+        super::region::Region::new(self, claim).states().collect()
+    }
+
     /// A behaviour that breaks the claim, if there is one: with a cycle or at an end of the model
     /// if possible, and else one that stops although it could go on; among those, one that gets
     /// there soonest.

@@ -9,7 +9,10 @@ use crate::{Cut, Engine, PropertyVerdict, UntypedOutcome, Verdict};
 /// the verdict on the whole.
 impl fmt::Display for CheckReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{}\n{}", self.target, self.findings())?;
+        // A model that was refused has had no worker.
+        if self.outcome.workers > 0 || self.fault().is_none() {
+            writeln!(f, "{}\n{}", self.target, self.findings())?;
+        }
         for trace in self.endless().into_iter().chain(self.counterexample()) {
             writeln!(f, "\n{trace}")?;
         }
@@ -49,27 +52,44 @@ impl CheckReport {
         reached.collect()
     }
 
-    /// The trace of the violated property.
+    /// The trace of the violated property, and the trace to the fault of the model.
     pub fn counterexample(&self) -> Option<String> {
-        let property = self.violated()?;
-        let trace = property.trace.as_ref()?;
-        let shortest = if property.info.fairness.is_none() { "shortest trace" } else { "trace" };
-        Some(format!("  {shortest}: {}\n{}", trace.extent(), render(trace, "✗")))
-    }
-
-    /// Returns whether steps leave the boundary: no temporal property is decided outside of it.
-    fn is_left(&self) -> bool {
-        self.outcome.graph.is_some_and(|graph| graph.left_boundary)
+        let Some(fault) = self.fault() else {
+            let property = self.violated()?;
+            let title = if property.info.fairness.is_none() { "shortest trace" } else { "trace" };
+            return titled(title, property);
+        };
+        let violated = self.properties.iter().filter(|p| p.verdict == PropertyVerdict::Violated);
+        let traces = violated.filter_map(|property| match property.info.name {
+            name if name == fault.kind.property() => titled("trace to the fault", property),
+            name => titled(&format!("trace that violates {name}"), property),
+        });
+        traces.reduce(|first, second| format!("{first}\n{second}"))
     }
 
     /// The verdict on the whole.
     pub fn conclusion(&self) -> String {
+        let Some(fault) = self.fault() else { return self.verdict_line() };
+        let (target, claimed) = (self.target, &self.properties[..self.properties.len() - 1]);
+        match claimed.iter().find(|property| property.verdict == PropertyVerdict::Violated) {
+            Some(property) => format!("✗ {target}: violated: {}; and {fault}", property.info.name),
+            None if self.verdict == Verdict::Violated => format!("✗ {target}: {fault}"),
+            None => format!("! {target}: undecided: {fault}"),
+        }
+    }
+
+    fn verdict_line(&self) -> String {
         let target = self.target;
         match self.verdict {
-            Verdict::Holds if self.is_left() => format!(
-                "✓ {target}: holds: no violation within these bounds; for behaviours that leave \
-                 the boundary, the temporal properties are not decided"
-            ),
+            Verdict::Truncated if self.outcome.complete() => {
+                let open = self.properties.iter().filter(|property| self.is_undecided(property));
+                let open = open.map(|property| property.info.name).collect::<Vec<_>>().join(", ");
+                let why = match self.outcome.graph {
+                    Some(_) => "no violation within the boundary, but behaviours leave it",
+                    None => "temporal properties need a search without symmetry",
+                };
+                format!("! {target}: undecided: {open}: {why}")
+            }
             Verdict::Holds => format!("✓ {target}: holds: no violation within these bounds"),
             Verdict::Vacuous if self.properties.is_empty() => {
                 format!("! {target}: vacuous: the model states no property")
@@ -107,21 +127,29 @@ impl CheckReport {
     }
 }
 
+fn titled(title: &str, property: &PropertyReport) -> Option<String> {
+    let trace = property.trace.as_ref()?;
+    Some(format!("  {title}: {}\n{}", trace.extent(), render(trace, "✗")))
+}
+
 /// The verdict on a property. A search that was cut decides less.
 fn property_line(property: &PropertyReport, report: &CheckReport) -> String {
-    let cut = report.outcome.cut.is_some();
-    let steps = property.trace.as_ref().map_or("0 steps".to_owned(), Trace::extent);
-    // A lasso shows nothing of the states outside the boundary.
-    let left = report.is_left() && property.info.fairness.is_some();
-    let within = if left { " within the boundary" } else { "" };
+    let steps = property.trace.as_ref().map(Trace::extent);
+    let steps = steps.map(|steps| format!(" in {steps}")).unwrap_or_default();
+    let is_temporal = property.info.fairness.is_some();
+    let is_fault = report.fault().is_some_and(|it| it.kind.property() == property.info.name);
+    let undecided = |so_far: &str| ("?", format!("undecided: {so_far}"));
     let (mark, verdict) = match property.verdict {
-        PropertyVerdict::Holds if cut => (" ", "no violation so far".to_owned()),
-        PropertyVerdict::Holds if left => (" ", format!("no violation{within}")),
+        // The conclusion has the message.
+        _ if is_fault => return format!("  ✗ {:<9} {} · false", "assumed", property.info.name),
         PropertyVerdict::Holds => ("✓", "no violation".to_owned()),
-        PropertyVerdict::Violated => ("✗", format!("violated in {steps}")),
-        PropertyVerdict::Reached => ("✓", format!("reached in {steps}")),
-        PropertyVerdict::Unreached if cut => (" ", "not reached so far".to_owned()),
-        PropertyVerdict::Unreached => ("!", format!("not reached{within}")),
+        PropertyVerdict::Violated => ("✗", format!("violated{steps}")),
+        PropertyVerdict::Reached => ("✓", format!("reached{steps}")),
+        _ if !report.is_undecided(property) => ("!", "not reached".to_owned()),
+        _ if is_temporal && report.outcome.graph.is_none() => undecided("not examined"),
+        _ if report.outcome.complete() => undecided("behaviours leave the boundary"),
+        _ if property.info.kind == "sometimes" => undecided("not reached so far"),
+        _ => undecided("no violation so far"),
     };
     let PropertyInfo { kind, name, source, fairness } = &property.info;
     let under = fairness.as_ref().map(|under| format!(" · under {under}")).unwrap_or_default();

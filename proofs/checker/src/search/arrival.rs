@@ -3,7 +3,7 @@
 use bisim_models::common::Plain;
 use stateright::Model;
 
-use super::{End, Worker};
+use super::{Cursor, End, Worker};
 use crate::batch::{Batch, Contents};
 use crate::codec::{Codec, number};
 
@@ -90,20 +90,24 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
         let Some(are_new) = self.visited.insert(shard, &keys, &self.control) else { return };
         let one_by_one = self.control.options.max_states.is_some();
         let mut block = Vec::with_capacity(are_new.iter().filter(|&&is_new| is_new).count());
+        let explored = self.cursor;
         for (arrival, is_new) in arrivals.drain(..).zip(are_new) {
             if !is_new {
                 self.recycle(arrival.state);
                 continue;
             }
+            let here = End { depth, fingerprint: arrival.fingerprint };
+            self.cursor = Cursor::at(here);
             let within = self.search.model.within_boundary(&arrival.state);
             if within && one_by_one && !self.control.admit(1) {
                 break;
             }
-            self.judge(&arrival.state, End { depth, fingerprint: arrival.fingerprint });
+            self.judge(&arrival.state, here);
             if within {
                 block.push(arrival);
             }
         }
+        self.cursor = explored;
         if block.is_empty() {
             return;
         }

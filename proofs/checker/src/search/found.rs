@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::fault::Fault;
 use crate::steps::StepEnd;
 use crate::store::Parents;
 
@@ -34,6 +35,8 @@ pub(crate) struct Found {
     pub(crate) step_ends: Vec<Option<StepEnd>>,
     /// The end of the shortest path to a deadlock.
     pub(crate) deadlock: Option<End>,
+    /// The fault that has stopped the worker, with its state unless it came before the first.
+    pub(crate) fault: Option<(Option<End>, Fault)>,
 }
 
 impl Found {
@@ -41,6 +44,13 @@ impl Found {
     pub(crate) fn without_parents(&self) -> Self {
         let (taken, ends, step_ends) =
             (self.taken.clone(), self.ends.clone(), self.step_ends.clone());
-        Self { parents: Parents::default(), taken, ends, step_ends, ..*self }
+        Self {
+            parents: Parents::default(),
+            taken,
+            ends,
+            step_ends,
+            fault: self.fault.clone(),
+            ..*self
+        }
     }
 }

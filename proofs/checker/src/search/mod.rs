@@ -1,12 +1,14 @@
 //! One worker of the search, whatever carries the states between workers.
 
 use std::hint::black_box;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 use bisim_models::common::{Draft, Plain, StepProperty};
 use stateright::{Model, Property};
 
 mod arrival;
+mod faults;
 mod found;
 mod judge;
 mod queues;
@@ -14,18 +16,21 @@ mod sleep;
 mod visited;
 
 use arrival::{Arrival, ArrivalOf};
+use faults::Cursor;
 pub(crate) use found::{End, Found};
 use queues::Queues;
 use visited::Visited;
 
 use super::batch::Batch;
-use super::classes::{IsFinal, Key, Step};
+use super::classes::{IsFinal, Step};
 use super::codec::Codec;
 use super::control::Control;
 use super::dataflow::{self, Work};
+use super::fault::{Fault, Payload};
 use super::fingerprint::fingerprint;
+use super::identity::Key;
 use super::store::Recent;
-use super::{Classes, state_properties};
+use super::{Classes, Untyped, state_properties};
 
 /// The subject of a search: a model with its types, and its properties. Nothing but the search
 /// itself is compiled for each model.
@@ -39,7 +44,13 @@ pub(crate) struct Search<M: Model> {
     classes: usize,
     codec: Option<Codec<M::State>>,
     symmetry: Option<Arc<Key<M::State>>>,
+    /// The key that is hashed in place of a state, if there is one.
+    key: Option<Arc<Key<M::State>>>,
+    untyped: Box<ToUntyped<M::State>>,
 }
+
+/// Copies a state for the code that is not compiled for each model.
+type ToUntyped<S> = dyn Fn(&S) -> Untyped + Send + Sync;
 
 /// A search whose model has lost its types.
 pub(crate) trait Explore: Send + Sync {
@@ -48,8 +59,15 @@ pub(crate) trait Explore: Send + Sync {
 }
 
 impl<M: Model> Search<M> {
-    pub(crate) fn new(model: Arc<M>, classes: &Classes<M>) -> Self {
+    pub(crate) fn new(
+        model: Arc<M>,
+        classes: &Classes<M>,
+        key: Option<Arc<Key<M::State>>>,
+        untyped: Box<ToUntyped<M::State>>,
+    ) -> Self {
         Self {
+            key,
+            untyped,
             properties: state_properties(&*model),
             steps: classes.steps.clone(),
             is_final: classes.is_final.clone(),
@@ -67,8 +85,9 @@ impl<M: Model<State: Plain>> Search<M> {
     /// The fingerprint of a state, or of the one that stands for it.
     #[inline]
     pub(crate) fn key(&self, control: &Control, state: &M::State) -> u64 {
-        match &self.symmetry {
-            Some(key) if control.options.symmetry => key(state),
+        match (&self.symmetry, &self.key) {
+            (Some(key), _) if control.options.symmetry => key(state),
+            (_, Some(key)) => fingerprint(&key(state)),
             _ => fingerprint(state),
         }
     }
@@ -90,6 +109,8 @@ impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Explore for 
                 at: 0,
                 recent: Recent::new(),
                 actions: Vec::new(),
+                cursor: Cursor::default(),
+                reached: Vec::new(),
                 old: Vec::new(),
                 expected: Vec::new(),
                 undecided: Vec::new(),
@@ -119,6 +140,9 @@ struct Worker<M: Model> {
     at: u32,
     recent: Recent,
     actions: Vec<M::Action>,
+    cursor: Cursor,
+    /// The fingerprints of the states that were reached from the one that is explored.
+    reached: Vec<u64>,
     /// States that are not needed any more: the next ones are written into their memory.
     old: Vec<M::State>,
     /// The next states of the steps that slept in this level; none but in a debug build.
@@ -130,9 +154,13 @@ struct Worker<M: Model> {
 
 impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
     /// Takes every step from these states.
-    fn expand(&mut self, block: &[ArrivalOf<M>], send: &mut dyn FnMut(Batch)) {
+    fn expand(
+        &mut self,
+        block: &[ArrivalOf<M>],
+        actions: &mut Vec<M::Action>,
+        send: &mut dyn FnMut(Batch),
+    ) {
         let search = Arc::clone(&self.search);
-        let mut actions = std::mem::take(&mut self.actions);
         let mut next = Draft::OF_SEARCH;
         // The states have left the cache since they were queued. A short look at each loads them
         // side by side; the steps would wait for one after the other.
@@ -142,17 +170,20 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
             if self.control.ended() {
                 return;
             }
+            let from = End { depth: at, fingerprint: parent };
+            self.cursor = Cursor::at(from);
+            self.reached.clear();
             actions.clear();
-            search.model.actions(state, &mut actions);
+            search.model.actions(state, actions);
             let mut goes_on = false;
-            for action in &actions {
+            for (index, action) in actions.iter().enumerate() {
+                self.cursor.action = Some(index);
                 if !(search.step)(&search.model, (state, last.as_ref()), action, &mut next) {
                     continue;
                 }
                 goes_on = true;
                 let class = self.found.taken.get_mut((search.class_of)(action));
                 *class.expect("each action is in one of the classes that are named") += 1;
-                let from = End { depth: at, fingerprint: parent };
                 if next.sleeps() {
                     self.note_sleeping_step(state, action);
                     continue;
@@ -169,7 +200,7 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
                 if !search.model.within_boundary(to) && !self.is_decisive(to, at + 1) {
                     continue;
                 }
-                let fingerprint = search.key(&self.control, to);
+                let fingerprint = self.audited_key(to);
                 if self.recent.insert(fingerprint) {
                     let last = (!self.control.options.symmetry).then(|| action.clone());
                     self.pack(Arrival { state: next.take(), fingerprint, parent, last }, send);
@@ -178,11 +209,12 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
                     }
                 }
             }
+            self.cursor.action = None;
             if !goes_on {
-                self.judge_end(state, End { depth: at, fingerprint: parent });
+                self.judge_end(state, from);
             }
+            self.audit_steps(state, from);
         }
-        self.actions = actions;
     }
 }
 
@@ -195,7 +227,7 @@ impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Wor
         let states = self.search.model.init_states();
         self.found.initial = states.len() as u64;
         for state in states {
-            let fingerprint = self.search.key(&self.control, &state);
+            let fingerprint = self.audited_key(&state);
             self.pack(Arrival { state, fingerprint, parent: fingerprint, last: None }, send);
         }
         self.end_level(send);
@@ -226,10 +258,20 @@ impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Wor
             };
             let mut block: Vec<_> = *block.downcast().expect("all workers explore one model");
             explored += block.len();
-            self.expand(&block, send);
+            // After a panic the actions are still needed, to name the one at the cursor.
+            let mut actions = std::mem::take(&mut self.actions);
+            let expand = AssertUnwindSafe(|| self.expand(&block, &mut actions, send));
+            let expanded = catch_unwind(expand);
+            self.actions = actions;
+            expanded.unwrap_or_else(|payload| resume_unwind(payload));
             self.recycle_all(&mut block);
         }
         true
+    }
+
+    fn panicked(&mut self, payload: &Payload) {
+        let action = self.cursor.action.and_then(|index| self.actions.get(index));
+        self.fail(Fault::panic(payload, action.map(|action| action as _)));
     }
 
     fn depth(&self) -> u32 {

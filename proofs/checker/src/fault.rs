@@ -1,0 +1,111 @@
+//! Faults of a model that keep a search from deciding its properties.
+
+use std::any::Any;
+use std::fmt;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use serde::{Deserialize, Serialize};
+use stateright::Expectation;
+
+use crate::{Cut, Outcome, Path, PropertyOutcome, Untyped, UntypedAction};
+
+/// The kind of a [`Fault`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum FaultKind {
+    /// A function of the model has panicked. The verdict is `Violated`.
+    Panic,
+    /// The model has given two results for one state. The verdict is `Violated`.
+    Nondeterminism,
+    /// Unequal states share a hash. The verdict is `Truncated`, unless a property is violated.
+    Collision,
+    /// The model is past a limit of the checker. The verdict is as for a collision.
+    Limit,
+}
+
+impl FaultKind {
+    pub(crate) const ALL: [Self; 4] =
+        [Self::Panic, Self::Nondeterminism, Self::Collision, Self::Limit];
+
+    /// The name under which an outcome lists such a fault, as its last property.
+    pub fn property(self) -> &'static str {
+        match self {
+            Self::Panic => "the model does not panic",
+            Self::Nondeterminism => "the model is deterministic",
+            Self::Collision => "the model's Hash tells its states apart",
+            Self::Limit => "the model is within the checker's limits",
+        }
+    }
+}
+
+/// A fault of the model itself, as opposed to a violation of one of its properties.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Fault {
+    /// The kind.
+    pub kind: FaultKind,
+    /// The cause, in one line.
+    pub message: String,
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+/// The payload of a panic.
+pub(crate) type Payload = Box<dyn Any + Send>;
+
+impl Fault {
+    pub(crate) fn new(kind: FaultKind, message: &str) -> Self {
+        Self { kind, message: message.split_whitespace().collect::<Vec<_>>().join(" ") }
+    }
+
+    /// A panic, in the step that takes this action if it is known.
+    pub(crate) fn panic(payload: &Payload, action: Option<&dyn fmt::Debug>) -> Self {
+        let text = payload.downcast_ref::<String>().map(String::as_str);
+        let text = text.or(payload.downcast_ref::<&str>().copied()).unwrap_or("no message");
+        let step = action.map(|action| format!(" in the step {action:?}")).unwrap_or_default();
+        Self::new(FaultKind::Panic, &format!("the model panics{step}: {text}"))
+    }
+
+    pub(crate) fn nondeterminism(what: &str) -> Self {
+        let cure = "keep all that the model depends on in its state";
+        let message = format!("the model is not deterministic: {what}; {cure}");
+        Self::new(FaultKind::Nondeterminism, &message)
+    }
+
+    pub(crate) fn at(self, path: Option<Path<Untyped, UntypedAction>>) -> Failure {
+        Failure { fault: self, path, payload: None }
+    }
+}
+
+/// A fault with the path to the state in which it shows.
+pub(crate) struct Failure {
+    pub(crate) fault: Fault,
+    pub(crate) path: Option<Path<Untyped, UntypedAction>>,
+    /// The payload of a panic in this process.
+    pub(crate) payload: Option<Payload>,
+}
+
+impl Failure {
+    /// Lists the fault as the last property of an outcome, which is then not complete.
+    pub(crate) fn enter(&self, outcome: &mut Outcome<Untyped, UntypedAction>) {
+        let kind = self.fault.kind;
+        let violated = matches!(kind, FaultKind::Panic | FaultKind::Nondeterminism);
+        let property = PropertyOutcome::of(kind.property(), &Expectation::Always, violated);
+        outcome.properties.push(PropertyOutcome { path: self.path.clone(), ..property });
+        outcome.cut_by(outcome.cut.or(Some(if violated { Cut::Violation } else { Cut::States })));
+    }
+}
+
+/// Runs code that calls the model.
+pub(crate) fn guarded<T>(run: impl FnOnce() -> T) -> Result<T, Failure> {
+    catch_unwind(AssertUnwindSafe(run)).map_err(|payload| Failure {
+        fault: Fault::panic(&payload, None),
+        path: None,
+        payload: Some(payload),
+    })
+}

@@ -1,0 +1,103 @@
+//! The identity of states: the key by which a search tells them apart.
+//!
+//! `Hash` promises only that equal values hash alike. Unequal ones may too, always: Stateright's
+//! sets and maps hash without their length, and a hand-written `Hash` may leave out a field.
+
+mod actors;
+mod form;
+mod pool;
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use bisim_models::common::Plain;
+
+use crate::fingerprint::{fingerprint, fingerprint_and_digests};
+use pool::Pool;
+
+/// Makes the key of a state.
+pub(crate) type Key<S> = dyn Fn(&S) -> u64 + Send + Sync;
+
+/// The way in which the states of a model are told apart.
+pub(crate) struct Identity<S> {
+    keying: Keying<S>,
+    /// Compares two states that have one key, for the [audit](crate::audit). `None` if equal keys
+    /// are the definition of equal states.
+    pub(crate) same: Option<fn(&S, &S) -> bool>,
+}
+
+enum Keying<S> {
+    /// By `Hash` alone.
+    Hash,
+    /// By [`with_sets`].
+    WithSets,
+    /// By comparison with the states that were seen before.
+    Compared(fn(&S, &Pool<S>) -> u64),
+}
+
+impl<S> Copy for Keying<S> {}
+
+impl<S> Clone for Keying<S> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<S> Clone for Identity<S> {
+    fn clone(&self) -> Self {
+        Self { ..*self }
+    }
+}
+
+impl<S> Identity<S> {
+    /// States are told apart by `Hash`, and audited by `same`.
+    pub(crate) fn by_hash(same: Option<fn(&S, &S) -> bool>) -> Self {
+        Self { keying: Keying::Hash, same }
+    }
+
+    /// For states without `PartialEq`: their `Debug` form stands in for it.
+    pub(crate) fn by_debug() -> Self
+    where
+        S: Debug,
+    {
+        Self { keying: Keying::WithSets, same: Some(|a, b| form::same(a, b)) }
+    }
+
+    /// Every state is kept, and compared with those of its hash.
+    pub(crate) fn by_equality() -> Self
+    where
+        S: Clone + Hash + PartialEq,
+    {
+        let key = |state: &S, pool: &Pool<S>| pool.key(fingerprint(state), state, |it| it == state);
+        Self { keying: Keying::Compared(key), same: None }
+    }
+
+    /// The function whose result is hashed in place of a state, if there is one. Only the results
+    /// of one such function can be compared.
+    pub(crate) fn key(&self) -> Option<Arc<Key<S>>>
+    where
+        S: Plain,
+    {
+        match self.keying {
+            Keying::Hash => None,
+            Keying::WithSets => Some(Arc::new(with_sets)),
+            Keying::Compared(key) => {
+                let pool = Pool::new();
+                Some(Arc::new(move |state| key(state, &pool)))
+            }
+        }
+    }
+}
+
+/// The fingerprint of a value, which also covers where each of its sets and maps ends.
+///
+/// Stateright's collections hash as the digests of their members, and nothing else. Only the
+/// `Debug` form shows which collection has which member. Formatting is slow, so a value without
+/// digests is not formatted.
+fn with_sets<T: Debug + Hash>(value: &T) -> u64 {
+    match fingerprint_and_digests(value) {
+        (hash, false) => hash,
+        (hash, true) => fingerprint(&(hash, form::sets(value))),
+    }
+}

@@ -1,0 +1,35 @@
+//! Different keys for unequal values that have one hash.
+
+use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+
+use crate::{ByFingerprint, fingerprint};
+
+/// Enough shards that workers seldom wait for one.
+const SHARDS: u64 = 61;
+
+/// For each hash, one state for each value that has had this hash. A value is a whole state, or
+/// a part of one.
+pub(super) struct Pool<S>(Vec<Mutex<HashMap<u64, Vec<S>, ByFingerprint>>>);
+
+impl<S: Clone> Pool<S> {
+    pub(super) fn new() -> Self {
+        Self((0..SHARDS).map(|_| Mutex::default()).collect())
+    }
+
+    /// The key of a value in `state`, given its hash and a test for states with an equal value.
+    pub(super) fn key(&self, hash: u64, state: &S, has_equal: impl Fn(&S) -> bool) -> u64 {
+        let shard = &self.0[(hash % SHARDS) as usize];
+        let mut shard = shard.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = shard.entry(hash).or_insert_with(|| Vec::with_capacity(1));
+        let index = known.iter().position(&has_equal).unwrap_or_else(|| {
+            // A value with a NaN equals nothing, and would be new each time.
+            if !has_equal(state) {
+                return usize::MAX;
+            }
+            known.push(state.clone());
+            known.len() - 1
+        });
+        if index == 0 { hash } else { fingerprint(&(hash, index)) }
+    }
+}

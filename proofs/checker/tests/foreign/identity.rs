@@ -1,0 +1,76 @@
+//! Unequal states that have one hash.
+
+use std::hash::{Hash, Hasher};
+
+use bisim_checker::{FaultKind, Options, Verdict};
+
+use super::{Small, classes, searches};
+
+#[expect(clippy::disallowed_types, reason = "other people's models use it")]
+type Set = stateright::util::HashableHashSet<u8>;
+
+/// A binary tree of so many nodes. In the last one, a member moves from one set to the other.
+fn moving(nodes: u32) -> Small<(u32, Set, Set)> {
+    Small::new((1, Set::from_iter([7]), Set::new()), move |(n, left, right), action| {
+        match 2 * n + u32::from(action) {
+            child if child <= nodes => Some((child, left.clone(), right.clone())),
+            _ => (*n == nodes && right.is_empty()).then(|| (*n, right.clone(), left.clone())),
+        }
+    })
+}
+
+#[test]
+fn sets_side_by_side_are_told_apart() {
+    for options in searches() {
+        let report = moving(1).always(|_, state| state.2.is_empty()).report(&options);
+        assert_eq!((report.verdict, report.fault()), (Verdict::Violated, None), "{report}");
+        moving(1).eventually(|_, state| state.1.is_empty()).report(&options).assert_holds();
+    }
+}
+
+#[test]
+fn one_such_pair_among_many_states_is_told_apart() {
+    let report = moving(200_000).always(|_, state| state.2.is_empty()).report(&Options::default());
+    assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Violated, 200_001));
+}
+
+#[test]
+fn the_order_of_insertion_makes_no_difference() {
+    let model = Small::new((0u32, Set::new(), Set::new()), |_, action| {
+        let members = (0..50).map(|member| if action == 0 { member } else { 49 - member });
+        Some((0, members.collect(), Set::new()))
+    });
+    let report = model.always(|_, _| true).report(&Options::default());
+    assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 2), "{report}");
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Forgetful {
+    pub(super) hashed: u8,
+    pub(super) forgotten: u8,
+}
+
+impl Hash for Forgetful {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.hashed.hash(hasher);
+    }
+}
+
+#[test]
+fn a_hash_that_leaves_out_a_field_is_named_and_can_be_overcome() {
+    let model = Small::new(Forgetful { hashed: 0, forgotten: 0 }, |state, action| {
+        let hashed = (state.hashed + action) % 3;
+        Some(Forgetful { hashed, forgotten: (state.forgotten + 1 - action) % 3 })
+    });
+    let model = model.always(|_, state| state.forgotten < 2);
+    for options in &searches()[..2] {
+        let report = model.report(options);
+        assert_eq!(report.verdict, Verdict::Truncated, "{report}");
+        assert_eq!(report.fault().unwrap().kind, FaultKind::Collision);
+        assert!(report.conclusion().contains("one hash (forgotten: 0→1)"), "{report}");
+    }
+    let exact = model.report_by(classes().comparing_states());
+    assert_eq!(exact.violated().unwrap().trace.as_ref().unwrap().len(), 2);
+    let view = model.report_by(classes().trusting_hash());
+    assert_eq!((view.verdict, view.outcome.distinct), (Verdict::Holds, 3));
+}

@@ -1,0 +1,71 @@
+//! A property that was not decided never holds.
+
+use std::sync::Arc;
+
+use bisim_checker::{Options, PropertyVerdict, Verdict, check, stateright_search};
+
+use super::{Small, classes, counter, searches};
+
+/// The verdict and the undecided properties, on which outcome, report and text must agree.
+fn undecided(model: &Small<u32>, options: &Options) -> (Verdict, Vec<&'static str>) {
+    let outcome = check(Arc::new(model.clone()), &classes(), options);
+    let names: Vec<_> = outcome.undecided().map(|property| property.name).collect();
+    let report = model.report(options);
+    assert_eq!(report.verdict, outcome.verdict());
+    for property in &report.properties {
+        let (name, is_open) = (property.info.name, report.is_undecided(property));
+        assert_eq!(is_open, names.contains(&name));
+        assert_eq!(is_open, report.to_string().contains(&format!("{name} · undecided")));
+        assert!(!is_open || property.verdict != PropertyVerdict::Holds);
+    }
+    (report.verdict, names)
+}
+
+fn bounded() -> Small<u32> {
+    Small { within: |&n| n < 5, ..counter(9) }.always(|_, _| true)
+}
+
+#[test]
+fn a_boundary_leaves_open_what_is_not_settled_before_it() {
+    for options in searches() {
+        let never = bounded().eventually(|_, _| false);
+        assert_eq!(undecided(&never, &options), (Verdict::Truncated, vec!["live"]));
+        assert!(never.report(&options).holds_within_boundary());
+        let outside = Small { initial: 7, ..never };
+        assert_eq!(undecided(&outside, &options), (Verdict::Truncated, vec!["live"]));
+        let soon = bounded().eventually(|_, &n| n == 2);
+        assert_eq!(undecided(&soon, &options), (Verdict::Holds, vec![]));
+    }
+}
+
+#[test]
+fn a_violation_leaves_the_other_properties_open() {
+    let mut model = counter(9).always(|_, &n| n < 8).eventually(|_, _| false);
+    model.properties.push(stateright::Property::always("small", |_, &n| n < 2));
+    assert_eq!(undecided(&model, &Options::default()), (Verdict::Violated, vec!["safe", "live"]));
+}
+
+#[test]
+fn a_search_that_cannot_examine_a_temporal_property_leaves_it_open() {
+    let model = counter(9).always(|_, _| true).eventually(|_, _| false);
+    let symmetry = Options { symmetry: true, ..Options::default() };
+    assert_eq!(undecided(&model, &symmetry), (Verdict::Truncated, vec!["live"]));
+    assert!(!model.report(&symmetry).holds_within_boundary());
+    let shallow = Options { max_depth: Some(3), ..Options::default() };
+    assert_eq!(undecided(&model, &shallow), (Verdict::Truncated, vec!["safe", "live"]));
+    let theirs = stateright_search(Arc::new(model), &classes(), &Options::default());
+    assert_eq!(theirs.verdict(), Verdict::Truncated);
+}
+
+#[test]
+#[should_panic = "small: undecided: live"]
+fn an_undecided_report_fails_a_test() {
+    bounded().eventually(|_, _| false).report(&Options::default()).assert_holds();
+}
+
+#[test]
+#[should_panic = "violated: safe\n   0  0\n   1  0 → 1"]
+fn a_violated_outcome_fails_a_test_with_its_trace() {
+    let model = Arc::new(counter(9).always(|_, &n| n < 1));
+    check(model, &classes(), &Options::default()).assert_holds();
+}
