@@ -1,10 +1,11 @@
-//! Checks an implementation against its Stateright model.
-
+#![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 
 pub use bisim_checker as checker;
 use bisim_checker::{explorer, report};
 pub use bisim_models::common as spec;
+pub use checker::Verdict;
+pub use testing::{PlainModel, Refines, Report, Step, Test};
 
 mod cases;
 pub mod cluster;
@@ -15,5 +16,6 @@ pub mod sampling;
 pub mod sequences;
 pub mod simulation;
 pub mod target;
+mod testing;
 #[cfg(feature = "threads")]
 pub mod threads;

@@ -1,0 +1,143 @@
+//! The entry points for an ordinary `#[test]`, on plain Stateright models.
+
+mod adapter;
+mod operations;
+mod panics;
+mod protocol;
+mod report;
+mod runs;
+mod shrink;
+
+use std::env;
+use std::sync::atomic::AtomicBool;
+
+use crate::checker::Verdict;
+use crate::cluster::{Checked, Network};
+use crate::simulation::{Simulated, Simulation, shipped};
+
+pub use adapter::PlainModel;
+use operations::Operations;
+pub use operations::Step;
+pub use protocol::Refines;
+pub use report::Report;
+
+/// The environment variable that overrides the seed.
+const SEED: &str = "BISIM_SEED";
+
+/// The settings of a conformance test, and the checks that run with them.
+///
+/// Case `i` has the seed `seed + i`, which decides the whole case. So a test that starts at the
+/// seed of a failure repeats that failure in its first case.
+#[derive(Clone, Copy, Debug)]
+#[must_use = "a test does nothing until one of its checks is called"]
+pub struct Test {
+    seed: u64,
+    cases: u32,
+    max_steps: usize,
+    max_states: u64,
+}
+
+impl Default for Test {
+    fn default() -> Self {
+        Self::new()
+    }
+}
+
+impl Test {
+    /// A test of 256 cases from seed 0, with up to 200 steps each.
+    pub const fn new() -> Self {
+        Self { seed: 0, cases: 256, max_steps: 200, max_states: 1_000_000 }
+    }
+
+    /// Sets the seed of the first case. The environment variable `BISIM_SEED` overrides it; a check
+    /// panics if that is not a number.
+    pub const fn seed(self, seed: u64) -> Self {
+        Self { seed, ..self }
+    }
+
+    /// Sets the number of sampled or simulated cases.
+    pub const fn cases(self, cases: u32) -> Self {
+        Self { cases, ..self }
+    }
+
+    /// Sets the most steps of a sampled case.
+    pub const fn max_steps(self, max_steps: usize) -> Self {
+        Self { max_steps, ..self }
+    }
+
+    /// Sets the number of states at which an exhaustive check ends as truncated: by default a
+    /// million, and never more than [`MOST_STATES`](crate::refinement::MOST_STATES).
+    pub const fn max_states(self, max_states: u64) -> Self {
+        Self { max_states, ..self }
+    }
+
+    /// Checks a data structure on random sequences of the actions that its model enables.
+    ///
+    /// `new` builds the implementation for an initial state of the model. `apply` performs one
+    /// action on it, and asserts that results and contents agree with the model's [`Step`]. A panic
+    /// or a violated invariant of the model fails the case, which is then shrunk.
+    pub fn operations<M: PlainModel, I>(
+        &self,
+        model: &M,
+        new: impl Fn(&M::State) -> I,
+        apply: impl Fn(&mut I, Step<'_, M>),
+    ) -> Report {
+        runs::sample(&Operations { model, new: &new, apply: &apply }, self)
+    }
+
+    /// Checks a protocol on random schedules, with the faults that its cluster allows. Nodes and
+    /// model take each step together. A divergence, a panic or a violated invariant fails the case,
+    /// which is then shrunk.
+    pub fn sample<P, N, M>(&self, claim: &Refines<P, N, M>) -> Report
+    where
+        P: Checked,
+        N: Network<P::Message>,
+        M: PlainModel,
+    {
+        runs::sample(&&claim.0, self)
+    }
+
+    /// Checks every step of every schedule: each is a stutter, or the model actions that it names.
+    /// The cluster must have finitely many states. A counterexample is a shortest one.
+    pub fn refine<P, N, M>(&self, claim: &Refines<P, N, M>) -> Report
+    where
+        P: Checked,
+        N: Network<P::Message>,
+        M: PlainModel,
+    {
+        claim.0.refine(self.max_states)
+    }
+
+    /// Runs so many nodes in the [fault simulator](crate::simulation), once for each case. A
+    /// failure comes with its seed and its last events, and is not shrunk.
+    ///
+    /// # Panics
+    /// If `nodes` is 0.
+    pub fn simulate<S: Simulated>(&self, nodes: u32) -> Report {
+        assert!(nodes > 0, "a simulation needs at least one node");
+        let mut report = Report::new("simulated", "operations acknowledged");
+        for seed in self.seeds() {
+            let simulation = Simulation::of(seed, 1, nodes);
+            let summary = panics::caught(|| Ok(shipped::<S>(&simulation, &AtomicBool::new(false))));
+            let summary = match summary {
+                Ok(summary) => summary,
+                Err(why) => return report.ended(Verdict::Violated, why).with_seed(seed),
+            };
+            report.steps += summary.counts.get(report.unit).copied().unwrap_or_default();
+            if let Some(failed) = summary.failed {
+                report.transcript = failed.transcript;
+                return report.ended(Verdict::Violated, failed.why).with_seed(seed);
+            }
+        }
+        report.unless_vacuous(Vec::new())
+    }
+
+    fn seeds(&self) -> impl Iterator<Item = u64> {
+        let set = env::var_os(SEED).filter(|text| !text.is_empty());
+        let first = set.map_or(self.seed, |text| {
+            let seed = text.to_string_lossy().trim().parse();
+            seed.unwrap_or_else(|_| panic!("{SEED} is {text:?}: set it to a whole number from 0"))
+        });
+        (0..self.cases).map(move |case| first.wrapping_add(case.into()))
+    }
+}

@@ -1,0 +1,91 @@
+//! The result of a conformance test.
+
+use std::fmt;
+
+use super::SEED;
+use crate::checker::Verdict;
+use crate::report::{Trace, count, fold, render};
+use crate::simulation::Moment;
+
+/// The result of one check. It displays as its verdict, with the counterexample and the seed.
+#[derive(Clone, Debug)]
+#[must_use = "call `assert_holds`, or the test passes whatever the check has found"]
+pub struct Report {
+    evidence: &'static str,
+    verdict: Verdict,
+    why: String,
+    seed: Option<u64>,
+    pub(super) steps: u64,
+    /// The name of the things that `steps` counts.
+    pub(super) unit: &'static str,
+    pub(super) trace: Option<Trace>,
+    pub(super) transcript: Vec<Moment>,
+}
+
+impl Report {
+    /// Fails the test unless the verdict is [`Verdict::Holds`].
+    ///
+    /// # Panics
+    /// With the report, if the check was violated, vacuous or truncated.
+    #[track_caller]
+    pub fn assert_holds(&self) {
+        assert!(self.verdict == Verdict::Holds, "{self}");
+    }
+
+    /// The verdict.
+    pub fn verdict(&self) -> Verdict {
+        self.verdict
+    }
+
+    /// The seed of the case that failed, for [`Test::seed`](super::Test::seed).
+    pub fn seed(&self) -> Option<u64> {
+        self.seed
+    }
+
+    /// The steps that lead to the failure. A simulation has none.
+    pub fn counterexample(&self) -> Option<&Trace> {
+        self.trace.as_ref()
+    }
+
+    pub(super) fn new(evidence: &'static str, unit: &'static str) -> Self {
+        let (verdict, why, transcript) = (Verdict::Holds, String::new(), Vec::new());
+        Self { evidence, verdict, why, seed: None, steps: 0, unit, trace: None, transcript }
+    }
+
+    pub(super) fn ended(self, verdict: Verdict, why: String) -> Self {
+        Self { verdict, why, ..self }
+    }
+
+    pub(super) fn with_seed(self, seed: u64) -> Self {
+        Self { seed: Some(seed), ..self }
+    }
+
+    /// Ends a check without a failure. It is vacuous if it did nothing, or missed something.
+    pub(super) fn unless_vacuous(self, missed: Vec<String>) -> Self {
+        let missed = if self.steps == 0 { format!("0 {}", self.unit) } else { missed.join(", ") };
+        if missed.is_empty() {
+            return self;
+        }
+        self.ended(Verdict::Vacuous, format!("{missed}: widen the bounds, or add cases or steps"))
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { evidence, verdict, why, unit, .. } = self;
+        if *verdict == Verdict::Holds {
+            let steps = count(self.steps);
+            return write!(f, "{evidence}: no violation within these bounds, {steps} {unit}");
+        }
+        write!(f, "{evidence}: {verdict}")?;
+        why.lines().try_for_each(|line| write!(f, "\n{}", fold(&format!("  {line}"), 4)))?;
+        if let Some(trace) = &self.trace {
+            write!(f, "\ncounterexample, {}:\n{}", trace.extent(), render(trace, "✗").trim_end())?;
+        }
+        if !self.transcript.is_empty() {
+            write!(f, "\nthe last events:")?;
+        }
+        self.transcript.iter().try_for_each(|event| write!(f, "\n{event}"))?;
+        self.seed.map_or(Ok(()), |seed| write!(f, "\nreplay: {SEED}={seed} cargo test"))
+    }
+}

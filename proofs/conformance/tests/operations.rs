@@ -1,0 +1,105 @@
+//! Data structures: failures shrink and replay, and a test that shows nothing does not pass.
+
+use bisim_conformance::Verdict::{Holds, Vacuous, Violated};
+use bisim_conformance::{Report, Step, Test};
+use stateright::{Model, Property};
+
+use super::ends;
+
+/// A stack with one guard in `actions`, one in `next_state`, and one in its boundary.
+struct Stack {
+    initial: Vec<Vec<u8>>,
+    depth: usize,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Action {
+    Push(u8),
+    Pop(u8),
+}
+
+impl Model for Stack {
+    type State = Vec<u8>;
+    type Action = Action;
+
+    fn init_states(&self) -> Vec<Vec<u8>> {
+        self.initial.clone()
+    }
+
+    fn actions(&self, state: &Vec<u8>, actions: &mut Vec<Action>) {
+        actions.extend((0..10).map(Action::Push).chain(state.last().copied().map(Action::Pop)));
+    }
+
+    fn next_state(&self, state: &Vec<u8>, action: Action) -> Option<Vec<u8>> {
+        match action {
+            Action::Push(9) => None,
+            Action::Push(value) => Some([state, &[value][..]].concat()),
+            Action::Pop(_) => Some(state[..state.len() - 1].to_vec()),
+        }
+    }
+
+    fn within_boundary(&self, state: &Vec<u8>) -> bool {
+        state.len() <= self.depth
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![
+            Property::always("below 100", |_, state: &Vec<u8>| state.len() < 100),
+            Property::sometimes("three deep", |_, state: &Vec<u8>| state.len() == 3),
+        ]
+    }
+}
+
+fn check(test: Test, depth: usize, right: fn(&Step<'_, Stack>) -> bool) -> Report {
+    let model = Stack { initial: vec![Vec::new()], depth };
+    test.operations(&model, |_| (), |(), step| assert!(right(&step), "wrong result"))
+}
+
+#[test]
+fn only_enabled_actions_within_the_boundary_are_taken() {
+    let report = check(Test::new(), 4, |step| step.after.len() <= 4 && !step.after.contains(&9));
+    ends(&report, Holds, "no violation within these bounds");
+}
+
+#[test]
+fn every_seed_shrinks_to_the_smallest_counterexample() {
+    for seed in 0..30 {
+        let report = check(Test::new().seed(seed), 50, |step| step.after.get(2) < Some(&5));
+        let steps = ends(&report, Violated, "operations.rs:");
+        assert_eq!(steps, ["Push(0)", "Push(0)", "Push(5)"], "{report}");
+    }
+}
+
+#[test]
+fn the_seed_of_a_failure_repeats_it_in_the_first_case() {
+    let rare = |test| check(test, 4, |step| *step.after != [1, 2, 3, 4]);
+    let found = rare(Test::new().cases(100_000).seed(u64::MAX));
+    let seed = found.seed().expect("some case fails");
+    ends(&found, Violated, &format!("BISIM_SEED={seed} "));
+    assert_ne!(seed, u64::MAX, "the first case passes");
+    assert_eq!(rare(Test::new().seed(seed).cases(1)).to_string(), found.to_string());
+}
+
+#[test]
+fn a_deep_violation_of_an_invariant_is_reached() {
+    assert_eq!(ends(&check(Test::new(), 200, |_| true), Violated, "below 100").len(), 100);
+}
+
+#[test]
+fn every_initial_state_is_sampled() {
+    let model = Stack { initial: vec![vec![], vec![7]], depth: 3 };
+    let report = Test::new().operations(&model, |state| assert!(state.is_empty()), |(), _| {});
+    ends(&report, Violated, "0 steps: 0 [7]");
+}
+
+#[test]
+fn a_test_that_shows_nothing_is_vacuous() {
+    ends(&check(Test::new(), 2, |_| true), Vacuous, "\"three deep\" is not reached");
+    for (test, depth) in
+        [(Test::new(), 0), (Test::new().cases(0), 4), (Test::new().max_steps(0), 4)]
+    {
+        ends(&check(test, depth, |_| false), Vacuous, "0 model steps");
+    }
+    let empty = Stack { initial: Vec::new(), depth: 3 };
+    ends(&Test::new().operations(&empty, |_| (), |(), _| {}), Vacuous, "init_states");
+}

@@ -1,0 +1,141 @@
+//! Protocols: each way to diverge from a plain model is found, by sampling and exhaustively.
+
+use bisim::protocol::{Event, NodeId, Out, Protocol};
+use bisim_conformance::Verdict::{Holds, Truncated, Vacuous, Violated};
+use bisim_conformance::cluster::{Cluster, ClusterAction, ClusterState, SentSet};
+use bisim_conformance::simulation::{Local, Rng, Turn};
+use bisim_conformance::{Refines, Report, Test};
+use serde::{Deserialize, Serialize};
+use stateright::Model;
+
+use super::ends;
+
+/// Adds up requests in memory, and panics on overflow.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Adder(u8);
+
+impl Protocol for Adder {
+    type Durable = ();
+    type Record = ();
+    type Message = ();
+    type Request = u8;
+    type Reply = ();
+    type Timer = ();
+    type Step = u8;
+    type Ignored = ();
+
+    fn apply((): &mut (), (): &()) {}
+
+    fn handle<O: Out<Self>>(&mut self, event: Event<Self>, out: &mut O) {
+        if let Event::Request(amount) = event {
+            self.0 = self.0.checked_add(amount).expect("the sum fits");
+            out.step(None, || amount);
+            out.reply(None, ());
+        }
+    }
+}
+
+/// A sum that may grow while it is below a limit. The action `None` resets it.
+struct Sum(u8);
+
+impl Model for Sum {
+    type State = u8;
+    type Action = Option<u8>;
+
+    fn init_states(&self) -> Vec<u8> {
+        vec![0]
+    }
+
+    fn actions(&self, sum: &u8, actions: &mut Vec<Option<u8>>) {
+        actions.push(None);
+        actions.extend([Some(1), Some(100)].into_iter().filter(|_| *sum < self.0));
+    }
+
+    fn next_state(&self, sum: &u8, action: Option<u8>) -> Option<u8> {
+        action.map_or(Some(0), |amount| sum.checked_add(amount))
+    }
+}
+
+type Claim = Refines<Adder, SentSet<()>, Sum>;
+
+fn claim(requests: &[u8], crashes: u32, limit: u8) -> Claim {
+    let cluster = Cluster::new(vec![Adder(0)], SentSet::default())
+        .with_requests(requests.iter().map(|amount| (NodeId(0), *amount)).collect())
+        .with_crashes(crashes)
+        .bounded_by(|node| node.0 != 6);
+    let sum = |state: &ClusterState<Adder, _>| state.sites[0].node.as_ref().map_or(0, |n| n.0);
+    Refines::new(cluster, Sum(limit), sum, |_, amount| [Some(*amount)])
+}
+
+fn both(claim: &Claim) -> [Report; 2] {
+    [Test::new().sample(claim), Test::new().refine(claim)]
+}
+
+#[test]
+fn a_guard_that_stands_in_actions_alone_is_enforced() {
+    for report in both(&claim(&[1], 0, 2)) {
+        assert_eq!(ends(&report, Violated, "`actions` does not offer it").len(), 3);
+    }
+}
+
+#[test]
+fn a_crash_that_changes_the_model_state_needs_its_action() {
+    for report in both(&claim(&[1], 1, 9)) {
+        assert_eq!(ends(&report, Violated, "silent change").len(), 2);
+    }
+    let resets = claim(&[1], 1, 9)
+        .with_faults(|_, event| matches!(event, ClusterAction::Crash { .. }).then_some(None));
+    for report in both(&resets) {
+        ends(&report, Holds, "model steps");
+    }
+}
+
+#[test]
+fn a_panic_of_a_node_is_a_failure() {
+    let [sampled, refined] = both(&claim(&[100], 0, 255));
+    assert_eq!(ends(&sampled, Violated, "the sum fits").len(), 3);
+    ends(&refined, Violated, "the sum fits");
+}
+
+#[test]
+fn an_idle_cluster_or_a_cut_search_does_not_pass() {
+    for report in both(&claim(&[], 1, 9)) {
+        ends(&report, Vacuous, "0 model steps");
+    }
+    ends(&Test::new().max_states(3).refine(&claim(&[1], 0, 9)), Truncated, "more than 3 states");
+}
+
+#[derive(Clone)]
+struct Adding<const AMOUNT: u8>;
+
+impl<const AMOUNT: u8> Local for Adding<AMOUNT> {
+    type Node = Adder;
+
+    const SERVERS: u32 = 0;
+
+    fn draw(_: &mut Rng, _: u32) -> Self {
+        Self
+    }
+
+    fn node(&self, _: NodeId, _: u64) -> Adder {
+        Adder(0)
+    }
+
+    fn request(&self, _: &Adder, _: Turn, _: &mut Rng) -> Option<u8> {
+        Some(AMOUNT)
+    }
+
+    fn agree(_: &[&Adder]) -> bool {
+        false
+    }
+}
+
+#[test]
+fn a_failed_simulation_names_its_seed() {
+    let test = Test::new().seed(7);
+    ends(&test.simulate::<Adding<100>>(3), Violated, "the sum fits replay: BISIM_SEED=7");
+    let disagreed = test.simulate::<Adding<0>>(3);
+    ends(&disagreed, Violated, "the last events:");
+    assert_eq!(disagreed.seed(), Some(7));
+    ends(&test.cases(0).simulate::<Adding<0>>(3), Vacuous, "0 operations");
+}
