@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use bisim_models::common::{Params, Preset};
 use bisim_proofs::checker::{Untyped, UntypedAction, UntypedModel, Verdict};
-use bisim_proofs::evidence::{BugOptions, ConformOptions, ConformReport, Target};
+use bisim_proofs::evidence::{BugOptions, ConformOptions, ConformReport, Evidence, Target};
 use bisim_proofs::report::TraceFile;
 use bisim_proofs::targets::targets;
 use stateright::Model as _;
@@ -61,38 +61,48 @@ fn conforms(folder: &str) {
 /// Loom notices that a memory ordering is weaker, or there is a reason why it need not be noticed.
 fn needs_its_orderings(folder: &str) {
     let options = ConformOptions { weaken: true, ..options() };
+    let mut weakened = 0;
     for target in of(folder) {
         for report in target.systems.iter().flat_map(|system| system.conform(&options)) {
+            weakened += report.figures.iter().filter(|figure| figure.name == "executions").count();
             println!("{}: {:?}", report.scope, report.notes);
             assert_eq!(report.verdict, Verdict::Holds, "{}: {report:?}", report.scope);
         }
     }
+    assert!(weakened > 0, "{folder} has no ordering to weaken");
 }
 
+/// A module with one test for each folder. The folders after the semicolon take long.
 macro_rules! folders {
-    ($($folder:ident)*) => {
-        const FOLDERS: &[&str] = &[$(stringify!($folder)),*];
+    ($module:ident, $check:ident: $($folder:ident)*; $($long:ident)*) => {
+        mod $module {
+            pub(super) const FOLDERS: &[&str] = &[$(stringify!($folder),)* $(stringify!($long),)*];
 
-        mod mutants_of {
-            $(#[test] fn $folder() { super::kills(stringify!($folder)); })*
-        }
+            $(#[test] fn $folder() { super::$check(stringify!($folder)); })*
 
-        mod systems_of {
-            $(#[test] fn $folder() { super::conforms(stringify!($folder)); })*
-        }
-
-        mod orderings_of {
-            $(#[test] fn $folder() { super::needs_its_orderings(stringify!($folder)); })*
+            $(mod $long {
+                #[test]
+                #[ignore = "long: .ci/run runs it"]
+                fn long_run() { super::super::$check(stringify!($long)); }
+            })*
         }
     };
 }
 
-folders!(counter lock channel scheduler rpc paxos raft zab hash_ring classics);
+folders!(mutants_of, kills: counter lock channel scheduler rpc paxos raft zab hash_ring classics;);
+folders!(systems_of, conforms: counter lock channel scheduler rpc paxos raft zab hash_ring classics;);
+folders!(orderings_of, needs_its_orderings: counter lock channel scheduler;);
 
+/// Each list names exactly the folders that have something to check.
 #[test]
 fn every_folder_is_tested() {
-    let folders: BTreeSet<_> = targets().iter().map(|target| target.folder).collect();
-    assert_eq!(folders, FOLDERS.iter().copied().collect());
+    let tested = |listed: &[&str], has: fn(&Target) -> bool| {
+        let folders: BTreeSet<_> = targets().into_iter().filter(has).map(|t| t.folder).collect();
+        assert_eq!(folders, listed.iter().copied().collect());
+    };
+    tested(mutants_of::FOLDERS, |target| target.bugs.iter().any(|bug| !bug.mutants.is_empty()));
+    tested(systems_of::FOLDERS, |target| !target.systems.is_empty());
+    tested(orderings_of::FOLDERS, |target| target.evidence().contains(&Evidence::Interleaved));
 }
 
 #[test]
@@ -107,8 +117,9 @@ fn a_seed_decides_what_is_sampled() {
             let reports = target.systems[0].conform(&options).into_iter();
             reports.flat_map(figures).collect::<Vec<_>>()
         };
-        assert_eq!(run(3), run(3), "{name}");
-        assert_ne!(run(3), run(4), "{name}");
+        let first = run(3);
+        assert_eq!(first, run(3), "{name}");
+        assert_ne!(first, run(4), "{name}");
     }
 }
 

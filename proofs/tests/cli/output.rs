@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use bisim_proofs::cli::Exit;
+use bisim_proofs::targets::targets;
 use serde_json::Value;
 
 use super::{bisim, command, exit, folder, stderr, stdout, traces};
@@ -137,4 +138,35 @@ fn a_trace_begins_with_its_initial_state_and_a_lasso_has_its_steps() {
     let (_, lasso) = text.split_once("a reader starves: ").expect("the lasso is told");
     let (stem, cycle) = lasso.split_once("then these steps repeat for ever").expect("it repeats");
     assert!(stem.contains("Sleep(thread=") && cycle.contains("TakeWrite(thread="), "{lasso}");
+}
+
+#[test]
+#[ignore = "long: .ci/run runs it"]
+fn long_the_first_screen_has_a_row_for_each_family() {
+    let output = bisim(&folder("first-screen"), "");
+    let text = stdout(&output);
+    assert_eq!(exit(&output), 0, "{text}");
+    assert!(text.lines().count() <= 55, "{text}");
+    assert!(text.lines().all(|line| line.chars().count() <= 100), "{text}");
+    for target in targets() {
+        let row = text.lines().find(|line| line.starts_with(target.folder)).expect(target.folder);
+        assert!(row.matches('✓').count() >= target.evidence().len(), "{row}");
+        assert!(!row.contains(" 0 "), "{row}");
+    }
+    for part in ["match their baselines", "no lost wake-up", "✓ no violation within these bounds"]
+    {
+        assert!(text.contains(part), "{text}");
+    }
+}
+
+#[test]
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_verbose_prints_every_check() {
+    let output = bisim(&folder("verbose"), "--verbose");
+    let text = stdout(&output);
+    assert_eq!(exit(&output), 0, "{text}");
+    for target in targets() {
+        let lines = text.matches(&format!("✓ {} ", target.name())).count();
+        assert!(lines >= target.evidence().len(), "{}: {text}", target.name());
+    }
 }

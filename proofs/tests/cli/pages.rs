@@ -5,12 +5,14 @@ use std::process::Command;
 
 use super::{bisim, exit, folder};
 
-/// The page as a browser shows it at a run and a step. None without a browser.
+/// The page as a browser shows it at a run and a step. None without a browser, except in CI.
 fn shown(page: &Path, at: &str) -> Option<String> {
     let url = format!("file://{}#{at}", page.display());
     let options = ["--headless", "--no-sandbox", "--disable-gpu", "--dump-dom"];
     let output = Command::new("chromium").args(options).arg(url).output();
     let Ok(output) = output else {
+        let in_ci = std::env::var("CI").is_ok_and(|ci| !["", "0", "false"].contains(&&*ci));
+        assert!(!in_ci, "CI is set, and chromium is missing: install it");
         eprintln!("skipped: there is no chromium to look at {}", page.display());
         return None;
     };
@@ -40,10 +42,12 @@ fn each_command_draws_what_it_has_seen() {
     ] {
         let output = bisim(&folder, &format!("{args} --html page.html"));
         assert_eq!(exit(&output), ends, "{args}");
-        let page = folder.join("page.html");
+        // Each command must write a page of its own.
+        let page = folder.join("shown.html");
+        std::fs::rename(folder.join("page.html"), &page).expect("the command has written the page");
         let length = page.metadata().expect("the command has written the page").len();
         assert!(length < 400_000, "{args}: {length} bytes");
-        let Some(text) = shown(&page, at) else { return };
+        let Some(text) = shown(&page, at) else { continue };
         assert!(text.contains(says), "{args}: the page does not say \"{says}\"");
     }
 }
@@ -51,7 +55,7 @@ fn each_command_draws_what_it_has_seen() {
 #[test]
 fn arrow_keys_go_through_the_steps() {
     let folder = folder("keys");
-    bisim(&folder, "check mutex --bug lock/late-sleeper --html page.html");
+    assert_eq!(exit(&bisim(&folder, "check mutex --bug lock/late-sleeper --html page.html")), 2);
     let page = folder.join("page.html");
     let text = std::fs::read_to_string(&page).expect("the command has written the page");
     let press =

@@ -3,7 +3,7 @@
 
 use bisim_models::common::{Params, Preset};
 use bisim_proofs::checker::{Engine, Options};
-use bisim_proofs::cli::baseline_change;
+use bisim_proofs::cli::{Baseline, baseline_change};
 use bisim_proofs::evidence::{CheckReport, Target};
 use bisim_proofs::targets::targets;
 
@@ -14,20 +14,18 @@ fn run(target: &Target, params: &Params, engine: Engine, workers: usize) -> Chec
 }
 
 #[test]
-fn stateright_counts_the_same_states() {
+fn every_search_counts_the_states_of_the_quick_baselines() {
     for target in targets() {
         let params = Params::preset(target.model.parameters, Preset::Quick);
         let one = run(&target, &params, Engine::Bisim, 1);
         assert!(one.outcome.cut.is_none(), "{} is explored to the end", target.name());
-        for workers in [1, 2] {
-            let again = run(&target, &params, Engine::Bisim, workers);
-            let figures = |report: &CheckReport| {
-                let outcome = &report.outcome;
-                let actions = outcome.actions.clone();
-                (outcome.distinct, outcome.generated, outcome.depth, actions)
-            };
-            assert_eq!(figures(&again), figures(&one), "{}, {workers} workers", target.name());
-        }
+        let figures = |report: &CheckReport| {
+            let outcome = &report.outcome;
+            (outcome.distinct, outcome.generated, outcome.depth, outcome.actions.clone())
+        };
+        let two = run(&target, &params, Engine::Bisim, 2);
+        assert_eq!(figures(&two), figures(&one), "{}, 2 workers", target.name());
+        is_the_baseline(Preset::Quick, two);
         for engine in [Engine::StaterightBfs, Engine::StaterightDfs] {
             let other = run(&target, &params, engine, 2);
             assert_eq!(
@@ -42,18 +40,18 @@ fn stateright_counts_the_same_states() {
 }
 
 #[test]
-fn the_baselines_are_the_counts_of_runs() {
+#[ignore = "long: .ci/run runs it"]
+fn long_the_standard_baselines_are_the_counts_of_runs() {
     for target in targets() {
-        for preset in [Preset::Quick, Preset::Standard] {
-            let params = Params::preset(target.model.parameters, preset);
-            let report = run(&target, &params, Engine::Bisim, 2);
-            let change = baseline_change(preset, &report);
-            assert_eq!(change, None, "{} at {}", target.name(), preset.name());
-            let mut other = report;
-            other.outcome.distinct += 1;
-            assert!(baseline_change(preset, &other).is_some(), "{} is compared", target.name());
-        }
+        let params = Params::preset(target.model.parameters, Preset::Standard);
+        is_the_baseline(Preset::Standard, run(&target, &params, Engine::Bisim, 2));
     }
+}
+
+fn is_the_baseline(preset: Preset, mut report: CheckReport) {
+    assert_eq!(baseline_change(preset, &report), None, "{} at {}", report.target, preset.name());
+    report.outcome.distinct += 1;
+    assert!(baseline_change(preset, &report).is_some(), "{} is compared", report.target);
 }
 
 /// Counts of other tools: target, constants, distinct states, depth.
@@ -61,12 +59,11 @@ type Published = (&'static str, &'static [(&'static str, u32)], u64, u32);
 
 /// TLC on the specifications of tlaplus/Examples and on `BlockingQueue.tla` of lemmy/BlockingQueue,
 /// at the constants of their manifests and at others.
-const PUBLISHED: [Published; 32] = [
+const PUBLISHED: [Published; 31] = [
     ("abstract-lock", &[("processes", 2)], 12, 5),
     ("abstract-lock", &[("processes", 5)], 192, 8),
     ("peterson", &[], 42, 11),
     ("dijkstra-mutex", &[("processes", 2)], 660, 29),
-    ("dijkstra-mutex", &[("processes", 3)], 90_882, 54),
     ("lamport-mutex", &[("processes", 2), ("max_clock", 3)], 191, 22),
     ("lamport-mutex", &[("processes", 2), ("max_clock", 5)], 685, 34),
     ("lamport-mutex", &[("processes", 3), ("max_clock", 3)], 10_209, 31),
@@ -133,6 +130,12 @@ fn published(&(target, constants, distinct, depth): &Published) {
 fn count(target: &str, constants: &[(&str, u32)], distinct: u64, depth: u32) {
     let target = super::target(target);
     let params = super::params(&target, constants);
+    // The tests of the baselines explore the quick preset, with one worker and with two.
+    if params == Params::preset(target.model.parameters, Preset::Quick) {
+        let baseline = Baseline::read(target.name()).ok().flatten().unwrap_or_default();
+        let known = baseline.known(Preset::Quick).expect("every target has a baseline");
+        return assert_eq!((known.distinct, known.depth), (distinct, depth), "{}", target.name());
+    }
     for workers in [1, 2] {
         let report = run(&target, &params, Engine::Bisim, workers);
         let counts = (report.outcome.distinct, report.outcome.depth);
@@ -160,23 +163,29 @@ fn raft_counts_what_raft_tla_does() {
     raft([2, 2, 2, 1, 1, 1], true, false, 2_180, 28);
     raft([2, 3, 2, 0, 1, 2], true, false, 3_566, 24);
     raft([2, 1, 2, 2, 1, 2], true, false, 7_270, 34);
-    raft([2, 1, 3, 1, 1, 1], true, false, 25_164, 41);
     raft([2, 2, 2, 1, 1, 1], false, false, 1_989, 28);
     raft([2, 1, 2, 1, 1, 2], true, false, 4_818, 29);
     raft([2, 1, 2, 1, 2, 1], false, false, 13_479, 32);
     raft([2, 1, 2, 1, 2, 1], true, false, 15_254, 32);
-    raft([2, 1, 3, 2, 1, 1], false, false, 46_207, 46);
-    raft([2, 1, 3, 2, 1, 1], false, true, 46_559, 46);
 }
 
 #[test]
-#[ignore = "minutes without optimization: cargo test --release -- --ignored"]
-fn the_large_published_counts_are_reached() {
+#[ignore = "long: .ci/run runs it"]
+fn long_the_larger_published_counts_are_reached() {
+    published(&("dijkstra-mutex", &[("processes", 3)], 90_882, 54));
+    raft([2, 1, 3, 1, 1, 1], true, false, 25_164, 41);
+    raft([2, 1, 3, 2, 1, 1], false, false, 46_207, 46);
+    raft([2, 1, 3, 2, 1, 1], false, true, 46_559, 46);
+    raft([2, 1, 3, 2, 1, 1], true, false, 59_600, 46);
+    raft([2, 2, 3, 1, 1, 1], true, false, 40_016, 41);
+}
+
+#[test]
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_the_largest_published_counts_are_reached() {
     published(&("lamport-mutex", &[("processes", 3), ("max_clock", 6)], 724_274, 61));
     published(&("two-phase-commit", &[("managers", 8)], 1_745_408, 26));
     published(&("two-phase-commit", &[("managers", 9)], 10_340_352, 29));
-    raft([2, 1, 3, 2, 1, 1], true, false, 59_600, 46);
-    raft([2, 2, 3, 1, 1, 1], true, false, 40_016, 41);
     raft([3, 1, 2, 0, 1, 1], false, false, 617_361, 39);
     raft([3, 1, 2, 0, 1, 1], true, false, 705_532, 39);
 }

@@ -15,7 +15,8 @@ fn run(constants: &[(&str, u32)]) -> CheckReport {
 /// Three servers: an entry is overwritten, a new leader keeps what is committed, and what a server
 /// holds to be committed goes backwards, with and without history.
 #[test]
-fn figure_8_reaches_everything() {
+#[ignore = "long: .ci/run runs it"]
+fn long_figure_8_reaches_everything() {
     for (history, distinct, depth) in [(0, 230_536, 51), (1, 237_636, 51)] {
         let constants = [("servers", 3), ("max_term", 4), ("max_log", 1), ("start", 2)];
         let report = run(&[constants.as_slice(), &[("history", history)]].concat());
@@ -44,7 +45,8 @@ fn a_scenario_lies_within_the_bounds() {
 /// With the extensions, each alone and all together, the properties hold; when hardened, nothing
 /// goes backwards.
 #[test]
-fn the_extensions_are_safe() {
+#[ignore = "long: .ci/run runs it"]
+fn long_the_extensions_are_safe() {
     let base = [("max_term", 2), ("max_log", 2), ("max_msgs", 2)];
     let extensions = [("max_entries", 2), ("step_down", 1), ("free_next", 1), ("hardened", 1)];
     for on in extensions.iter().map(std::slice::from_ref).chain([extensions.as_slice()]) {

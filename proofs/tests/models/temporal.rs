@@ -7,31 +7,36 @@ use bisim_proofs::report::TraceFile;
 
 use super::{check, params, target};
 
-/// The verdict on a property of a target, and the length of the cycle that decides it. A cycle is
-/// judged again from its states alone.
-fn decided(name: &str, constants: &[(&str, u32)], property: &str) -> (PropertyVerdict, usize) {
+/// Explores a target once. The result gives the verdict on a property, and the length of the cycle
+/// that decides it. A cycle is judged again from its states alone.
+fn decided(
+    name: &str,
+    constants: &[(&str, u32)],
+) -> impl Fn(&str) -> (PropertyVerdict, usize) + use<> {
     let target = target(name);
     let report = check(&target, &params(&target, constants), &Options::default());
-    let found = report.properties.into_iter().find(|found| found.info.name == property);
-    let found = found.expect("the model has the property");
-    if let Some(file) = &found.file {
-        let replayed = target.replay(file).expect("nothing has changed");
-        assert_eq!((replayed.verdict, &Some(replayed.trace)), (file.verdict, &found.trace));
+    move |property| {
+        let found = report.properties.iter().find(|found| found.info.name == property);
+        let found = found.expect("the model has the property");
+        if let Some(file) = &found.file {
+            let replayed = target.replay(file).expect("nothing has changed");
+            assert_eq!((replayed.verdict, &Some(replayed.trace)), (file.verdict, &found.trace));
+        }
+        (found.verdict, found.trace.as_ref().map_or(0, |trace| trace.cycle.len()))
     }
-    (found.verdict, found.trace.map_or(0, |trace| trace.cycle.len()))
 }
 
 #[test]
 fn peterson_is_free_of_starvation_under_weak_fairness_and_not_without() {
     let with = |strength: Strength| {
-        decided("peterson", &[("fairness", strength as u32)], "starvation freedom")
+        decided("peterson", &[("fairness", strength as u32)])("starvation freedom")
     };
     assert_eq!(with(Strength::Weak).0, PropertyVerdict::Holds);
     assert_eq!(with(Strength::Strong).0, PropertyVerdict::Holds);
     let (verdict, cycle) = with(Strength::None);
     assert_eq!(verdict, PropertyVerdict::Violated);
     assert!(cycle > 0, "one process goes round, and the other one waits");
-    let (verdict, cycle) = decided("peterson", &[], "starvation");
+    let (verdict, cycle) = decided("peterson", &[])("starvation");
     assert_eq!((verdict, cycle > 0), (PropertyVerdict::Reached, true));
 }
 
@@ -39,7 +44,7 @@ fn peterson_is_free_of_starvation_under_weak_fairness_and_not_without() {
 #[test]
 fn dijkstra_is_free_of_deadlock_and_not_of_starvation() {
     for processes in [2, 3] {
-        let with = |property| decided("dijkstra-mutex", &[("processes", processes)], property);
+        let with = decided("dijkstra-mutex", &[("processes", processes)]);
         assert_eq!(with("deadlock freedom").0, PropertyVerdict::Holds);
         let (verdict, cycle) = with("starvation");
         assert_eq!((verdict, cycle > 0), (PropertyVerdict::Reached, true));
@@ -48,7 +53,7 @@ fn dijkstra_is_free_of_deadlock_and_not_of_starvation() {
 
 #[test]
 fn the_abstract_lock_starves_a_process_unless_fairness_is_strong() {
-    let with = |property| decided("abstract-lock", &[("processes", 2)], property);
+    let with = decided("abstract-lock", &[("processes", 2)]);
     assert_eq!(with("starvation freedom").0, PropertyVerdict::Holds);
     let (verdict, cycle) = with("starvation");
     assert_eq!((verdict, cycle > 0), (PropertyVerdict::Reached, true));
@@ -57,25 +62,26 @@ fn the_abstract_lock_starves_a_process_unless_fairness_is_strong() {
 /// Threads that come again and again: readers do not keep writers out, and writers do readers.
 #[test]
 fn the_rw_lock_starves_no_writer_and_may_starve_a_reader() {
-    let endless = [("threads", 3), ("rounds", 0)];
-    let writer = decided("rw-lock", &endless, "while a writer waits, a writer enters");
+    let endless = decided("rw-lock", &[("threads", 3), ("rounds", 0)]);
+    let writer = endless("while a writer waits, a writer enters");
     assert_eq!(writer.0, PropertyVerdict::Holds);
-    let (verdict, cycle) = decided("rw-lock", &endless, "a reader starves");
+    let (verdict, cycle) = endless("a reader starves");
     assert_eq!((verdict, cycle > 0), (PropertyVerdict::Reached, true));
 }
 
 #[test]
 fn the_mutex_ends_every_call_but_is_not_fair() {
     let weak = ("fairness", Strength::Weak as u32);
-    assert_eq!(decided("mutex", &[weak], "every call ends").0, PropertyVerdict::Holds);
-    assert_eq!(decided("mutex", &[weak], "the lock is free again").0, PropertyVerdict::Holds);
+    let finite = decided("mutex", &[weak]);
+    assert_eq!(finite("every call ends").0, PropertyVerdict::Holds);
+    assert_eq!(finite("the lock is free again").0, PropertyVerdict::Holds);
     // Two threads that come again and again: one of them may be overtaken for ever.
-    let endless = [weak, ("endless", 1)];
-    let (verdict, cycle) = decided("mutex", &endless, "every call ends");
+    let endless = decided("mutex", &[weak, ("endless", 1)]);
+    let (verdict, cycle) = endless("every call ends");
     assert_eq!((verdict, cycle > 0), (PropertyVerdict::Violated, true));
-    assert_eq!(decided("mutex", &endless, "the lock is free again").0, PropertyVerdict::Holds);
+    assert_eq!(endless("the lock is free again").0, PropertyVerdict::Holds);
     let none = ("fairness", Strength::None as u32);
-    assert_eq!(decided("mutex", &[none], "every call ends").0, PropertyVerdict::Violated);
+    assert_eq!(decided("mutex", &[none])("every call ends").0, PropertyVerdict::Violated);
 }
 
 /// A lost wake-up is a thread that sleeps for ever. The trace replays, and not on another path, nor
