@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use bisim_loom::sync::probe::{self, Site, Weakening};
+use bisim_loom::sync::probe::{self, SOURCES, Site, Weakening};
 
 use super::{Algorithm, Bounds, Group, Unobserved, explore};
 
@@ -15,19 +15,6 @@ pub type Survivor = (&'static str, &'static str);
 /// A memory ordering in the source that is not relaxed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ordered(Site);
-
-/// The files whose orderings are weakened, as they are compiled.
-macro_rules! sources {
-    ($($file:literal)*) => {
-        &[$(($file, include_str!(concat!("../../../../impls/src/", $file)))),*]
-    };
-}
-
-const SOURCES: &[(&str, &str)] = sources! {
-    "channel/waiter.rs" "counter/bounded.rs" "lock/eventcount.rs" "lock/raw_mutex.rs"
-    "lock/raw_rw_lock.rs" "lock/semaphore.rs" "lock/ticket_lock.rs" "lock/wait_group.rs"
-    "scheduler/deque.rs" "scheduler/sleep.rs"
-};
 
 impl Ordered {
     /// The orderings that are one step weaker.
@@ -51,7 +38,7 @@ impl Ordered {
     pub fn file(self) -> &'static str {
         // The copies see the source through a path of their own.
         let file = self.0.at.file();
-        file.rsplit_once("impls/src/").map_or(file, |(_, file)| file)
+        file.rsplit_once("src/").map_or(file, |(_, file)| file)
     }
 
     /// The function and the operation, if the source is known.
