@@ -89,9 +89,11 @@ macro_rules! folders {
     };
 }
 
-folders!(mutants_of, kills: counter lock channel scheduler rpc paxos raft zab hash_ring classics;);
-folders!(systems_of, conforms: counter lock channel scheduler rpc paxos raft zab hash_ring classics;);
-folders!(orderings_of, needs_its_orderings: counter lock channel scheduler;);
+folders!(mutants_of, kills: counter channel scheduler rpc hash_ring classics; lock paxos raft zab);
+folders! {
+    systems_of, conforms: counter lock channel scheduler rpc paxos raft zab hash_ring classics;
+}
+folders!(orderings_of, needs_its_orderings: counter channel; lock scheduler);
 
 /// Each list names exactly the folders that have something to check.
 #[test]
