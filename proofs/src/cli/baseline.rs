@@ -77,7 +77,7 @@ impl Baseline {
         };
         let found = Known {
             source: "own".to_owned(),
-            verdict: report.verdict,
+            verdict: verdict(report),
             distinct: report.outcome.distinct,
             depth: report.outcome.depth,
         };
@@ -101,9 +101,14 @@ fn folder() -> Result<PathBuf, String> {
     Err("--bless needs a checkout of bisim: run it there with `cargo run --release --`".to_owned())
 }
 
+/// The verdict within the model's boundary, so that one baseline serves with `--safety` too.
+fn verdict(report: &CheckReport) -> Verdict {
+    if report.holds_within_boundary() { Verdict::Holds } else { report.verdict }
+}
+
 /// Returns whether a run has the known counts.
 fn agrees(known: &Known, report: &CheckReport) -> bool {
-    known.verdict == report.verdict
+    known.verdict == verdict(report)
         && known.distinct == report.outcome.distinct
         && known.depth == report.outcome.depth
 }

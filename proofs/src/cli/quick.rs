@@ -28,6 +28,8 @@ const CASES: u32 = 200;
 const SEEDS: u64 = 50;
 /// and the nodes of the cluster.
 const NODES: u32 = 5;
+/// The start of a line of details that is printed even if its check holds.
+const CAVEAT: &str = "! ";
 /// The bug that is shown.
 const SHOWN: &str = "lock/late-sleeper";
 
@@ -153,6 +155,11 @@ fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     if overview::worst(models) == Exit::Holds {
         println!("\n✓ all {} models match their baselines in states and depth", targets.len());
     }
+    if !verbose {
+        let held = entries.iter().filter(|entry| entry.exit == Exit::Holds);
+        let caveats = held.flat_map(|entry| &entry.lines).filter(|line| line.starts_with(CAVEAT));
+        caveats.for_each(|line| println!("{line}"));
+    }
     println!("\na known bug, seeded and killed:");
     let options = BugOptions { preset: Preset::Quick, interrupt: Arc::clone(interrupt) };
     let shown = targets.iter().flat_map(|target| &target.bugs).find(|bug| bug.slug == SHOWN);
@@ -163,7 +170,7 @@ fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Entry {
     let params = Params::preset(target.model.parameters, Preset::Quick);
     let options = Options { interrupt: Arc::clone(interrupt), ..Options::default() };
     let model = target.model.at(&params).expect("every preset makes a model");
-    let report = model.report(&params, None, model.check(&options));
+    let report = model.run(&params, None, &options);
     let opinion = match second_opinion(&model, &report, interrupt) {
         Some(distinct) if distinct == report.outcome.distinct => "= stateright".to_owned(),
         Some(distinct) => format!("✗ stateright counts {}", count(distinct)),
@@ -178,7 +185,12 @@ fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Entry {
         report.outcome.depth,
         select::bounds(target, &params)
     )];
-    let mut end = Exit::from(report.verdict);
+    let mut end = if report.holds_within_boundary() { Exit::Holds } else { report.verdict.into() };
+    let undecided = report.properties.iter().filter(|property| report.is_undecided(property));
+    lines.extend(undecided.filter(|_| end == Exit::Holds).map(|property| {
+        let (model, name) = (target.name(), property.info.name);
+        format!("{CAVEAT}{model}: \"{name}\" is undecided beyond the model's boundary")
+    }));
     if opinion.starts_with('✗') {
         end = end.worst(Exit::Internal);
     }

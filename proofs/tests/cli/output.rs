@@ -44,6 +44,18 @@ fn the_json_of_a_violation_holds_its_trace() {
 }
 
 #[test]
+fn a_temporal_property_beyond_the_boundary_is_undecided() {
+    let folder = folder("undecided");
+    let output = bisim(&folder, "check bakery --preset quick --json");
+    assert_eq!(exit(&output), 4);
+    let report: Value = serde_json::from_slice(&output.stdout).expect("one JSON object");
+    let properties = report["results"][0]["properties"].as_array().expect("a list");
+    let property = properties.iter().find(|property| property["name"] == "starvation freedom");
+    assert_eq!(property.expect("the bakery has it")["verdict"], "undecided");
+    assert_eq!(exit(&bisim(&folder, "check bakery --preset quick --safety")), 0);
+}
+
+#[test]
 fn the_list_names_every_target_with_its_parameters() {
     let folder = folder("list");
     let text = stdout(&bisim(&folder, "list"));
@@ -153,8 +165,7 @@ fn long_the_first_screen_has_a_row_for_each_family() {
         assert!(row.matches('✓').count() >= target.evidence().len(), "{row}");
         assert!(!row.contains(" 0 "), "{row}");
     }
-    for part in ["match their baselines", "no lost wake-up", "✓ no violation within these bounds"]
-    {
+    for part in ["match their baselines", "! bakery: ", "no lost wake-up", "✓ no violation"] {
         assert!(text.contains(part), "{text}");
     }
 }
@@ -166,7 +177,7 @@ fn deep_verbose_prints_every_check() {
     let text = stdout(&output);
     assert_eq!(exit(&output), 0, "{text}");
     for target in targets() {
-        let lines = text.matches(&format!("✓ {} ", target.name())).count();
+        let lines = text.matches(&format!(" {} ", target.name())).count();
         assert!(lines >= target.evidence().len(), "{}: {text}", target.name());
     }
 }

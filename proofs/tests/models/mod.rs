@@ -26,7 +26,7 @@ fn params(target: &Target, constants: &[(&str, u32)]) -> Params {
 
 fn check(target: &Target, params: &Params, options: &Options) -> CheckReport {
     let model = target.model.at(params).expect("these constants make a model");
-    model.report(params, None, model.check(options))
+    model.run(params, None, options)
 }
 
 /// The distinct states and the depth of a complete run without a violation.
