@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use crate::{Call, Format, Function, Object, Operation, Output, Specification as _, Value};
+use crate::entry::Entry;
+use crate::request::{Conventions, join};
+use crate::{Call, Format, Function, Operation, Options, Value};
 
 /// The kind of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,6 +46,13 @@ pub struct ReadError {
     pub why: String,
 }
 
+impl ReadError {
+    /// Returns a function that gives a reason this line.
+    pub(crate) fn at(line: usize) -> impl Fn(String) -> Self {
+        move |why| Self { line, why }
+    }
+}
+
 impl fmt::Display for ReadError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "line {}: {}", self.line, self.why)
@@ -56,63 +65,16 @@ impl std::error::Error for ReadError {}
 /// format.
 ///
 /// # Errors
-/// An end without a beginning, or a process that begins two operations.
+/// An end without a beginning or with another key, or a process that begins two operations.
 pub fn operations(
     events: &[Event],
     format: Format,
 ) -> Result<BTreeMap<Value, Vec<Operation<Call>>>, ReadError> {
-    let mut objects: BTreeMap<Value, Vec<Option<Operation<Call>>>> = BTreeMap::new();
-    let mut open: BTreeMap<&Value, (&Value, usize, &Event)> = BTreeMap::new();
-    for (time, event) in events.iter().enumerate() {
-        let wrong = |why| ReadError { line: event.line, why };
-        if event.kind == Kind::Invoke {
-            let all = objects.entry(event.key.clone()).or_default();
-            let (function, input) = (event.function, event.value.clone());
-            let call = Call { function, input, output: Output::Unknown };
-            all.push(Some(Operation { call, begin: time, end: None }));
-            let last = open.insert(&event.process, (&event.key, all.len() - 1, event));
-            if let Some((.., last)) = last {
-                return Err(wrong(format!(
-                    "process {} begins an operation before its last one has ended, that of line {}",
-                    event.process, last.line
-                )));
-            }
-            continue;
-        }
-        let Some((key, place, begin)) = open.remove(&event.process) else {
-            return Err(wrong(format!(
-                "process {} ends an operation that it has not begun",
-                event.process
-            )));
-        };
-        if begin.function != event.function {
-            return Err(wrong(format!(
-                "process {} has begun {}, and ends {}",
-                event.process, begin.function, event.function
-            )));
-        }
-        let slot = objects.get_mut(key).and_then(|all| all.get_mut(place));
-        let operation = slot.expect("it was put there");
-        match (event.kind, operation.as_mut()) {
-            (Kind::Info, _) | (_, None) => {}
-            (Kind::Fail, _) if !format.failures_constrain(event.function) => *operation = None,
-            (kind, Some(operation)) => {
-                operation.end = Some(time);
-                operation.call.output = match kind {
-                    Kind::Fail => Output::Failed,
-                    _ if format.is_unknown(event) => Output::Unknown,
-                    _ => Output::Value(event.value.clone()),
-                };
-            }
-        }
+    let conventions = Conventions::new(format.into(), &Options::default());
+    let mut objects = BTreeMap::<_, Vec<_>>::new();
+    for request in join(events.iter().map(Entry::from))? {
+        let all = objects.entry(request.key.plain()).or_default();
+        all.extend(request.counts(conventions).then(|| request.plain(conventions)));
     }
-    let mut judged = BTreeMap::new();
-    for (key, all) in objects {
-        // A read without an answer says nothing.
-        let says = |operation: &Operation<Call>| {
-            operation.end.is_some() || Object::Register.unanswered(&operation.call).is_some()
-        };
-        judged.insert(key, all.into_iter().flatten().filter(says).collect());
-    }
-    Ok(judged)
+    Ok(objects)
 }

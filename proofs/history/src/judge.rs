@@ -1,22 +1,25 @@
-//! The judgement of a whole history: each object by itself, on all cores.
+//! The linearizability check of a [`History`].
 
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::thread;
-
-use crate::{
-    Answer, Call, History, Limits, Object, Observed, Operation, ReadError, Value, operations,
-    search, smallest_part,
-};
+use crate::budget::Budget;
+use crate::datum::Datum;
+use crate::decide::{Decision, decide};
+use crate::entry::Entry;
+use crate::parse::Parsed;
+use crate::part::{Parts, shrink};
+use crate::plan::{Plan, Subhistory};
+use crate::request::Conventions;
+use crate::search::Effort;
+use crate::{Call, History, Limits, Object, Observed, Operation, Options, ReadError, Value};
 
 /// The verdict on one object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// Its history is linearizable: in this order each operation has its answer.
     Linearizable(Vec<Operation<Call>>),
-    /// It is not, because of these operations: see [`smallest_part`].
+    /// It is not, because of these operations: see [`smallest_part`](crate::smallest_part).
     NotLinearizable(Vec<Operation<Call>>),
-    /// The search has met its limits when it had an order for so many operations.
+    /// The search has met its limits when it had an order for so many operations. A history in
+    /// which no operation succeeded is also unknown.
     Unknown(usize),
 }
 
@@ -33,92 +36,54 @@ pub struct Judgement {
     pub verdict: Verdict,
 }
 
-/// The memory for a first look at each object, so that one that is easily refuted need not wait for
-/// one that takes long.
-const FIRST: usize = 2_000;
-
 /// Judges each object of a history by itself, which is enough (Herlihy and Wing 1990, locality).
 /// The first object that is not linearizable ends the others, whose verdict is then unknown.
 ///
 /// # Errors
-/// The events make no operations, or belong to no object that is known.
+/// The events make no operations, or do not fit the object.
 pub fn judge(
     history: &History,
     object: Option<Object>,
     limits: Limits<'_>,
 ) -> Result<Vec<Judgement>, ReadError> {
-    let objects = objects(history, object)?;
-    let refuted = AtomicBool::new(false);
-    let stop = || refuted.load(Ordering::Relaxed) || (limits.stop)();
-    let until_refuted = Limits { stop: &stop, ..limits };
-    let first = Limits { memory: FIRST.min(limits.memory), ..until_refuted };
-    let looks = [first, until_refuted].into_iter();
-    let looks = looks.flat_map(|limits| objects.iter().enumerate().map(move |at| (at, limits)));
-    let (looks, verdicts) = (Mutex::new(looks), vec![Verdict::Unknown(0); objects.len()]);
-    let verdicts = Mutex::new(verdicts);
-    let look = || {
-        let ((place, (key, object, calls)), limits_now) = locked(&looks).next()?;
-        if refuted.load(Ordering::Relaxed) {
-            return None;
-        }
-        let is_known = |verdict: &Verdict| !matches!(verdict, Verdict::Unknown(_));
-        if is_known(&locked(&verdicts)[place]) {
-            return Some(());
-        }
-        let named = |ids: Vec<usize>| ids.into_iter().map(|id| calls[id].clone()).collect();
-        let verdict = match search(object, calls, limits_now) {
-            Answer::Yes(order) => {
-                debug_assert!(crate::part::explains(object, calls, &order), "{key}: {order:?}");
-                Verdict::Linearizable(named(order))
-            }
-            Answer::Unknown(found) => Verdict::Unknown(found),
-            Answer::No(_) if refuted.swap(true, Ordering::Relaxed) => return None,
-            Answer::No(end) => {
-                Verdict::NotLinearizable(named(smallest_part(object, calls, end, limits)))
-            }
-        };
-        // The second look at an object may overtake the first.
-        let known = &mut locked(&verdicts)[place];
-        if !is_known(known) {
-            *known = verdict;
-        }
-        Some(())
-    };
-    let work = || while look().is_some() {};
-    let workers = thread::available_parallelism().map_or(1, usize::from).min(objects.len());
-    thread::scope(|scope| {
-        (1..workers).for_each(|_| drop(scope.spawn(work)));
-        work();
-    });
-    let verdicts = verdicts.into_inner().unwrap_or_else(PoisonError::into_inner);
-    let judged = objects.into_iter().zip(verdicts);
-    let judged = judged.map(|((key, Observed { object, .. }, calls), verdict)| Judgement {
-        key,
-        object,
-        calls,
-        verdict,
-    });
-    Ok(judged.collect())
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// The objects of a history, each with its name and the operations on it.
-fn objects(history: &History, object: Option<Object>) -> Result<Vec<Named>, ReadError> {
-    let mut objects = Vec::new();
-    for (key, calls) in operations(&history.events, history.format)? {
-        let object = object.or_else(|| Object::of(calls.iter().map(|operation| &operation.call)));
-        let object = object.ok_or_else(|| {
-            let first = history.events.iter().find(|event| event.key == key);
-            let why = format!("no object has all the operations on {key}: name one");
-            ReadError { line: first.map_or(1, |event| event.line), why }
-        })?;
-        let observed = Observed::new(object, history.initial.as_ref(), &calls);
-        objects.push((key, observed, calls));
+    let options = Options { object, ..Options::default() };
+    let entries = history.events.iter().map(Entry::from).collect();
+    let parsed = Parsed { entries, ..Parsed::new(history.format.into()) };
+    let conventions = Conventions::new(parsed.layout, &options);
+    let initial = history.initial.as_ref().map(Datum::from);
+    let plan = Plan::new(parsed, &options, initial.as_ref(), &Budget::unlimited())?;
+    if plan.subhistories.is_empty() {
+        let (object, verdict) = (object.unwrap_or(Object::Register), Verdict::Unknown(0));
+        return Ok(vec![Judgement { key: Value::Nil, object, calls: Vec::new(), verdict }]);
     }
-    Ok(objects)
+    // The limit counts situations. Large states must not multiply the memory that it stands for.
+    let bytes = limits.memory.saturating_mul(400).max(64 << 20);
+    let decisions = decide(&plan.subhistories, Effort { bytes, ..limits.into() });
+    let judgement = |(key, decision): (&Subhistory, Decision)| {
+        let calls: Vec<_> = key.requests.iter().map(|request| request.plain(conventions)).collect();
+        let named = |ids: Vec<usize>| ids.into_iter().map(|id| calls[id].clone()).collect();
+        let verdict = match decision {
+            Decision::Order(order) if plan.has_success => Verdict::Linearizable(named(order)),
+            Decision::Order(_) => Verdict::Unknown(0),
+            Decision::Unknown(length) => Verdict::Unknown(length),
+            Decision::Conflict(ids) => Verdict::NotLinearizable(named(part(key, ids, limits))),
+        };
+        Judgement { key: key.key.plain(), object: key.object, calls, verdict }
+    };
+    Ok(plan.subhistories.iter().zip(decisions).map(judgement).collect())
 }
 
-type Named = (Value, Observed, Vec<Operation<Call>>);
+/// Turns a conflict into a part, for which the other operations also lose their ends and answers.
+fn part(key: &Subhistory, conflict: Vec<usize>, limits: Limits<'_>) -> Vec<usize> {
+    let history = &key.operations;
+    let end = conflict.iter().filter_map(|id| history[*id].end).max().unwrap_or(usize::MAX);
+    let mut parts = Parts::new(&key.object, history, limits);
+    let all = parts.before(end);
+    let mut is_part = |known: &[usize]| {
+        let left = parts.knowing(known);
+        let observed = Observed::new(key.object, key.initial.1.as_ref(), &left);
+        let left: Vec<_> = observed.needed(&left).into_iter().map(|id| left[id].clone()).collect();
+        parts.refutes(&observed, &left, Value::weight)
+    };
+    shrink(if is_part(&conflict) == Some(true) { conflict } else { all }, is_part)
+}

@@ -37,7 +37,7 @@ pub enum Function {
 }
 
 impl Function {
-    const NAMES: [(&'static str, Self); 15] = [
+    pub(crate) const NAMES: [(&'static str, Self); 15] = [
         ("read", Self::Read),
         ("write", Self::Write),
         ("cas", Self::Cas),
@@ -54,6 +54,19 @@ impl Function {
         ("dequeue", Self::Dequeue),
         ("txn", Self::Txn),
     ];
+
+    pub(crate) fn reads(self) -> bool {
+        matches!(self, Self::Read | Self::Get)
+    }
+
+    pub(crate) fn overwrites(self) -> bool {
+        matches!(self, Self::Write | Self::Put)
+    }
+
+    /// Returns whether the answer is a value from the object.
+    pub(crate) fn answers(self) -> bool {
+        self.reads() || matches!(self, Self::Dequeue | Self::AddAndGet)
+    }
 
     /// The function of this name.
     pub fn parse(name: &str) -> Option<Self> {
@@ -90,6 +103,26 @@ pub struct Call {
     pub output: Output,
 }
 
+impl Call {
+    /// Returns the value that the call reads, dequeues or compares with.
+    pub(crate) fn expects(&self) -> Option<&Value> {
+        match (self.function, &self.output) {
+            (Function::Cas, _) => self.input.list().first(),
+            (Function::Read | Function::Get | Function::Dequeue, Output::Value(seen)) => Some(seen),
+            _ => None,
+        }
+    }
+
+    /// Returns the value that the call writes or enqueues.
+    pub(crate) fn stores(&self) -> Option<&Value> {
+        match self.function {
+            Function::Cas if self.output != Output::Failed => self.input.list().get(1),
+            Function::Write | Function::Put | Function::Enqueue => Some(&self.input),
+            _ => None,
+        }
+    }
+}
+
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.function.fmt(f)?;
@@ -110,7 +143,7 @@ impl fmt::Display for Call {
 pub enum Object {
     /// One value, `nil` at first: read, write, cas.
     Register,
-    /// The value of one key, an empty text at first: get, put, append.
+    /// The value of one key, an empty text at first: get, put, append, cas.
     KeyValue,
     /// A lock that one process holds at a time: acquire, release.
     Mutex,
@@ -147,21 +180,26 @@ impl Object {
         };
         let all =
             |functions: &[Function]| calls.clone().all(|call| functions.contains(&call.function));
-        let reads_lists = || {
-            let lists = |call: &Call| matches!(call.output, Output::Value(Value::List(_)));
-            calls.clone().any(lists)
+        let has_elements = || {
+            let answers = || calls.clone().filter_map(Call::expects);
+            let is_number = |value: &Value| matches!(value, Value::Int(_));
+            let is_element = |call: &Call| call.function == Add && !is_number(&call.input);
+            answers().any(|answer| matches!(answer, Value::List(_)))
+                || (answers().all(|answer| *answer == Value::Nil) && calls.clone().any(is_element))
         };
-        let has_tokens = || {
-            let is_token = |call: &Call| matches!(call.output, Output::Value(Value::Int(_)));
-            calls.clone().any(|call| call.function == Acquire && is_token(call))
+        // A number that the client passed in is no token.
+        let is_token = |call: &Call| match &call.output {
+            Output::Value(token @ Value::Int(_)) => *token != call.input,
+            _ => false,
         };
+        let has_tokens = || calls.clone().any(|call| call.function == Acquire && is_token(call));
         Some(match () {
             () if all(&[Read, Write, Cas]) => Self::Register,
-            () if all(&[Get, Put, Append]) => Self::KeyValue,
+            () if all(&[Get, Put, Append, Cas, Read, Write]) => Self::KeyValue,
             () if all(&[Acquire, Release]) && has_tokens() => Self::Tokens,
             () if all(&[Acquire, Release]) => Self::Mutex,
-            () if all(&[Add, Read]) && reads_lists() => Self::Set,
-            () if all(&[Add, AddAndGet, Read]) => Self::Counter,
+            () if all(&[Add, Read, Get]) && has_elements() => Self::Set,
+            () if all(&[Add, AddAndGet, Read, Get]) => Self::Counter,
             () if all(&[Enqueue, Dequeue]) => Self::Queue,
             () if all(&[Txn]) => Self::Registers,
             () => return None,
@@ -170,12 +208,22 @@ impl Object {
 }
 
 impl Object {
+    pub(crate) fn name(self) -> &'static str {
+        Self::ALL.iter().find(|(_, known)| *known == self).map_or("", |(name, _)| name)
+    }
+
     /// The state in which the object, or each register that the calls name, holds a value.
     pub(crate) fn holding<'c>(self, value: &Value, calls: impl Iterator<Item = &'c Call>) -> Value {
         if self != Self::Registers {
             return value.clone();
         }
-        let operations = calls.flat_map(|call| call.input.list());
+        if *value == Value::Nil {
+            return self.initial();
+        }
+        let operations = calls.flat_map(|call| match &call.output {
+            Output::Value(answer) => call.input.list().iter().chain(answer.list()),
+            _ => call.input.list().iter().chain(&[]),
+        });
         let names: BTreeSet<_> = operations.filter_map(|of| of.list().get(1)).collect();
         let pairs = names.into_iter().map(|name| vec![name.clone(), value.clone()].into());
         pairs.collect::<Vec<Value>>().into()
@@ -200,7 +248,7 @@ impl Specification for Object {
     fn step(&self, state: &Value, Call { function, input, output }: &Call) -> Option<Value> {
         let says = |value: &Value| match output {
             Output::Unknown => true,
-            Output::Value(seen) => seen == value,
+            Output::Value(seen) => seen == value || (*self == Self::Set && permutes(seen, value)),
             Output::Failed => false,
         };
         let next = match (function, state) {
@@ -213,9 +261,8 @@ impl Specification for Object {
                     _ => (state == old).then(|| new.clone()),
                 };
             }
-            (Function::Append, Value::Text(text)) => {
-                (&*[text, input.text().unwrap_or_default()].concat()).into()
-            }
+            (Function::Append, Value::Text(text)) => (&*[text, input.text()?].concat()).into(),
+            (Function::Append, Value::Nil) => input.text()?.into(),
             (Function::Acquire, Value::Int(last)) => match output {
                 Output::Value(Value::Int(token)) => {
                     return (token > last).then_some(Value::Int(*token));
@@ -254,6 +301,15 @@ impl Specification for Object {
     }
 }
 
+/// Returns whether a list has the elements of a sorted one in another order.
+fn permutes(list: &Value, sorted: &Value) -> bool {
+    list.list().len() == sorted.list().len() && !list.list().is_sorted() && {
+        let mut list = list.list().to_vec();
+        list.sort_unstable();
+        list == sorted.list()
+    }
+}
+
 fn false_() -> Value {
     Value::Bool(false)
 }
@@ -266,9 +322,9 @@ fn with(elements: &[Value], place: usize, element: &Value) -> Value {
 
 /// Carries out the reads and writes of a transaction. The answer has the values that were read.
 fn transaction(registers: &[Value], input: &Value, output: &Output) -> Option<Value> {
-    let operations = match output {
-        Output::Value(answer) => answer,
-        Output::Unknown => input,
+    let (operations, has_reads) = match output {
+        Output::Value(answer @ Value::List(_)) => (answer, true),
+        Output::Value(_) | Output::Unknown => (input, false),
         Output::Failed => return None,
     };
     let mut registers = registers.to_vec();
@@ -278,7 +334,7 @@ fn transaction(registers: &[Value], input: &Value, output: &Output) -> Option<Va
         match (name.text()?, place) {
             ("read" | "r", place) => {
                 let now = place.map_or(Value::Nil, |place| registers[place].list()[1].clone());
-                if *output != Output::Unknown && *value != Value::Nil && *value != now {
+                if has_reads && *value != now {
                     return None;
                 }
             }

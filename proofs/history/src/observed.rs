@@ -23,29 +23,50 @@ impl Observed {
     /// each of its registers.
     pub fn new(object: Object, initial: Option<&Value>, history: &[Operation<Call>]) -> Self {
         let calls = || history.iter().map(|operation| &operation.call);
-        let names = |call: &Call| match (call.function, &call.output) {
-            (Function::Cas, _) => call.input.list().first().cloned(),
-            (Function::Read | Function::Get, Output::Value(value)) => Some(value.clone()),
-            _ => None,
-        };
         let initial =
             initial.map_or_else(|| object.initial(), |value| object.holding(value, calls()));
         // With any other operation, or with a number for a text, other values differ after all.
-        let is_text = |call: &Call| call.function == Function::Get || call.input.text().is_some();
+        let is_plain = |call: &Call| {
+            call.function.reads() || call.function.overwrites() || call.function == Function::Cas
+        };
+        let is_text = |call: &Call| {
+            (is_plain(call) || call.function == Function::Append)
+                && call.stores().is_none_or(takes_appends)
+        };
         let has_one_value = match object {
-            Object::Register => true,
-            Object::KeyValue => initial.text().is_some() && calls().all(is_text),
+            Object::Register | Object::KeyValue if calls().all(is_plain) => true,
+            Object::KeyValue => takes_appends(&initial) && calls().all(is_text),
             _ => false,
         };
-        let has_one_value = has_one_value && Object::of(calls()) == Some(object);
-        let shown = has_one_value.then(|| calls().filter_map(names).collect());
+        let shown = has_one_value.then(|| calls().filter_map(Call::expects).cloned().collect());
         let excludes = shown.is_none() || calls().any(|call| call.output == Output::Failed);
         let mut observed = Self { object, initial, shown, other: "?".into(), excludes };
         while observed.shown.is_some() && observed.shows(&observed.other) {
-            let longer = format!("{}?", observed.other.text().unwrap_or_default());
+            let longer = observed.other.text().unwrap_or_default().repeat(2);
             observed.other = (&*longer).into();
         }
         observed
+    }
+
+    /// Returns the state that stands for a value.
+    pub(crate) fn hide(&self, value: Value) -> Value {
+        if self.shows(&value) { value } else { self.other.clone() }
+    }
+
+    /// Returns the operations without the unfinished ones whose value no answer shows. Such an
+    /// operation need not have happened, and no linearization gains from it.
+    pub(crate) fn needed(&self, history: &[Operation<Call>]) -> Vec<usize> {
+        let adds = history.iter().filter(|one| self.object == Object::Set && one.end.is_none());
+        let mut unread: BTreeSet<_> = adds.map(|add| &add.call.input).collect();
+        for element in history.iter().filter_map(|one| one.call.expects()).flat_map(Value::list) {
+            unread.remove(element);
+        }
+        let is_unseen = |call: &Call| match call.stores() {
+            Some(value) => !self.excludes && !self.shows(value),
+            None => unread.contains(&call.input),
+        };
+        let is_needed = |id: &usize| history[*id].end.is_some() || !is_unseen(&history[*id].call);
+        (0..history.len()).filter(is_needed).collect()
     }
 
     /// Returns whether an answer shows this value, or one that appends can make of it.
@@ -56,9 +77,14 @@ impl Observed {
                 let next = shown.range(value..).next();
                 next.and_then(Value::text).is_some_and(|next| next.starts_with(&**text))
             }
+            (Object::KeyValue, Value::Nil) => true,
             _ => shown.contains(value),
         }
     }
+}
+
+fn takes_appends(value: &Value) -> bool {
+    matches!(value, Value::Nil | Value::Text(_))
 }
 
 impl Specification for Observed {
@@ -70,8 +96,7 @@ impl Specification for Observed {
     }
 
     fn step(&self, state: &Value, call: &Call) -> Option<Value> {
-        let next = self.object.step(state, call)?;
-        Some(if self.shows(&next) { next } else { self.other.clone() })
+        self.object.step(state, call).map(|next| self.hide(next))
     }
 
     fn is_hidden(&self, state: &Value) -> bool {

@@ -1,10 +1,10 @@
 //! The smallest part of a history that explains why it is not linearizable.
 
-use crate::{Answer, Limits, Operation, Specification, search};
+use crate::search::{Effort, Relaxed, run};
+use crate::{Answer, Limits, Operation, Specification};
 
-/// The memory for the attempts to do without each operation of a part. A small part gets the more
-/// thorough ones.
-const ATTEMPTS: usize = 20_000;
+/// The work for all attempts to do without some operations.
+const WORK: usize = 10_000_000;
 
 /// The operations that cannot all have happened as the history says. Nothing is claimed of the
 /// others: each may have happened at any time after its beginning, or never. Without any one of
@@ -17,60 +17,85 @@ pub fn smallest_part<S: Specification>(
     end: usize,
     limits: Limits<'_>,
 ) -> Vec<usize> {
-    // What begins after the first end that no order explains cannot matter.
-    let cut = |known: &mut Vec<bool>, end| {
-        let begun = history.iter().map(|operation| operation.begin < end);
-        known.iter_mut().zip(begun).for_each(|(known, begun)| *known &= begun);
-    };
-    let mut known: Vec<_> = history.iter().map(|operation| operation.end.is_some()).collect();
-    cut(&mut known, end);
-    // First many operations at a time, and then fewer.
-    let mut size = history.len().next_power_of_two();
-    while size > 0 {
-        let mut smaller = false;
-        for first in (0..history.len()).step_by(size) {
-            let range = first..history.len().min(first + size);
-            if !known[range.clone()].contains(&true) {
-                continue;
-            }
-            let mut without = known.clone();
-            without[range].fill(false);
-            let left = knowing(specification, history, |id| without[id]);
-            let memory = ATTEMPTS / known.iter().filter(|known| **known).count();
-            let quick = Limits { memory: memory.min(limits.memory), ..limits };
-            if let Answer::No(end) = search(specification, &left, quick) {
-                cut(&mut without, end);
-                (known, smaller) = (without, true);
-            }
-        }
-        // An operation may be of no use only when another one is gone.
-        if size > 1 || !smaller {
-            size /= 2;
-        }
-    }
-    (0..history.len()).filter(|&id| known[id]).collect()
+    let mut parts = Parts::new(specification, history, limits);
+    shrink(parts.before(end), |known| parts.refutes(specification, &parts.knowing(known), |_| 0))
 }
 
-/// The history without the answers of some operations, which then may have happened or not.
-fn knowing<S: Specification>(
-    specification: &S,
-    history: &[Operation<S::Operation>],
-    is_known: impl Fn(usize) -> bool,
-) -> Vec<Operation<S::Operation>> {
-    let ends = history.iter().enumerate().filter(|(id, _)| is_known(*id));
-    let last = ends.filter_map(|(_, operation)| operation.end).max().unwrap_or_default();
-    let left = history.iter().enumerate().filter_map(|(id, operation)| {
-        // What begins after all that is known cannot matter.
-        if operation.begin > last {
+/// Removes operations as long as the rest `fails`: first many at a time, and then fewer. It ends
+/// early when `fails` returns `None`.
+pub(crate) fn shrink(
+    mut ids: Vec<usize>,
+    mut fails: impl FnMut(&[usize]) -> Option<bool>,
+) -> Vec<usize> {
+    let mut size = ids.len().next_power_of_two() / 2;
+    while size > 0 {
+        let mut first = 0;
+        while first < ids.len() {
+            let rest = [&ids[..first], &ids[ids.len().min(first + size)..]].concat();
+            match fails(&rest) {
+                Some(true) => ids = rest,
+                Some(false) => first += size,
+                None => return ids,
+            }
+        }
+        size /= 2;
+    }
+    ids
+}
+
+/// The attempts to refute parts of one history.
+pub(crate) struct Parts<'h, S: Specification> {
+    specification: &'h S,
+    history: &'h [Operation<S::Operation>],
+    /// The limits, with the work that is left.
+    effort: Effort<'h>,
+}
+
+impl<'h, S: Specification> Parts<'h, S> {
+    pub(crate) fn new(
+        specification: &'h S,
+        history: &'h [Operation<S::Operation>],
+        limits: Limits<'h>,
+    ) -> Self {
+        Self { specification, history, effort: Effort { work: WORK, ..limits.into() } }
+    }
+
+    /// Returns the completed operations that begin before the first end that no order explains.
+    pub(crate) fn before(&self, end: usize) -> Vec<usize> {
+        let matters = |id: &usize| self.history[*id].begin < end && self.history[*id].end.is_some();
+        (0..self.history.len()).filter(matters).collect()
+    }
+
+    /// Returns the history in which all but the `known` operations lose their ends and answers.
+    pub(crate) fn knowing(&self, known: &[usize]) -> Vec<Operation<S::Operation>> {
+        let last = known.iter().filter_map(|id| self.history[*id].end).max().unwrap_or_default();
+        let begun = self.history.iter().enumerate().filter(|(_, one)| one.begin <= last);
+        let left = begun.filter_map(|(id, operation)| {
+            if known.binary_search(&id).is_ok() {
+                return Some(operation.clone());
+            }
+            let call = self.specification.unanswered(&operation.call)?;
+            Some(Operation { call, begin: operation.begin, end: None })
+        });
+        left.collect()
+    }
+
+    /// Returns whether a short search refutes a history; `None` at a limit.
+    pub(crate) fn refutes<T: Specification>(
+        &mut self,
+        specification: &T,
+        history: &[Operation<T::Operation>],
+        weight: fn(&T::State) -> usize,
+    ) -> Option<bool> {
+        if self.effort.work == 0 || (self.effort.stop)() {
             return None;
         }
-        if is_known(id) {
-            return Some(operation.clone());
-        }
-        let call = specification.unanswered(&operation.call)?;
-        Some(Operation { call, begin: operation.begin, end: None })
-    });
-    left.collect()
+        let effort = Effort { work: self.effort.work / 100, ..self.effort };
+        let searched = run(specification, history, Relaxed::default(), effort, weight);
+        let work = searched.work + 8 * self.history.len();
+        self.effort.work = self.effort.work.saturating_sub(work);
+        Some(matches!(searched.answer, Answer::No(_)))
+    }
 }
 
 /// Returns whether the object itself could have answered so, in this order.

@@ -3,6 +3,7 @@
 
 use std::hash::Hash;
 
+use crate::progress::{Done, Events, What};
 use crate::seen::Seen;
 
 /// An object that does one thing at a time.
@@ -76,203 +77,209 @@ pub fn search<S: Specification>(
     operations: &[Operation<S::Operation>],
     limits: Limits<'_>,
 ) -> Answer {
-    let mut events = Events::new(operations);
-    let mut done = Done::new(operations);
-    let mut state = specification.initial();
-    // The operations so far, each with the state before it.
-    let mut order: Vec<(usize, S::State)> = Vec::new();
-    let (mut seen, mut steps, mut farthest, mut latest) = (Seen::default(), 0_u32, 0, 0);
+    run(specification, operations, Relaxed::default(), limits.into(), |_| 0).answer
+}
+
+/// All limits of a search.
+#[derive(Clone, Copy)]
+pub(crate) struct Effort<'l> {
+    pub(crate) situations: usize,
+    pub(crate) bytes: usize,
+    /// The steps, of which one on a large state counts as several.
+    pub(crate) work: usize,
+    pub(crate) stop: &'l (dyn Fn() -> bool + Sync),
+}
+
+impl<'l> From<Limits<'l>> for Effort<'l> {
+    fn from(Limits { memory, stop }: Limits<'l>) -> Self {
+        Self { situations: memory, bytes: usize::MAX, work: usize::MAX, stop }
+    }
+}
+
+pub(crate) struct Searched {
+    pub(crate) answer: Answer,
+    /// The latest end at which the search turned back.
+    pub(crate) stuck: usize,
+    pub(crate) work: usize,
+}
+
+/// Freedoms beyond those of a history. A "no" in spite of them is a "no" without them.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Relaxed<'r> {
+    /// For each operation, whether it may end without an effect.
+    pub(crate) optional: &'r [bool],
+    /// True if an operation without an end may take effect many times. The search then need not
+    /// remember which of them it has used.
+    pub(crate) repeats: bool,
+}
+
+/// Searches. `weight` estimates the bytes that a state has on the heap.
+pub(crate) fn run<S: Specification>(
+    specification: &S,
+    operations: &[Operation<S::Operation>],
+    relaxed: Relaxed<'_>,
+    effort: Effort<'_>,
+    weight: fn(&S::State) -> usize,
+) -> Searched {
     let reads = |of: &Operation<S::Operation>| {
         of.end.is_some() && specification.unanswered(&of.call).is_none()
     };
-    let reads: Vec<_> = operations.iter().map(reads).collect();
-    let mut at = events.first();
-    while done.left > 0 {
-        steps = steps.wrapping_add(1);
-        if seen.len >= limits.memory || (steps.is_multiple_of(4096) && (limits.stop)()) {
-            return Answer::Unknown(farthest);
+    let mut search = Search {
+        specification,
+        operations,
+        relaxed,
+        reads: operations.iter().map(reads).collect(),
+        weight,
+        events: Events::new(operations),
+        done: Done::new(operations),
+        seen: Seen::default(),
+        state: specification.initial(),
+        order: Vec::new(),
+    };
+    let (mut work, mut poll, mut farthest, mut stuck) = (0_usize, POLL, 0, 0);
+    let (mut at, mut is_full) = (search.first_choice(&mut work), effort.situations == 0);
+    let answer = loop {
+        if search.done.left == 0 {
+            break Answer::Yes(search.order.iter().map(|placed| placed.id).collect());
         }
-        match events.at(at) {
-            What::Begin(id) => {
-                let call = &operations[id].call;
-                let next = (!done.waits(id)).then(|| specification.step(&state, call)).flatten();
-                let next = next.filter(|next| {
-                    // An operation without an end need not have happened. If the state is the same
-                    // without it, there is a way with more of them left.
-                    let useless = |(last, before): &(usize, S::State)| {
-                        operations[*last].end.is_none()
-                            && specification.step(before, call).as_ref() == Some(next)
-                    };
-                    let open = operations[id].end.is_none();
-                    if (open && specification.is_hidden(next)) || order.last().is_some_and(useless)
-                    {
-                        return false;
-                    }
-                    done.set(id);
-                    let new = seen.insert(next, |key| done.write(key));
-                    if !new {
-                        done.clear(id);
-                    }
-                    new
-                });
-                if let Some(next) = next {
-                    order.push((id, std::mem::replace(&mut state, next)));
-                    farthest = farthest.max(order.len());
-                    events.take_out(id);
-                    at = events.first();
-                    continue;
-                }
-                at = events.next(at);
+        work = work.saturating_add(1 + weight(&search.state) / 256);
+        if is_full || work > effort.work || (work >= poll && (effort.stop)()) {
+            break Answer::Unknown(farthest);
+        }
+        if work >= poll {
+            poll = work.saturating_add(POLL);
+        }
+        match search.events.at(at) {
+            What::Begin(id) if search.apply(id) => {}
+            What::Begin(id) if search.is_fitting_read(id) => {
+                at = DEAD_END;
+                continue;
             }
-            // This operation has ended, and does not fit. So one before it was wrong, and not one
-            // that only reads and has ended: that can always come as soon as it fits.
-            What::End(time) => loop {
-                latest = latest.max(time);
-                let Some((id, before)) = order.pop() else { return Answer::No(latest) };
-                state = before;
-                done.clear(id);
-                events.put_back(id);
-                if !reads[id] {
-                    at = events.next(events.begin[id]);
-                    break;
-                }
-            },
-        }
-    }
-    Answer::Yes(order.into_iter().map(|(id, _)| id).collect())
-}
-
-#[derive(Clone, Copy)]
-enum What {
-    Begin(usize),
-    /// The end of an operation, at this time.
-    End(usize),
-}
-
-/// The beginnings and ends that are left, in the order of time: a list from which operations are
-/// taken, and into which the last one can be put back.
-struct Events {
-    whats: Vec<What>,
-    next: Vec<usize>,
-    previous: Vec<usize>,
-    /// The places of each operation's events.
-    begin: Vec<usize>,
-    end: Vec<Option<usize>>,
-}
-
-impl Events {
-    fn new<C>(operations: &[Operation<C>]) -> Self {
-        let mut all: Vec<_> = Vec::with_capacity(2 * operations.len());
-        for (id, operation) in operations.iter().enumerate() {
-            all.push((operation.begin, id, What::Begin(id)));
-            all.extend(operation.end.map(|end| (end, id, What::End(end))));
-        }
-        all.sort_unstable_by_key(|(time, ..)| *time);
-        // Place 0 is before all events, and the last place is behind them. It is an end, so that
-        // the search turns back there.
-        let (mut begin, mut end) = (vec![0; operations.len()], vec![None; operations.len()]);
-        for (place, (_, id, what)) in (1..).zip(&all) {
-            match what {
-                What::Begin(_) => begin[*id] = place,
-                What::End(_) => end[*id] = Some(place),
+            What::Begin(_) => {
+                at = search.events.next(at);
+                continue;
+            }
+            What::End(id, _) if search.omit(id) => {}
+            // This operation has ended, and does not fit. So one before it was wrong.
+            What::End(_, time) => {
+                stuck = stuck.max(time);
+                let Some(next) = search.turn_back() else { break Answer::No(stuck) };
+                at = next;
+                continue;
             }
         }
-        let last = all.len() + 1;
-        let inner = all.into_iter().map(|(.., what)| what);
-        let [before, behind] = [0, usize::MAX].map(What::End);
-        let whats = [before].into_iter().chain(inner).chain([behind]).collect();
-        let next = (1..=last + 1).collect();
-        let previous = (0..=last).map(|place| place.saturating_sub(1)).collect();
-        Self { whats, next, previous, begin, end }
-    }
-
-    fn first(&self) -> usize {
-        self.next[0]
-    }
-
-    fn next(&self, place: usize) -> usize {
-        self.next[place]
-    }
-
-    fn at(&self, place: usize) -> What {
-        self.whats[place]
-    }
-
-    fn take_out(&mut self, id: usize) {
-        for place in [Some(self.begin[id]), self.end[id]].into_iter().flatten() {
-            let (before, after) = (self.previous[place], self.next[place]);
-            self.next[before] = after;
-            self.previous[after] = before;
-        }
-    }
-
-    fn put_back(&mut self, id: usize) {
-        for place in [self.end[id], Some(self.begin[id])].into_iter().flatten() {
-            let (before, after) = (self.previous[place], self.next[place]);
-            self.next[before] = place;
-            self.previous[after] = place;
-        }
-    }
+        (at, farthest) = (search.first_choice(&mut work), farthest.max(search.order.len()));
+        is_full = search.seen.len >= effort.situations || search.seen.bytes() > effort.bytes;
+    };
+    Searched { answer, stuck, work }
 }
 
-/// The set of operations that are in the order so far. Those with an end come first, by the time at
-/// which they began, so that the set is mostly a beginning of all of them.
-struct Done {
-    words: Vec<u64>,
-    place: Vec<usize>,
-    /// The number of the operations with an end.
-    ended: usize,
-    /// The number of those that are not in the order.
-    left: usize,
-    /// The same operation without an end, begun before. It goes first: it can do all that this one
-    /// can.
-    twin: Vec<Option<usize>>,
+/// The place before all events: an end, at which the search turns back.
+const DEAD_END: usize = 0;
+/// The work between two calls of `stop`.
+const POLL: usize = 4096;
+
+/// An operation in the order so far.
+struct Placed<T> {
+    id: usize,
+    before: T,
+    /// True if no other choice is left to try in its place.
+    is_final: bool,
 }
 
-impl Done {
-    fn new<C: PartialEq>(operations: &[Operation<C>]) -> Self {
-        let mut ids: Vec<_> = (0..operations.len()).collect();
-        ids.sort_unstable_by_key(|&id| (operations[id].end.is_none(), operations[id].begin));
-        let mut place = vec![0; operations.len()];
-        ids.iter().enumerate().for_each(|(at, &id)| place[id] = at);
-        let ended = operations.iter().filter(|operation| operation.end.is_some()).count();
-        let open = &ids[ended..];
-        let mut twin = vec![None; operations.len()];
-        for (at, &id) in open.iter().enumerate() {
-            let is_twin = |other: &&usize| operations[**other].call == operations[id].call;
-            twin[id] = open[..at].iter().rev().find(is_twin).copied();
+struct Search<'s, S: Specification> {
+    specification: &'s S,
+    operations: &'s [Operation<S::Operation>],
+    relaxed: Relaxed<'s>,
+    /// For each operation, whether it has ended and changes nothing.
+    reads: Vec<bool>,
+    weight: fn(&S::State) -> usize,
+    events: Events,
+    done: Done,
+    seen: Seen<S::State>,
+    state: S::State,
+    order: Vec<Placed<S::State>>,
+}
+
+impl<S: Specification> Search<'_, S> {
+    fn is_optional(&self, id: usize) -> bool {
+        self.relaxed.optional.get(id) == Some(&true)
+    }
+
+    fn repeats(&self, id: usize) -> bool {
+        self.relaxed.repeats && self.operations[id].end.is_none()
+    }
+
+    fn is_fitting_read(&self, id: usize) -> bool {
+        self.reads[id] && self.specification.step(&self.state, &self.operations[id].call).is_some()
+    }
+
+    /// Returns the first event to try. A read can always come as soon as it fits, so it is then the
+    /// only choice.
+    fn first_choice(&self, work: &mut usize) -> usize {
+        let mut at = self.events.first();
+        while let What::Begin(id) = self.events.at(at) {
+            if self.is_fitting_read(id) {
+                return at;
+            }
+            (at, *work) = (self.events.next(at), work.saturating_add(1));
         }
-        Self { words: vec![0; operations.len().div_ceil(64)], place, ended, left: ended, twin }
+        self.events.first()
     }
 
-    /// Returns whether an operation must wait for its twin.
-    fn waits(&self, id: usize) -> bool {
-        self.twin[id].is_some_and(|twin| {
-            let place = self.place[twin];
-            self.words[place / 64] & 1 << (place % 64) == 0
-        })
+    /// Puts an operation next, if it fits and leads to something new.
+    fn apply(&mut self, id: usize) -> bool {
+        if self.done.waits(id) {
+            return false;
+        }
+        let Operation { call, end, .. } = &self.operations[id];
+        let Some(next) = self.specification.step(&self.state, call) else { return false };
+        // An operation without an end need not have happened. If the state is the same without it,
+        // there is a way with more of them left.
+        let is_useless = |last: &Placed<S::State>| {
+            self.operations[last.id].end.is_none()
+                && self.specification.step(&last.before, call).as_ref() == Some(&next)
+        };
+        let is_idle = (end.is_none() || self.is_optional(id))
+            && (self.specification.is_hidden(&next) || next == self.state);
+        !is_idle
+            && !self.order.last().is_some_and(is_useless)
+            && self.place(id, next, self.reads[id])
     }
 
-    fn set(&mut self, id: usize) {
-        let place = self.place[id];
-        self.words[place / 64] |= 1 << (place % 64);
-        self.left -= usize::from(place < self.ended);
+    /// Lets an optional operation end without an effect.
+    fn omit(&mut self, id: usize) -> bool {
+        self.is_optional(id) && self.place(id, self.state.clone(), true)
     }
 
-    fn clear(&mut self, id: usize) {
-        let place = self.place[id];
-        self.words[place / 64] &= !(1 << (place % 64));
-        self.left += usize::from(place < self.ended);
+    fn place(&mut self, id: usize, mut next: S::State, is_final: bool) -> bool {
+        if !self.repeats(id) {
+            self.done.set(id);
+        }
+        let weight = (self.weight)(&next);
+        if !self.seen.insert(&mut next, weight, |key| self.done.write(key)) {
+            self.done.clear(id);
+            return false;
+        }
+        self.order.push(Placed { id, before: std::mem::replace(&mut self.state, next), is_final });
+        if !self.repeats(id) {
+            self.events.take_out(id);
+        }
+        true
     }
 
-    /// Writes the set in a few words: without the full ones at the beginning, and without empty
-    /// ones between those of operations that have ended and those that have not.
-    fn write(&self, key: &mut Vec<u64>) {
-        let full = self.words.iter().take_while(|word| **word == u64::MAX).count();
-        let (ended, open) = self.words[full..].split_at((self.ended / 64).saturating_sub(full));
-        let used = ended.iter().rposition(|word| *word != 0).map_or(0, |last| last + 1);
-        key.push((full as u64) << 32 | used as u64);
-        key.extend_from_slice(&ended[..used]);
-        key.extend_from_slice(open);
+    /// Undoes the order up to its last choice, and returns the event to try instead.
+    fn turn_back(&mut self) -> Option<usize> {
+        loop {
+            let Placed { id, before, is_final } = self.order.pop()?;
+            self.state = before;
+            self.done.clear(id);
+            if !self.repeats(id) {
+                self.events.put_back(id);
+            }
+            if !is_final {
+                return Some(self.events.next(self.events.begin[id]));
+            }
+        }
     }
 }

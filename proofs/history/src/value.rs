@@ -15,11 +15,20 @@ pub enum Value {
     Int(i64),
     /// A text, a keyword, or a number that is not whole.
     Text(Arc<str>),
-    /// A sequence, or the pairs of a map.
+    /// A sequence, the sorted elements of a set, or the sorted pairs of a map.
     List(Arc<[Value]>),
 }
 
 impl Value {
+    /// Estimates the bytes on the heap that a state does not share with the state before it.
+    pub(crate) fn weight(&self) -> usize {
+        match self {
+            Self::Text(text) => 32 + text.len(),
+            Self::List(list) => 96 + size_of_val(&**list),
+            _ => 0,
+        }
+    }
+
     /// The text, if it is one.
     pub fn text(&self) -> Option<&str> {
         match self {
@@ -60,10 +69,9 @@ impl From<serde_json::Value> for Value {
         match json {
             serde_json::Value::Null => Self::Nil,
             serde_json::Value::Bool(flag) => Self::Bool(flag),
-            serde_json::Value::Number(number) => match number.as_i64() {
-                Some(number) => Self::Int(number),
-                None => (&*number.to_string()).into(),
-            },
+            serde_json::Value::Number(number) => {
+                crate::number::number(&number.to_string()).unwrap_or_default().plain()
+            }
             serde_json::Value::String(text) => (&*text).into(),
             serde_json::Value::Array(list) => {
                 list.into_iter().map(Self::from).collect::<Vec<_>>().into()
@@ -72,7 +80,9 @@ impl From<serde_json::Value> for Value {
                 let pair = |(key, value): (String, serde_json::Value)| {
                     Self::from(vec![(&*key).into(), value.into()])
                 };
-                map.into_iter().map(pair).collect::<Vec<_>>().into()
+                let mut pairs: Vec<_> = map.into_iter().map(pair).collect();
+                pairs.sort_unstable();
+                pairs.into()
             }
         }
     }

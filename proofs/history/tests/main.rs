@@ -1,6 +1,11 @@
 //! Tests of the judge.
 
 mod brute;
+mod formats;
+mod generate;
 mod input;
+mod limits;
+mod meaning;
+mod oracle;
 mod recorded;
 mod synthetic;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use bisim_history::{Call, History, Judgement, Operation, Value, Verdict};
+use bisim_history::{KeyReport, Outcome, Span};
 
 use super::say;
 use crate::checker::log::{Followed, Refusal};
@@ -98,6 +98,10 @@ pub(super) fn of_log(path: &Path, lanes: &[String], followed: &Followed) -> Pict
     let name = path.file_name().unwrap_or_default().display().to_string();
     let (text, end) = match &followed.refusal {
         None => (format!("{name} is a run of the model. These are its last steps."), None),
+        Some(Refusal { line, action, why, cut: true }) => (
+            format!("{name} is a run of the model before line {line}, and undecided from there."),
+            Some(format!("{action}: {why}")),
+        ),
         Some(Refusal { line, action, why, .. }) => (
             format!("{name}: line {line} is no step of the model. These are the steps before it."),
             Some(format!("{action}: {why}")),
@@ -138,58 +142,45 @@ pub(super) fn of_simulation(
 }
 
 /// An object of a history: the operations that explain a "no", or the order that explains a "yes".
-pub(super) fn of_history(path: &Path, history: &History, judged: &Judgement) -> Option<Picture> {
-    let (part, text) = match &judged.verdict {
-        Verdict::Unknown(_) => return None,
-        Verdict::Linearizable(order) => {
-            (order, "linearizable: in this order, each operation has its answer.")
+pub(super) fn of_history(path: &Path, key: KeyReport<'_>, assumed: &[String]) -> Option<Picture> {
+    let text = match key.outcome() {
+        Outcome::Linearizable => "linearizable: in this order, each operation has its answer.",
+        Outcome::NotLinearizable => {
+            "not linearizable: no order of the marked operations explains their answers, whether \
+             or not the others took effect. Each bar lasts from the call to the answer."
         }
-        Verdict::NotLinearizable(part) => (
-            part,
-            "not linearizable: no order of the marked operations explains their answers, whatever \
-             the others did. Without any one of them there would be an order. Each bar lasts from \
-             the call to the answer.",
-        ),
+        _ => return None,
     };
-    let part = &part[..part.len().min(MOST)];
-    let shown = around(part, &judged.calls)?;
-    let of_event = |event: usize| &history.events[event];
-    let processes: BTreeSet<&Value> =
-        shown.iter().map(|operation| &of_event(operation.begin).process).collect();
-    let processes: Vec<_> = processes.into_iter().collect();
-    let times: BTreeSet<_> = shown
-        .iter()
-        .flat_map(|operation| [Some(operation.begin), operation.end])
-        .flatten()
-        .collect();
-    let times: Vec<_> = times.into_iter().collect();
-    let row = |event: usize| times.partition_point(|time| *time < event) + 1;
-    let lane = |operation: &Operation<Call>| {
-        let process = &of_event(operation.begin).process;
-        processes.iter().position(|known| *known == process).unwrap_or(0)
+    let part = key.excerpt(MOST);
+    let shown = around(&part, key)?;
+    let mut processes: Vec<_> = shown.iter().map(|span| span.process()).collect();
+    processes.sort_by_key(|process| (process.len(), process.clone()));
+    processes.dedup();
+    let times: BTreeSet<_> =
+        shown.iter().flat_map(|span| [Some(span.begin()), span.end()]).flatten().collect();
+    let row = |event: usize| times.range(..event).count() + 1;
+    let lane = |span: &Span<'_>| processes.iter().position(|known| *known == span.process());
+    let title = |span: &Span<'_>| match span.lines() {
+        (begin, Some(end)) => format!("{span}, lines {begin} to {end}"),
+        (begin, None) => format!("{span}, lines {begin} to …"),
     };
-    let title = |operation: &Operation<Call>| {
-        let end = operation.end.map_or("…".to_owned(), |end| of_event(end).line.to_string());
-        format!("{}, lines {} to {end}", operation.call, of_event(operation.begin).line)
-    };
-    let bar = |(place, operation): (usize, &&Operation<Call>)| Bar {
-        label: operation.call.to_string(),
-        title: title(operation),
-        lane: lane(operation),
-        begin: row(operation.begin),
-        end: operation.end.map(row),
+    let bar = |(place, span): (usize, &Span<'_>)| Bar {
+        label: span.to_string(),
+        title: title(span),
+        lane: lane(span).unwrap_or(0),
+        begin: row(span.begin()),
+        end: span.end().map(row),
         step: (place < part.len()).then_some(place + 1),
-        part: place < part.len() && matches!(judged.verdict, Verdict::NotLinearizable(_)),
+        part: place < part.len() && key.outcome() == Outcome::NotLinearizable,
     };
-    let step = |operation: &Operation<Call>| Drawn {
-        title: title(operation),
-        lane: Some(lane(operation)),
-        ..Drawn::default()
-    };
-    let key = if judged.key == Value::Nil { String::new() } else { format!("{}, ", judged.key) };
-    let name = format!("{key}{}", path.file_name().unwrap_or_default().display());
+    let step = |span: &Span<'_>| Drawn { title: title(span), lane: lane(span), ..Drawn::default() };
+    let name = key.key().map(|key| key + ", ").unwrap_or_default();
+    let name = format!("{name}{}", path.file_name().unwrap_or_default().display());
+    let all = key.witness().len();
+    let cut = (all > MOST).then(|| format!("The page shows {MOST} of these {all} operations."));
+    let assumed = assumed.iter().map(|line| format!("Assumed: {line}."));
     Some(Picture {
-        text: vec![format!("{name} is {text}")],
+        text: [format!("{name} is {text}")].into_iter().chain(cut).chain(assumed).collect(),
         name,
         lanes: processes.iter().map(|process| format!("process {process}")).collect(),
         steps: part.iter().map(step).collect(),
@@ -199,15 +190,12 @@ pub(super) fn of_history(path: &Path, history: &History, judged: &Judgement) -> 
 }
 
 /// These operations, and others at the same time.
-fn around<'j>(
-    part: &'j [Operation<Call>],
-    all: &'j [Operation<Call>],
-) -> Option<Vec<&'j Operation<Call>>> {
-    let first = part.iter().map(|operation| operation.begin).min()?;
-    let last = part.iter().filter_map(|operation| operation.end).max().unwrap_or(usize::MAX);
-    let others = all.iter().filter(|operation| {
-        let overlaps = operation.begin <= last && operation.end.is_none_or(|end| end >= first);
-        overlaps && !part.contains(operation)
+fn around<'r>(part: &[Span<'r>], key: KeyReport<'r>) -> Option<Vec<Span<'r>>> {
+    let first = part.iter().map(|span| span.begin()).min()?;
+    let last = part.iter().filter_map(|span| span.end()).max().unwrap_or(usize::MAX);
+    let others = key.operations().filter(|span| {
+        let overlaps = span.begin() <= last && span.end().is_none_or(|end| end >= first);
+        overlaps && part.iter().all(|known| known.begin() != span.begin())
     });
-    Some(part.iter().chain(others.take(MOST - part.len())).collect())
+    Some(part.iter().copied().chain(others).take(MOST).collect())
 }

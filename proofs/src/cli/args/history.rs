@@ -6,7 +6,7 @@ use clap::Args as ClapArgs;
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct HistoryArgs {
-    /// Histories: lines of JSON, EDN, or Jepsen's log.
+    /// Histories: JSON, EDN, or Jepsen's history.txt or jepsen.log.
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
     /// The object that each part should be: register, key-value, mutex, tokens, counter, queue, set
@@ -14,8 +14,17 @@ pub(crate) struct HistoryArgs {
     #[arg(long, value_name = "NAME")]
     pub(crate) object: Option<String>,
     /// The first value of each object, or of each register, as JSON [default: nil, 0, or empty].
-    #[arg(long, value_name = "VALUE", value_parser = json)]
-    pub(crate) initial: Option<serde_json::Value>,
+    #[arg(long, value_name = "VALUE", value_parser = json, allow_negative_numbers = true)]
+    pub(crate) initial: Option<String>,
+    /// Whether values are pairs of a key and a value [default: if the invocations show it].
+    #[arg(long, value_name = "BOOL")]
+    pub(crate) key_tuples: Option<bool>,
+    /// Whether a read of nil says that there was no value [default: true, but false in EDN].
+    #[arg(long, value_name = "BOOL")]
+    pub(crate) strict_nil: Option<bool>,
+    /// Whether a cas that fails without an error saw another value [default: only in early logs].
+    #[arg(long, value_name = "BOOL")]
+    pub(crate) strict_cas: Option<bool>,
     /// The seconds after which the verdict on a file is unknown.
     #[arg(long, default_value_t = 60, value_name = "N")]
     pub(crate) seconds: u64,
@@ -30,6 +39,10 @@ pub(crate) struct HistoryArgs {
     pub(crate) json: bool,
 }
 
-fn json(text: &str) -> Result<serde_json::Value, serde_json::Error> {
-    serde_json::from_str(text)
+/// Checks the syntax, and keeps the text so that no number is rounded.
+fn json(text: &str) -> Result<String, String> {
+    match serde_json::from_str::<serde::de::IgnoredAny>(text) {
+        Ok(_) => Ok(text.to_owned()),
+        Err(why) => Err(format!("{why}: write JSON, such as null, 0 or '\"text\"'")),
+    }
 }

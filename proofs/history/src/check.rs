@@ -1,0 +1,66 @@
+//! The linearizability check of a file, from its bytes to the report.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+use crate::budget::Budget;
+use crate::decide::decide;
+use crate::edn::Edn;
+use crate::parse::parse;
+use crate::plan::Plan;
+use crate::search::Effort;
+use crate::source::Pipe;
+use crate::{Options, ReadError, Report};
+
+/// Reads a history in any format, checks it, and explains a violation.
+///
+/// # Errors
+/// An event that the checker does not understand, with its line. A limit is no error: the outcome
+/// is then [`Unknown`](crate::Outcome::Unknown).
+pub fn check(input: impl Read, options: &Options) -> Result<Report, ReadError> {
+    check_until(input, options, &AtomicBool::new(false))
+}
+
+/// Does what [`check`] does, and ends soon after `interrupt` is set. The file may be a pipe: if
+/// that is silent at a limit, the thread that waits for it stays behind.
+///
+/// # Errors
+/// The file cannot be opened, or a [`ReadError`] of the kind [`io::ErrorKind::InvalidData`].
+pub fn check_file(path: &Path, options: &Options, interrupt: &AtomicBool) -> io::Result<Report> {
+    let report = match path.metadata()? {
+        kind if kind.is_dir() => {
+            let why = "this is a directory: name a file in it, such as history.edn";
+            return Err(io::Error::new(io::ErrorKind::IsADirectory, why));
+        }
+        kind if kind.is_file() => check_until(File::open(path)?, options, interrupt),
+        _ => check_until(Pipe::open(path)?, options, interrupt),
+    };
+    report.map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))
+}
+
+fn check_until(
+    input: impl Read,
+    options: &Options,
+    interrupt: &AtomicBool,
+) -> Result<Report, ReadError> {
+    let start = Instant::now();
+    let stop = || interrupt.load(Ordering::Relaxed) || start.elapsed() >= options.time;
+    let budget = Budget::new(options.memory, &stop);
+    let initial = options.initial.as_deref().map(Edn::json).transpose();
+    let initial = initial.map_err(|why| ReadError { line: 1, why: format!("--initial: {why}") })?;
+    let plan = parse(input, &budget)
+        .and_then(|parsed| Plan::new(parsed, options, initial.as_ref(), &budget));
+    let plan = if budget.is_exhausted() { Plan::default() } else { plan? };
+    let effort =
+        Effort { situations: usize::MAX, bytes: budget.left(), work: usize::MAX, stop: &stop };
+    let decisions = decide(&plan.subhistories, effort);
+    let limit = match () {
+        () if interrupt.load(Ordering::Relaxed) => "the check was interrupted",
+        () if stop() => "the time ran out: raise --seconds",
+        () => "the memory ran out: raise --memory",
+    };
+    Ok(Report { plan, decisions, limit })
+}

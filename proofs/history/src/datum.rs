@@ -1,0 +1,144 @@
+//! Values as files state them, in a normal form: two are equal if they mean the same.
+
+use std::fmt;
+use std::sync::Arc;
+
+use crate::Value;
+
+/// The longest value that is printed whole, in characters.
+const PRINTED: usize = 80;
+
+/// A value of EDN or JSON. Unlike [`Value`], it tells numbers from texts and maps from lists.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Datum {
+    #[default]
+    Nil,
+    Bool(bool),
+    Int(i64),
+    /// Any other number, exactly.
+    Number(Arc<str>),
+    /// A text, a keyword or a symbol.
+    Text(Arc<str>),
+    List(Arc<[Datum]>),
+    /// Sorted elements.
+    Set(Arc<[Datum]>),
+    /// Sorted lists of a key and its value.
+    Map(Arc<[Datum]>),
+}
+
+impl Datum {
+    pub(crate) fn text(&self) -> Option<&str> {
+        if let Self::Text(text) = self { Some(text) } else { None }
+    }
+
+    pub(crate) fn list(&self) -> Option<&[Self]> {
+        if let Self::List(list) = self { Some(list) } else { None }
+    }
+
+    pub(crate) fn pair(&self) -> Option<&[Self; 2]> {
+        self.list()?.try_into().ok()
+    }
+
+    /// Returns the members of any collection.
+    pub(crate) fn members(&self) -> &[Self] {
+        match self {
+            Self::List(all) | Self::Set(all) | Self::Map(all) => all,
+            _ => &[],
+        }
+    }
+
+    pub(crate) fn is_nil(&self) -> bool {
+        matches!(self, Self::Nil)
+    }
+
+    /// Returns whether an answer says no more than "done".
+    pub(crate) fn is_acknowledgement(&self) -> bool {
+        matches!(self, Self::Nil | Self::Bool(true))
+            || self.text().is_some_and(|text| text.eq_ignore_ascii_case("ok"))
+    }
+
+    /// Converts as [`Value`] documents. Different data may give the same result.
+    pub(crate) fn plain(&self) -> Value {
+        match self {
+            Self::Nil => Value::Nil,
+            Self::Bool(flag) => Value::Bool(*flag),
+            Self::Int(number) => Value::Int(*number),
+            Self::Number(text) | Self::Text(text) => Value::Text(Arc::clone(text)),
+            _ => Value::List(self.members().iter().map(Self::plain).collect()),
+        }
+    }
+
+    /// Converts for the search. Different data give different results: each list begins with a tag.
+    pub(crate) fn exact(&self) -> Value {
+        let tag = match self {
+            Self::Number(_) => self.plain(),
+            Self::List(_) => Value::Nil,
+            Self::Set(_) => Value::Bool(false),
+            Self::Map(_) => Value::Bool(true),
+            _ => return self.plain(),
+        };
+        Value::List([tag].into_iter().chain(self.members().iter().map(Self::exact)).collect())
+    }
+
+    /// Estimates the bytes on the heap.
+    pub(crate) fn weight(&self) -> usize {
+        match self {
+            Self::Nil | Self::Bool(_) | Self::Int(_) => 0,
+            Self::Number(text) | Self::Text(text) => 32 + text.len(),
+            _ => self.members().iter().fold(32, |sum, one| sum + size_of::<Self>() + one.weight()),
+        }
+    }
+
+    /// Prints a name: as a value, but a text has no quotes.
+    pub(crate) fn name(&self) -> String {
+        shorten(self.plain().to_string())
+    }
+
+    fn edn(&self) -> String {
+        let join = |all: &[Self]| all.iter().map(Self::edn).collect::<Vec<_>>().join(" ");
+        match self {
+            Self::Text(text) => format!("{text:?}"),
+            Self::List(all) => format!("[{}]", join(all)),
+            Self::Set(all) => format!("#{{{}}}", join(all)),
+            Self::Map(all) => {
+                let pairs: Vec<_> = all.iter().map(|pair| join(pair.members())).collect();
+                format!("{{{}}}", pairs.join(", "))
+            }
+            _ => self.plain().to_string(),
+        }
+    }
+}
+
+fn shorten(text: String) -> String {
+    if text.chars().nth(PRINTED).is_none() {
+        return text;
+    }
+    let head = text.floor_char_boundary(PRINTED / 2);
+    let tail = text.ceil_char_boundary(text.len() - PRINTED / 2);
+    format!("{}…{}", &text[..head], &text[tail..])
+}
+
+/// Prints EDN for a terminal: control characters are escaped, and a long value loses its middle.
+impl fmt::Display for Datum {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&shorten(self.edn()))
+    }
+}
+
+impl From<&str> for Datum {
+    fn from(text: &str) -> Self {
+        Self::Text(text.into())
+    }
+}
+
+impl From<&Value> for Datum {
+    fn from(value: &Value) -> Self {
+        match value {
+            Value::Nil => Self::Nil,
+            Value::Bool(flag) => Self::Bool(*flag),
+            Value::Int(number) => Self::Int(*number),
+            Value::Text(text) => Self::Text(Arc::clone(text)),
+            Value::List(list) => Self::List(list.iter().map(Self::from).collect()),
+        }
+    }
+}

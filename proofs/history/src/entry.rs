@@ -1,0 +1,128 @@
+//! One event of a client, from its fields.
+
+use crate::datum::Datum;
+use crate::{Event, Function, Kind};
+
+/// Names under which other tools write an answer.
+const ANSWERS: [&str; 9] =
+    ["result", "output", "response", "return", "ret", "answer", "val", "v", "Value"];
+
+/// A function of a history: one of [`Function`], or delete.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verb {
+    Call(Function),
+    Delete,
+}
+
+impl Verb {
+    pub(crate) fn parse(name: &str) -> Option<Self> {
+        Function::parse(name).map(Self::Call).or((name == "delete").then_some(Self::Delete))
+    }
+
+    /// Returns the function that the search applies. A delete writes the missing value.
+    pub(crate) fn function(self) -> Function {
+        if let Self::Call(function) = self { function } else { Function::Write }
+    }
+}
+
+impl std::fmt::Display for Verb {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if let Self::Call(function) = self { function.fmt(f) } else { f.write_str("delete") }
+    }
+}
+
+/// An [`Event`] with everything that a file can say.
+#[derive(Clone, Debug)]
+pub(crate) struct Entry {
+    pub(crate) line: usize,
+    pub(crate) process: Datum,
+    pub(crate) kind: Kind,
+    pub(crate) verb: Verb,
+    pub(crate) key: Datum,
+    pub(crate) value: Datum,
+    pub(crate) has_error: bool,
+    pub(crate) time: Option<i64>,
+}
+
+pub(crate) fn kind(name: &str) -> Option<Kind> {
+    match name {
+        "invoke" => Some(Kind::Invoke),
+        "ok" => Some(Kind::Ok),
+        "fail" => Some(Kind::Fail),
+        "info" => Some(Kind::Info),
+        _ => None,
+    }
+}
+
+/// Returns whether an event comes from a nemesis, which injects the faults. A process of another
+/// name counts only if it does nothing that a client could do.
+pub(crate) fn is_nemesis(process: &Datum, kind_of: &Datum, function: &Datum) -> bool {
+    let kind = kind_of.text().and_then(kind);
+    let is_known = || function.text().and_then(Verb::parse).is_some();
+    match process.text() {
+        Some("nemesis" | ":nemesis") => !(kind == Some(Kind::Ok) && is_known()),
+        Some(_) => kind == Some(Kind::Info) && !is_known(),
+        None => false,
+    }
+}
+
+impl Entry {
+    /// Builds the event from names and values in turn; `None` for an event of the nemesis.
+    pub(crate) fn new(line: usize, fields: &[Datum]) -> Result<Option<Self>, String> {
+        const NAMES: [&str; 7] = ["process", "type", "f", "key", "value", "error", "time"];
+        let (mut found, mut answer) = ([None; NAMES.len()], None);
+        for [name, value] in fields.as_chunks().0 {
+            let name = name.text().unwrap_or_default();
+            match NAMES.iter().position(|known| *known == name) {
+                Some(at) if found[at].replace(value).is_some_and(|first| first != value) => {
+                    return Err(format!("the field {name} has two values: remove one"));
+                }
+                None if ANSWERS.contains(&name) && !value.is_nil() => answer = Some(name),
+                _ => {}
+            }
+        }
+        let [process, kind_of, f, key, value, error, time] =
+            found.map(|field| field.unwrap_or(&Datum::Nil));
+        if is_nemesis(process, kind_of, f) {
+            return Ok(None);
+        }
+        if let Some(at) = found[..3].iter().position(Option::is_none) {
+            return Err(format!("an event has a field {}, and this one has none", NAMES[at]));
+        }
+        let kind = kind_of.text().and_then(kind).ok_or_else(|| {
+            format!("the type of an event is invoke, ok, fail or info, not {kind_of}")
+        })?;
+        let verb = f.text().and_then(Verb::parse).ok_or_else(|| {
+            let known = Function::NAMES.map(|(name, _)| name).join(", ");
+            format!("{} is no known function: valid are {known}, delete", f.name())
+        })?;
+        if found[4].is_none() {
+            may_omit_value(kind, verb, answer)?;
+        }
+        let [process, key, value] = [process, key, value].map(Datum::clone);
+        let time = if let Datum::Int(time) = time { Some(*time) } else { None };
+        Ok(Some(Self { line, process, kind, verb, key, value, has_error: !error.is_nil(), time }))
+    }
+}
+
+/// A missing value is `nil`, unless it must be under another name.
+fn may_omit_value(kind: Kind, verb: Verb, answer: Option<&str>) -> Result<(), String> {
+    use Function::{Add, Cas, Dequeue, Enqueue, Get, Put, Read, Write};
+    match (kind, verb, answer) {
+        (Kind::Invoke, Verb::Call(Write | Put | Add | Enqueue), _) => {
+            Err(format!("{verb} has no field value: put the argument there"))
+        }
+        (Kind::Ok, Verb::Call(Read | Get | Dequeue | Cas), Some(name)) => {
+            Err(format!("{verb} has no field value: if {name} is the answer, call it value"))
+        }
+        _ => Ok(()),
+    }
+}
+
+impl From<&Event> for Entry {
+    fn from(Event { line, process, kind, function, key, value }: &Event) -> Self {
+        let [process, key, value] = [process, key, value].map(Datum::from);
+        let verb = Verb::Call(*function);
+        Self { line: *line, process, kind: *kind, verb, key, value, has_error: false, time: None }
+    }
+}

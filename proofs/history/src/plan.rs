@@ -1,0 +1,144 @@
+//! From events to the input of the search: one subhistory for each key, and the assumptions made.
+
+use std::collections::BTreeMap;
+
+use crate::budget::Budget;
+use crate::datum::Datum;
+use crate::entry::Verb;
+use crate::infer::{self, Missing};
+use crate::parse::Parsed;
+use crate::request::{Conventions, Request, join};
+use crate::shapes::Shapes;
+use crate::{Call, Function, Object, Operation, Options, ReadError, Value, tuples};
+
+/// The bytes that one key takes, without its operations.
+const KEY: usize = 800;
+
+/// The operations on one key.
+#[derive(Debug)]
+pub(crate) struct Subhistory {
+    pub(crate) key: Datum,
+    pub(crate) object: Object,
+    /// The initial value as the user would write it, and for the search.
+    pub(crate) initial: (Datum, Option<Value>),
+    pub(crate) requests: Vec<Request>,
+    /// The same operations for the search.
+    pub(crate) operations: Vec<Operation<Call>>,
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Plan {
+    pub(crate) subhistories: Vec<Subhistory>,
+    /// The name of the format; `None` if a limit ended the reading.
+    pub(crate) format: Option<&'static str>,
+    pub(crate) has_tuples: bool,
+    pub(crate) has_success: bool,
+    /// Assumptions that may hide a violation.
+    pub(crate) lenient: Vec<String>,
+    /// Assumptions that may cause one.
+    pub(crate) strict: Vec<String>,
+}
+
+impl Plan {
+    pub(crate) fn new(
+        Parsed { layout, entries, .. }: Parsed,
+        options: &Options,
+        initial: Option<&Datum>,
+        budget: &Budget<'_>,
+    ) -> Result<Self, ReadError> {
+        let conventions = Conventions::new(layout, options);
+        let mut plan = Self { format: Some(layout.name()), ..Self::default() };
+        let timed = || entries.iter().filter(|entry| entry.time.is_some());
+        if let Some((_, late)) = timed().zip(timed().skip(1)).find(|(a, b)| a.time > b.time) {
+            let line = late.line;
+            let note = format!("the lines give the order, although time goes back in line {line}");
+            (plan.lenient, plan.strict) = (vec![note.clone()], vec![note]);
+        }
+        let requests = join(entries)?;
+        plan.has_success = requests.iter().any(|request| request.answer.is_some());
+        plan.has_tuples = options.key_tuples.map_or_else(|| tuples::detect(&requests), Ok)?;
+        let mut keys = BTreeMap::<_, Vec<_>>::new();
+        for mut request in requests {
+            if plan.has_tuples {
+                tuples::split(&mut request)?;
+            }
+            let all = keys.entry(request.key.clone()).or_default();
+            budget.spend(if all.is_empty() { KEY } else { 0 }).map_err(ReadError::at(1))?;
+            all.push(request);
+        }
+        let keys: Vec<_> = keys.into_values().collect();
+        let objects = match options.object {
+            Some(object) => vec![object; keys.len()],
+            None => infer::objects(&keys, conventions, budget)?,
+        };
+        let stores = keys.iter().zip(&objects).filter(|(_, object)| **object == Object::KeyValue);
+        let missing = Missing::new(stores.map(|(requests, _)| requests));
+        for (mut requests, object) in keys.into_iter().zip(objects) {
+            let key = requests[0].key.clone();
+            requests.retain(|request| request.counts(conventions));
+            requests.shrink_to_fit();
+            let (own, deleted) = match object {
+                Object::KeyValue => (missing.initial.clone(), missing.deleted.clone()),
+                Object::Counter => (Datum::Int(0), Datum::Int(0)),
+                _ => (Datum::Nil, Datum::Nil),
+            };
+            let initial = initial.unwrap_or(&own);
+            let shapes = Shapes::new(object, &requests, conventions, deleted);
+            let operations = requests.iter().map(|request| {
+                budget.spend(0).map_err(ReadError::at(1))?;
+                shapes.operation(request)
+            });
+            let operations = operations.collect::<Result<_, _>>()?;
+            shapes.check_range(initial, &requests)?;
+            let initial = (initial.clone(), shapes.initial(initial, &requests)?);
+            plan.subhistories.push(Subhistory { key, object, initial, requests, operations });
+        }
+        plan.note(conventions, &missing);
+        Ok(plan)
+    }
+
+    /// Notes the assumptions that touch some operation.
+    fn note(&mut self, conventions: Conventions, missing: &Missing) {
+        let all = || {
+            let keys = self.subhistories.iter();
+            keys.flat_map(|of| of.requests.iter().map(|request| (of.object, request)))
+        };
+        let mut note = |is_strict, text: &str, applies: &dyn Fn(Object, &Request) -> bool| {
+            if all().any(|(object, request)| applies(object, request)) {
+                if is_strict { &mut self.strict } else { &mut self.lenient }.push(text.to_owned());
+            }
+        };
+        let text = "a read of nil says nothing, as in Knossos (--strict-nil true checks it)";
+        note(false, text, &|_, request| match (request.function(), &request.answer) {
+            (Function::Txn, Some(steps)) => steps.members().iter().any(|s| conventions.ignores(s)),
+            _ => request.reads_nil() && !conventions.strict_nil,
+        });
+        let text = "acquire answers fencing tokens, which must grow; mutual exclusion is not \
+                    checked (--object mutex checks it)";
+        note(false, text, &|object, _| object == Object::Tokens);
+        let text = "the numbers that acquire answers are fencing tokens (or --object mutex)";
+        note(true, text, &|object, _| object == Object::Tokens);
+        let text = "the values of acquire are neither keys nor tokens (or --object tokens)";
+        note(true, text, &|object, request| object == Object::Mutex && !request.input.is_nil());
+        let text = "a cas that fails without an error saw another value (or --strict-cas false)";
+        note(true, text, &|_, request| request.is_mismatch);
+        let text = "a pair is one value (--key-tuples true reads it as [key value])";
+        note(true, text, &|_, request| {
+            let stores = !matches!(request.function(), Function::Cas | Function::Txn);
+            !self.has_tuples && stores && request.input.pair().is_some()
+        });
+        let text = format!("a deleted key reads as {}", missing.deleted);
+        for is_strict in [false, true] {
+            note(is_strict, "the answer of an update says only that it succeeded", &|of, it| {
+                let says_more = |answer: &Datum| {
+                    !answer.is_acknowledgement()
+                        && ![&it.input, &Datum::Bool(false)].contains(&answer)
+                };
+                !matches!(of, Object::Tokens | Object::Registers)
+                    && !it.function().answers()
+                    && it.answer.as_ref().is_some_and(says_more)
+            });
+            note(is_strict, &text, &|of, it| of == Object::KeyValue && it.verb == Verb::Delete);
+        }
+    }
+}

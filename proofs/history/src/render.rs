@@ -1,0 +1,172 @@
+//! A report as text and as JSON.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde_json::json;
+
+use crate::decide::Decision;
+use crate::{KeyReport, Object, Outcome, Report, Span};
+
+/// The most operations, and the most undecided keys, that the text lists.
+const LISTED: usize = 12;
+
+impl Report {
+    /// Returns the assumptions behind the verdict. The first line names the format, the objects,
+    /// their initial values and the keys.
+    pub fn assumptions(&self) -> Vec<String> {
+        let Some(format) = self.plan.format else { return Vec::new() };
+        let object = |key: KeyReport<'_>| {
+            format!("object {}, initial value {}", key.object().name(), initial(key))
+        };
+        let objects: BTreeSet<_> = self.keys().map(object).collect();
+        let keys = match self.keys().filter(|key| !key.of.key.is_nil()).count() {
+            0 => "no keys".to_owned(),
+            keys if self.plan.has_tuples => format!("{} from [key value]", count(keys, "key")),
+            keys => format!("{} from the field key", count(keys, "key")),
+        };
+        let first = [format!("format {format}")].into_iter().chain(objects).chain([keys]);
+        let mut lines = vec![first.collect::<Vec<_>>().join(" · ")];
+        match self.keys().find(|key| key.outcome() == Outcome::NotLinearizable) {
+            None => lines.extend(self.plan.lenient.iter().cloned()),
+            Some(key) => {
+                lines.extend(self.plan.strict.iter().cloned());
+                let witness = key.witness();
+                if witness.iter().any(|span| span.0.reads_nil()) {
+                    lines.push("a read of nil found no value (or --strict-nil false)".to_owned());
+                }
+                let mut writes = key.operations().filter(|span| span.0.function().overwrites());
+                if let [only] = witness[..]
+                    && writes.all(|write| write.end().is_none_or(|end| end > only.begin()))
+                {
+                    lines.push("the history begins at the initial value (or --initial)".to_owned());
+                }
+            }
+        }
+        lines
+    }
+
+    /// Returns the report as `bisim history --json` prints it for a file of this name.
+    pub fn to_json(&self, file: &str) -> serde_json::Value {
+        let object = |key: KeyReport<'_>| {
+            let is_violated = key.outcome() == Outcome::NotLinearizable;
+            let part = if is_violated { key.witness() } else { Vec::new() };
+            json!({
+                "key": key.of.key.plain().to_string(), "object": key.object().name(),
+                "verdict": word(key.outcome()), "operations": key.of.requests.len(),
+                "part": part.into_iter().map(row).collect::<Vec<_>>(), "initial": initial(key),
+            })
+        };
+        let (mut objects, verdict) =
+            (self.keys().map(object).collect::<Vec<_>>(), word(self.outcome()));
+        if objects.is_empty() {
+            // A program that asks whether all objects hold must not hear yes.
+            objects.push(json!({
+                "key": "nil", "object": "", "verdict": verdict, "operations": 0, "part": [],
+                "initial": "",
+            }));
+        }
+        json!({
+            "file": file, "objects": objects, "verdict": verdict, "format": self.plan.format,
+            "assumed": self.assumptions(),
+        })
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let outcome = self.outcome();
+        f.write_str(match outcome {
+            Outcome::Linearizable => "linearizable",
+            Outcome::NotLinearizable => "not linearizable",
+            Outcome::Vacuous => "vacuous: no operation succeeded",
+            Outcome::Unknown => "unknown within the limits",
+        })?;
+        let operations = count(self.keys().map(|key| key.of.requests.len()).sum(), "operation");
+        match &self.plan.subhistories[..] {
+            _ if self.plan.format.is_none() => f.write_str(" · the reading did not finish"),
+            _ if outcome == Outcome::Vacuous => Ok(()),
+            [one] => write!(f, " · {}, {operations}", one.object.name()),
+            all => write!(f, " · {}, {operations}", count(all.len(), "object")),
+        }?;
+        self.assumptions().iter().try_for_each(|line| write!(f, "\n  assumed: {line}"))?;
+        for key in self.keys().filter(|key| key.outcome() == outcome).take(LISTED) {
+            let name = key.key().map(|_| format!("{} {}: ", key.object().name(), key.of.key));
+            let name = name.unwrap_or_default();
+            match key.decision {
+                Decision::Order(_) => {}
+                Decision::Unknown(length) => {
+                    write!(f, "\n  {name}there is an order for {}", count(*length, "operation"))?;
+                }
+                Decision::Conflict(ids) => {
+                    write!(f, "\n  {name}no order explains these answers, ")?;
+                    f.write_str("whether or not the other operations took effect")?;
+                    if ids.len() > LISTED {
+                        let more = count(ids.len() - LISTED, "earlier operation");
+                        write!(f, "\n    {more} (listed by --json), and")?;
+                    }
+                    key.excerpt(LISTED)
+                        .iter()
+                        .try_for_each(|it| write!(f, "\n    {}", row(*it)))?;
+                    odd_element(key).iter().try_for_each(|line| write!(f, "\n  {line}"))?;
+                }
+            }
+        }
+        if outcome == Outcome::Unknown {
+            write!(f, "\n  {}", self.limit)?;
+        }
+        Ok(())
+    }
+}
+
+fn word(outcome: Outcome) -> &'static str {
+    match outcome {
+        Outcome::Linearizable => "holds",
+        Outcome::NotLinearizable => "violated",
+        Outcome::Vacuous => "vacuous",
+        Outcome::Unknown => "truncated",
+    }
+}
+
+fn initial(key: KeyReport<'_>) -> String {
+    match (key.object(), &key.of.initial) {
+        (Object::Mutex, (_, None)) => "unlocked".to_owned(),
+        (Object::Counter, (_, None)) => "0".to_owned(),
+        (Object::Queue | Object::Set, (_, None)) => "[]".to_owned(),
+        (_, (initial, _)) => initial.to_string(),
+    }
+}
+
+/// Names an element that is wrong in the read of a set, which may be too long to print.
+fn odd_element(key: KeyReport<'_>) -> Option<String> {
+    let read = key.excerpt(1).pop().filter(|_| key.object() == Object::Set)?;
+    let seen: BTreeSet<_> = read.0.answer.as_ref()?.members().iter().collect();
+    let before = key.witness().into_iter().filter(|span| span.end() < Some(read.begin()));
+    let mut present = before.flat_map(|Span(request)| match &request.answer {
+        Some(answer) if request.function().reads() => answer.members(),
+        _ => std::slice::from_ref(&request.input),
+    });
+    if let Some(lost) = present.find(|element| !seen.contains(element)) {
+        return Some(format!("the last read lacks {lost}"));
+    }
+    let begun = key.operations().filter(|span| Some(span.begin()) < read.end());
+    let added = begun.map(|span| &span.0.input).chain(key.of.initial.0.members()).collect();
+    let invented = seen.difference(&added).next()?;
+    Some(format!("the last read has {invented}, which no operation had added"))
+}
+
+fn row(span: Span<'_>) -> String {
+    let (begin, end) = span.lines();
+    let lines = format!("lines {begin}..{}", end.map(|end| end.to_string()).unwrap_or_default());
+    // A JSON array often stands in one line.
+    let events = span.end().filter(|_| end == Some(begin));
+    let events = events.map(|end| format!(" (client events {}..{})", span.begin() + 1, end + 1));
+    format!("{lines:<18} process {:<4} {span}{}", span.process(), events.unwrap_or_default())
+}
+
+/// Prints a number of things: `1 key`, `10,000 keys`.
+fn count(number: usize, thing: &str) -> String {
+    let mut digits = number.to_string();
+    (1..digits.len().saturating_sub(2)).rev().step_by(3).for_each(|at| digits.insert(at, ','));
+    format!("{digits} {thing}{}", if number == 1 { "" } else { "s" })
+}

@@ -1,0 +1,86 @@
+//! Values of the form `[key value]`, as `jepsen.independent` and Maelstrom write them.
+
+use std::collections::BTreeSet;
+
+use crate::datum::Datum;
+use crate::entry::Verb;
+use crate::request::Request;
+use crate::{Function, ReadError};
+
+const CURE: &str = "expected [key value]; if values hold no keys, say --key-tuples false";
+
+/// Returns whether some invocation makes sense only with a key. Writes of pairs alone do not
+/// decide it, since a register may hold pairs.
+pub(crate) fn detect(requests: &[Request]) -> Result<bool, ReadError> {
+    use Function::{Acquire, AddAndGet, Append, Cas, Dequeue, Get, Read, Release, Txn};
+    let all_fit = requests.iter().all(|request| {
+        let fits = |[_, value]: &[Datum; 2]| request.function() != Cas || value.pair().is_some();
+        request.input.pair().is_some_and(fits)
+            || (request.input.is_nil() && request.function().reads())
+    });
+    let needs_key = |request: &Request| {
+        request.input.pair().is_some_and(|[key, value]| match request.verb {
+            Verb::Delete | Verb::Call(Read | Get | Dequeue | Acquire | Release) => {
+                value.is_nil() && !key.is_nil()
+            }
+            Verb::Call(Cas | Txn | AddAndGet) => {
+                all_fit && matches!(key, Datum::Int(_) | Datum::Text(_))
+            }
+            Verb::Call(Append) => all_fit && value.text().is_some(),
+            Verb::Call(_) => false,
+        })
+    };
+    if requests.iter().any(needs_key) {
+        return Ok(true);
+    }
+    refuse_other_keys(requests).map(|()| false)
+}
+
+/// Refuses a read whose argument seems to name a key in some other way.
+fn refuse_other_keys(requests: &[Request]) -> Result<(), ReadError> {
+    let writes = requests.iter().filter(|request| request.function().overwrites());
+    let mut keys = BTreeSet::new();
+    for write in writes {
+        match &write.input {
+            Datum::Map(fields) => keys.extend(fields.iter().flat_map(Datum::members)),
+            other => keys.extend(other.pair().map(|[key, _]| key)),
+        }
+    }
+    let names_key = |read: &&Request| {
+        read.function().reads()
+            && !read.input.is_nil()
+            && read.answer.as_ref().is_some_and(|answer| *answer != read.input)
+            && (keys.contains(&read.input) || !read.input.members().is_empty())
+    };
+    requests.iter().find(names_key).map_or(Ok(()), |read| {
+        Err(read.wrong_input(
+            "a read has no argument: put a key in the field key, or say --key-tuples false",
+        ))
+    })
+}
+
+/// Moves the key out of the values of an operation.
+pub(crate) fn split(request: &mut Request) -> Result<(), ReadError> {
+    let answered = request.answer.as_ref().and_then(Datum::pair).cloned();
+    let [key, input] = match (request.input.pair(), &answered) {
+        (Some(pair), _) => pair.clone(),
+        (None, answered) if request.input.is_nil() && request.function().reads() => {
+            [answered.as_ref().map_or(Datum::Nil, |[key, _]| key.clone()), Datum::Nil]
+        }
+        _ => return Err(request.wrong_input(CURE)),
+    };
+    match (answered, &request.answer) {
+        (Some([same, answer]), _) if same == key => request.answer = Some(answer),
+        (Some(_), _) => return Err(request.wrong_answer("the answer has another key")),
+        (None, Some(answer)) if request.function().answers() && !answer.is_nil() => {
+            return Err(request.wrong_answer(CURE));
+        }
+        (None, _) => {}
+    }
+    request.input = input;
+    request.key = match std::mem::take(&mut request.key) {
+        Datum::Nil => key,
+        outer => Datum::List([outer, key].into()),
+    };
+    Ok(())
+}

@@ -1,0 +1,201 @@
+//! The meaning of values and operations: no false "linearizable", and no false violation.
+
+use bisim_history::{Limits, Object, Options, Verdict, check, judge, read};
+
+const YES: &str = "= linearizable";
+const NO: &str = "= not linearizable";
+
+/// Writes `function argument > answer; …` as a table. Without an answer, `ok` repeats the argument.
+fn table(operations: &str) -> String {
+    let rows = operations.split("; ").map(|operation| {
+        let (f, values) = operation.split_once(' ').unwrap_or((operation, "nil"));
+        let (input, answer) = values.split_once("> ").unwrap_or((values, values));
+        let input = if input.is_empty() { "nil" } else { input };
+        let (kind, answer) = if answer == "fail" { (answer, input) } else { ("ok", answer) };
+        format!("0\t:invoke\t:{f}\t{input}\n0\t:{kind}\t:{f}\t{answer}\n")
+    });
+    rows.collect()
+}
+
+fn assert_says(text: &str, set: impl Fn(&mut Options), says: &str) {
+    let mut options = Options::default();
+    set(&mut options);
+    let result = check(text.as_bytes(), &options);
+    let said = result.map_or_else(|why| why.to_string(), |report| format!("= {report}"));
+    assert!(said.contains(says), "{text}\nexpected {says}, found {said}");
+}
+
+#[test]
+fn values_are_equal_if_they_mean_the_same() {
+    let classes: &[&[&str]] = &[
+        &["10", "+10", "10N", "10.00M", "1e1", "100E-1", "20/2", "0xA", "#_ 3 10"],
+        &["0", "-0.0", "0e99"],
+        &["0.5", "1/2", "5e-1"],
+        &["-0.5"],
+        &["0.05"],
+        &["\"0.5\""],
+        &["\"10\""],
+        &["1/3", "2/6"],
+        &["0.50000000000000000001"],
+        &["1e400", "10e399"],
+        &["##Inf"],
+        &["18446744073709551616", "1.8446744073709551616e19"],
+        &["18446744073709551617"],
+        &["\"é😀\"", r#""\u00e9\ud83d\ude00""#],
+        &[r#""\b""#],
+        &["\"b\"", ":b", "\\b", "\\u0062"],
+        &["[1 2]", "(1, 2.0)"],
+        &["[2 1]"],
+        &["#{1 2}", "#{2 1}"],
+        &["{1 2}"],
+        &["[[1 2]]"],
+        &["{:n/a #{1 2} :n/b 2}", "#:n{:b 2 :a #{2 1}}"],
+        &["#uuid \"AB\"", "#uuid \"ab\""],
+        &["[]"],
+        &["{}"],
+        &["#{}"],
+        &["nil"],
+        &["\"nil\""],
+        &["\"\""],
+        &["false"],
+    ];
+    for written in classes {
+        for (class, seen) in classes.iter().flat_map(|all| all.iter().map(move |one| (all, one))) {
+            let text = table(&format!("write {}; read > {seen}", written[0]));
+            assert_says(&text, |_| {}, if class == written { YES } else { NO });
+        }
+    }
+}
+
+#[test]
+fn operations_have_their_meaning() {
+    for (operations, says) in [
+        ("put :a; delete; get > nil", YES),
+        ("put :a; delete; get > \"\"", YES),
+        ("get > \"\"; put :a; delete; get > nil", YES),
+        ("put :a; delete; get > :a", NO),
+        ("put :a; get > nil", NO),
+        ("put \"\"; get > nil", NO),
+        ("get > nil; append :a; delete; append :b; get > :b", YES),
+        ("cas [nil 1]; get > 1", YES),
+        ("put 1; cas [1 2] > true; get > 1", NO),
+        ("write 1; cas [1 2] > false", NO),
+        ("write 1; cas [1 2] > fail; read > 1", YES),
+        ("write false; read > false", YES),
+        ("write [1 2]; write [3 4]; read > [1 2]", NO),
+        ("write [1 2]; cas [[1 2] [3 4]]; read > [3 4]", YES),
+        ("write [1 2]; cas [1 [2 3]]", YES),
+        ("write [1 2]; cas [2 [2 3]]", NO),
+        ("add [1 5]; read [1 nil] > [1 #{5}]; read [2 nil] > [2 []]", YES),
+        ("add [1 5]; read [2 nil] > [2 5]", NO),
+        ("write [1 2]; cas [1 [2 3]]; read > [1 3]", YES),
+        ("add 1 > 7", "the answer of an update says only"),
+        ("add 1 > fail; read > 0", YES),
+        ("add :a; add :b", YES),
+        ("add 1; add 2; read > [2 1]", YES),
+        ("add 1; add 2; read > [2]", "the last read lacks 1"),
+        ("add 1; read > [1 3]", "the last read has 3"),
+        ("add 1; read > [1 1]", NO),
+        ("acquire > 1; acquire > 2", "mutual exclusion is not checked"),
+        ("acquire > 2; acquire > 1", NO),
+        ("txn [[:w :x 1]] > :ok; txn [[:r :x nil]]", NO),
+        ("read > \"\\u001b[2J\"", "read → \"\\u{1b}[2J\""),
+    ] {
+        assert_says(&table(operations), |_| {}, says);
+    }
+}
+
+#[test]
+fn an_operation_that_is_not_understood_is_an_error() {
+    for (operations, says) in [
+        ("add 1.5; read > 1.5", "line 1: add 1.5: expected a whole number"),
+        ("add 1; read > \"1\"", "line 4: read → \"1\": expected a whole number"),
+        ("add 9223372036854775807; add 1", "line 3: add 1: the sum"),
+        ("put 1; append :a", "line 1: put 1: expected a text"),
+        ("append :a; get > [:a]", "line 4"),
+        ("cas [1 2 3]", "line 1: cas [1 2 3]: expected [old new]"),
+        ("cas [1 2] > {:swapped false}", "line 2"),
+        ("acquire; acquire > false", "line 4: acquire → false: ok with"),
+        ("acquire > 1; acquire", "line 4"),
+        ("write > 1; read > 1", "line 2"),
+        ("put [:k 1]; get :k > 1", "line 3: get \"k\": a read has no argument"),
+        ("put {:key :k :value 1}; get :k > 1", "line 3"),
+        ("delete :k", "line 1"),
+        ("write 1; read [1 nil]", "line 1: write 1: expected [key value]"),
+        ("read [1 nil] > [2 nil]", "another key"),
+        ("txn 5", "line 1: txn 5"),
+        ("txn [[:r :x nil]] > nil", "lacks the values"),
+        ("txn [[:w :x 1] [:r :y nil]] > [[:r :y nil]]", "other steps"),
+        ("write 1; enqueue 1; read", "enqueue (line 3)"),
+        ("write a b", "line 1: \"b\" follows the value"),
+        ("add 1; read > [1 ...]", "line 4: the printer has cut"),
+    ] {
+        assert_says(&table(operations), |_| {}, says);
+    }
+}
+
+#[test]
+fn no_event_is_dropped() {
+    let log = "jepsen.util: 0 :invoke :read nil\n";
+    let rows = "0\t:invoke\t:read\tnil\n0\t:info\t:read\tnil\ttimeout\n";
+    let json = r#"{"process": 0, "type": "ok", "f": "read""#;
+    for (text, says) in [
+        (format!("{log}jepsen.util: 0 :okay :read 1"), "line 2: the type"),
+        (format!("{log}other.logger: 0 :ok :read 1"), "line 2: this event does not follow"),
+        (format!("{log}jepsen.core: Run complete\n{log}"), "line 3: a second run"),
+        (log.replace('\n', "\t").repeat(2), "line 1: the line has two events"),
+        (format!(":nemesis :info :start nil{rows}"), "line 1: the line has two events"),
+        (format!("{rows}1\t:invok\t:read\tnil"), "line 3: the type"),
+        (format!("{rows}c1\t:invoke\t:scan\tnil"), "line 3: scan is no known function"),
+        (table("write 1") + "read 2", "line 3: \"read 2\" is no event"),
+        (format!("{json}, \"result\": 1}}"), "if result is the answer"),
+        (format!("{json}, \"value\": 1, \"value\": 2}}"), "two values"),
+        (":nemesis :info :start nil".to_owned(), "= vacuous"),
+        (format!(":level :info\n{log}"), "format jepsen.log"),
+        (format!("// a run\n{json}}}"), "begins with \"// a run\""),
+        (rows.to_owned(), "= vacuous"),
+    ] {
+        assert_says(&text, |_| {}, says);
+    }
+}
+
+#[test]
+fn options_override_assumptions() {
+    let pairs = table("write [1 2]; write [3 4]; read > [1 2]");
+    assert_says(&pairs, |_| {}, "--key-tuples true");
+    assert_says(&pairs, |options| options.key_tuples = Some(true), YES);
+    let lost = table("write 1; read > nil");
+    assert_says(&lost, |options| options.strict_nil = Some(false), "a read of nil says nothing");
+    assert_says(&table("write 1; cas [1 2] > fail"), |options| options.strict_cas = Some(true), NO);
+    let register = |options: &mut Options| options.object = Some(Object::Register);
+    assert_says(&table("add 1"), register, "cannot begin as nil");
+    for (initial, operations, says) in [
+        ("[3, 1]", "add 2; read > [1 2 3]", YES),
+        ("{\"b\": 18446744073709551617}", "read > {:b 18446744073709551617}", YES),
+        ("0", "acquire; acquire", "cannot begin as 0"),
+        ("5", "delete; read > 5", NO),
+    ] {
+        assert_says(&table(operations), |options| options.initial = Some(initial.into()), says);
+    }
+}
+
+#[test]
+fn read_and_judge_refuse_what_they_cannot_represent() {
+    let verdict = |operations| {
+        let history = read(table(operations).as_bytes())?;
+        judge(&history, None, Limits::default()).map(|all| all[0].verdict.clone())
+    };
+    for operations in ["delete", "write 1.5; read > \"1.5\"", "write {1 2}; read > [[1 2]]"] {
+        assert!(verdict(operations).unwrap_err().why.contains("call `check`"), "{operations}");
+    }
+    for operations in ["write 1 > fail", "cas [1 2] > fail"] {
+        assert_eq!(verdict(operations), Ok(Verdict::Unknown(0)));
+    }
+    for operations in [
+        "write {:a 1.5 :b 2}; read > {:b 2 :a 1.50}",
+        "write [0 1]; write [1 2]; read [0 nil] > [0 1]",
+        "write 1; cas [1 2] > fail",
+    ] {
+        assert!(matches!(verdict(operations), Ok(Verdict::Linearizable(_))), "{operations}");
+    }
+}

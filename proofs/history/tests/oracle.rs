@@ -1,0 +1,105 @@
+//! Verdicts and explanations against a search without any pruning.
+
+use std::collections::BTreeSet;
+
+use bisim_history::{Limits, Object, Outcome, Verdict, judge, read};
+use serde_json::Value;
+
+use crate::generate::{OBJECTS, Op, Run, SMALL, apply, checked, events, history, initial, lines};
+use crate::synthetic::Random;
+
+/// Returns whether some order has all `required` operations, and any of the others.
+fn has_order(object: Object, ops: &[Op], required: impl Fn(&Op) -> bool) -> bool {
+    let set = |has: &dyn Fn(&Op) -> bool| {
+        ops.iter().enumerate().map(|(id, op)| u32::from(has(op)) << id).sum::<u32>()
+    };
+    let required = set(&required);
+    let mut stack = vec![(set(&|op| op.kind != "fail"), initial(object))];
+    let mut seen = BTreeSet::new();
+    while let Some((left, state)) = stack.pop() {
+        if left & required == 0 {
+            return true;
+        }
+        for (id, op) in ops.iter().enumerate().filter(|(id, _)| left & 1 << id != 0) {
+            let passed = left & set(&|other| other.kind == "ok" && other.end < op.begin);
+            let (mut state, left) = (state.clone(), left & !passed & !(1 << id));
+            if passed & required == 0
+                && let Some(answer) = apply(&mut state, op.f, &op.input)
+                && (op.kind == "info" || answer == op.answer)
+                && seen.insert((left, state.to_string()))
+            {
+                stack.push((left, state));
+            }
+        }
+    }
+    false
+}
+
+/// The part from `judge` also has no order if the other operations lose their ends and answers.
+fn assert_part(object: Object, ops: &[Op]) {
+    let history = read(lines(&events(ops), Value::to_string).as_bytes()).expect("it is a history");
+    let judged = judge(&history, Some(object), Limits::default()).expect("the object fits");
+    let Verdict::NotLinearizable(part) = &judged[0].verdict else { panic!("{judged:?}") };
+    let mut ops = ops.to_vec();
+    let others = ops.iter_mut().filter(|op| part.iter().all(|known| known.begin != op.begin));
+    others.filter(|op| op.kind == "ok").for_each(|op| op.kind = "info");
+    assert!(!has_order(object, &ops, |op| op.kind == "ok"), "{part:?}: {ops:?}");
+}
+
+fn compare(histories: usize, run: &Run) {
+    let mut random = Random(1);
+    for object in OBJECTS {
+        let mut violated = 0;
+        for _ in 0..histories {
+            let ops = history(object, run, &mut random);
+            let report = checked(object, &ops);
+            let expected = match has_order(object, &ops, |op| op.kind == "ok") {
+                true if ops.iter().all(|op| op.kind != "ok") => Outcome::Vacuous,
+                true => Outcome::Linearizable,
+                false => Outcome::NotLinearizable,
+            };
+            assert_eq!(report.outcome(), expected, "{ops:?}");
+            if expected == Outcome::NotLinearizable {
+                let witness: Vec<_> = report.keys().flat_map(|key| key.witness()).collect();
+                let is_shown = |op: &Op| witness.iter().any(|span| span.begin() == op.begin);
+                assert!(!has_order(object, &ops, is_shown), "{report}\n{ops:?}");
+                violated += 1;
+                if violated % 8 == 0 && run.length <= SMALL.length {
+                    assert_part(object, &ops);
+                }
+            }
+        }
+        assert!(violated > histories / 20 && violated < histories, "{object:?}: {violated}");
+    }
+}
+
+#[test]
+fn verdicts_and_explanations_are_true() {
+    compare(600, &SMALL);
+}
+
+#[test]
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_verdicts_and_explanations_of_longer_histories_are_true() {
+    compare(3_000, &Run { length: 16, faulty_from: 8, ..SMALL });
+}
+
+#[test]
+fn a_late_fault_in_a_long_history_has_a_short_explanation() {
+    for object in OBJECTS {
+        let run = Run { length: 1_000, values: 1 << 20, timeouts: u64::MAX, faulty_from: 950 };
+        let report = checked(object, &history(object, &run, &mut Random(2)));
+        assert_eq!(report.outcome(), Outcome::NotLinearizable, "{object:?}");
+        assert!(report.keys().all(|key| key.witness().len() <= 6), "{report}");
+    }
+}
+
+/// The full search would try every subset of the writes that timed out.
+#[test]
+fn many_timeouts_do_not_hide_a_wrong_read() {
+    let run = Run { length: 2_000, values: 5, timeouts: 20, faulty_from: usize::MAX };
+    let mut ops = history(Object::Register, &run, &mut Random(3));
+    ops.iter_mut().rfind(|op| (op.f, op.kind) == ("read", "ok")).unwrap().answer = 9.into();
+    let report = checked(Object::Register, &ops);
+    assert!(report.to_string().contains("read → 9"), "{report}");
+}
