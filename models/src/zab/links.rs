@@ -17,12 +17,14 @@
 //! - A leader also commits what ACKLD acknowledges. As published, a transaction that is under way
 //!   when a follower comes back can remain uncommitted for ever, and all after it: the follower
 //!   gets it with the history, and acknowledges it by ACKLD alone.
+//! - A leader proposes its requests before it takes any other step. Otherwise ACKLD could commit a
+//!   transaction that the other followers have not got.
 //!
 //! `recorder` and the history variables are then not kept.
 
 use super::message::Message;
 use super::state::{Past, Phase, Role};
-use super::{Epoch, History, Index, Server, ServerId, State, Taken, Txn, Zab, require};
+use super::{Action, Epoch, History, Index, Server, ServerId, State, Taken, Txn, Zab, require};
 use crate::common::SmallSet;
 
 impl State {
@@ -68,6 +70,24 @@ impl State {
         let leader = self.server(i);
         let newly = |(_, before): &(bool, Epoch)| *before < leader.accepted_epoch;
         leader.acke_recv.contains_key(&j) || leader.cepoch_recv.get(&j).is_some_and(newly)
+    }
+
+    /// The guard of every action: a leader with a request to propose only takes more requests,
+    /// proposes, or suffers a fault.
+    pub(super) fn proposes_at_once(&self, action: &Action) -> Taken {
+        use Action::{LeaderBroadcastPROPOSE, LeaderProcessRequest, Restart, Timeout};
+        let server = self.server(action.servers().0);
+        let own = server.history.iter().filter(|txn| txn.zxid.epoch == server.current_epoch);
+        let has_request = (server.state, server.zab_state) == (Role::Leading, Phase::Broadcast)
+            && own.count() > server.send_counter.into();
+        let is_allowed = matches!(
+            action,
+            LeaderProcessRequest { .. }
+                | LeaderBroadcastPROPOSE { .. }
+                | Restart { .. }
+                | Timeout { .. }
+        );
+        require(!has_request || is_allowed, "the leader proposes its request first")
     }
 
     /// Leader `i` has a new follower.

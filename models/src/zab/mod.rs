@@ -216,6 +216,9 @@ impl Spec for Zab {
         let (i, j) = action.servers();
         let there = i.max(j.unwrap_or(i)) < self.constants.servers;
         require(there && j != Some(i), "there is no such server")?;
+        if self.constants.links {
+            state.proposes_at_once(action)?;
+        }
         let mut next = state.clone();
         self.take(&mut next, action)?;
         if self.constants.links {
