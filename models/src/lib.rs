@@ -26,5 +26,6 @@ pub mod raft;
 pub mod rpc;
 #[cfg(feature = "algorithms")]
 pub mod scheduler;
+pub mod scope;
 #[cfg(feature = "algorithms")]
 pub mod zab;
