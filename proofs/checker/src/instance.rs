@@ -21,7 +21,7 @@ type UntypedLaneOf = dyn Fn(&UntypedAction) -> Option<usize> + Send + Sync;
 
 /// A model at some constants, without its types.
 pub struct Instance {
-    target: &'static str,
+    pub(super) target: &'static str,
     prepared: Prepared,
     /// The properties that are claimed, in the order of an outcome.
     pub(super) properties: Vec<PropertyInfo>,

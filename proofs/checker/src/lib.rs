@@ -69,6 +69,7 @@ mod progress;
 mod replay;
 pub mod report;
 mod safety;
+pub mod scope;
 mod search;
 mod stateright;
 mod steps;
@@ -78,6 +79,7 @@ mod target_model;
 mod temporal;
 mod untyped;
 mod value;
+pub mod walk;
 
 use std::sync::Arc;
 

@@ -1,0 +1,203 @@
+//! Random walks, for bounds beyond any exhaustive search.
+//!
+//! Walks can find a violation, and reach a state. They never show that a property holds, so their
+//! best verdict is [`WalkVerdict::Sampled`]. They do not examine temporal properties.
+//!
+//! ```
+//! use bisim_checker::Classes;
+//! use bisim_checker::walk::{WalkOptions, WalkVerdict, walk};
+//! use stateright::{Model, Property};
+//!
+//! struct Dial;
+//!
+//! impl Model for Dial {
+//!     type State = i32;
+//!     type Action = i32;
+//!
+//!     fn init_states(&self) -> Vec<i32> { vec![0] }
+//!     fn actions(&self, _: &i32, turns: &mut Vec<i32>) { turns.extend([-1, 1]) }
+//!     fn next_state(&self, at: &i32, turn: i32) -> Option<i32> { Some(at + turn) }
+//!     fn properties(&self) -> Vec<Property<Self>> {
+//!         vec![Property::always("below 20", |_, at| *at < 20)]
+//!     }
+//! }
+//!
+//! let report = walk("dial", Dial, Classes::one("turn"), &WalkOptions::new(1_000));
+//! println!("{report}");
+//! assert_eq!(report.verdict, WalkVerdict::Violated);
+//! ```
+//!
+//! # Method
+//!
+//! - Each walk draws its own weight for each class of actions (swarm testing, Groce et al. 2012).
+//!   It also slows some lanes down for a while, which holds their messages back.
+//! - Half of the walks continue from a prefix of an earlier walk that reached a `sometimes`
+//!   property. Rare properties are preferred.
+//! - A step that leaves the boundary is checked, and the walk takes another one.
+//! - A counterexample is shortened. It need not be the shortest.
+//! - The seed decides the result, whatever the number of workers.
+
+mod report;
+mod rules;
+mod shorten;
+mod swarm;
+mod walker;
+
+use std::io::Write as _;
+use std::panic::resume_unwind;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+use bisim_models::common::{Model, Params, Plain};
+use bisim_models::scope::{Method, Scope};
+use fastrand::Rng;
+
+pub use report::{Finding, WalkReport, WalkVerdict, WalkedProperty};
+use rules::Rules;
+use walker::{Tally, Walker};
+
+use crate::indexed::within_limit;
+use crate::report::count;
+use crate::{Classes, Instance, Untyped, UntypedAction, UntypedModel};
+
+/// The number of walks that share their prefixes. One worker takes them in order.
+const BATCH: u64 = 250;
+
+/// The weight of an action in a state.
+pub(crate) type Weight<'w> = dyn Fn(&UntypedModel, &Untyped, &UntypedAction) -> u32 + Sync + 'w;
+
+/// The options of random walks.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct WalkOptions {
+    /// The number of walks. They end early at the first violation.
+    pub count: u64,
+    /// The seed of all random choices.
+    pub seed: u64,
+    /// The most states on one walk, which are all kept in memory.
+    pub depth: u32,
+    /// Worker threads.
+    pub workers: usize,
+    /// Check only the invariant of this name.
+    pub only: Option<&'static str>,
+    /// Report a shortened trace for each `sometimes` property that was reached.
+    pub examples: bool,
+    /// Keep a line of progress on stderr, which must be a terminal.
+    pub progress: bool,
+    /// Set from outside to end the run.
+    pub interrupt: Arc<AtomicBool>,
+}
+
+impl WalkOptions {
+    /// So many walks of at most 400 states, from seed 0, on one worker.
+    pub fn new(count: u64) -> Self {
+        Self {
+            count,
+            seed: 0,
+            depth: 400,
+            workers: 1,
+            only: None,
+            examples: false,
+            progress: false,
+            interrupt: Arc::default(),
+        }
+    }
+
+    /// The walks of a scope; none if the scope is searched.
+    pub fn of_scope(scope: &Scope) -> Option<Self> {
+        let Method::Walks { count, depth } = scope.method else { return None };
+        Some(Self { depth, ..Self::new(count) })
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.interrupt.load(Ordering::Relaxed)
+    }
+
+    /// Replaces the line of progress. A terminal that is gone is no reason to end.
+    fn show(&self, line: &str) {
+        if self.progress {
+            let _ = write!(std::io::stderr(), "\r{line}\x1b[K");
+        }
+    }
+}
+
+/// Takes random walks through any model of Stateright's trait. A panic of the model is part of the
+/// report.
+pub fn walk<M>(
+    name: &'static str,
+    model: M,
+    classes: Classes<M>,
+    options: &WalkOptions,
+) -> WalkReport
+where
+    M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+{
+    walk_weighted(name, model, classes, |_, _, _| 1, options)
+}
+
+/// As [`walk`], with a weight for each action of a state. A walk takes an action of weight 0 only
+/// if it can take no other.
+pub fn walk_weighted<M>(
+    name: &'static str,
+    model: M,
+    classes: Classes<M>,
+    weight: impl Fn(&M, &M::State, &M::Action) -> u32 + Sync,
+    options: &WalkOptions,
+) -> WalkReport
+where
+    M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+{
+    if let Err(fault) = within_limit(model.properties().len()) {
+        return WalkReport::empty(name, options, Some(fault));
+    }
+    let weight: &Weight<'_> = &|model, state, step| weight(model.get(), state.get(), step.get());
+    Instance::of_model(name, model, classes).walk_by(weight, &Params::default(), None, options)
+}
+
+impl Instance {
+    /// Takes random walks. The constants and the bug go into the trace files.
+    pub fn walk(
+        &self,
+        params: &Params,
+        bug: Option<&'static str>,
+        options: &WalkOptions,
+    ) -> WalkReport {
+        self.walk_by(&|_, _, _| 1, params, bug, options)
+    }
+
+    pub(crate) fn walk_by(
+        &self,
+        weight: &Weight<'_>,
+        params: &Params,
+        bug: Option<&'static str>,
+        options: &WalkOptions,
+    ) -> WalkReport {
+        let started = Instant::now();
+        let rules = Rules::new(self, weight, options);
+        let mut report = WalkReport::new(&rules, params, bug, run_batches(&rules));
+        report.elapsed = started.elapsed();
+        report
+    }
+}
+
+/// Runs batches side by side, and adds them up in their order until one has failed.
+fn run_batches(rules: &Rules<'_>) -> Tally {
+    let options = rules.options;
+    let mut seeds = Rng::with_seed(options.seed);
+    let sizes = (0..options.count).step_by(BATCH as usize).map(|at| BATCH.min(options.count - at));
+    let mut batches = sizes.map(|size| (size, seeds.fork())).peekable();
+    let mut total = Tally::new(rules);
+    while batches.peek().is_some() && total.failure.is_none() && !options.is_interrupted() {
+        std::thread::scope(|threads| {
+            let round = batches.by_ref().take(options.workers.max(1));
+            let run = |(size, rng)| threads.spawn(move || Walker::new(rules, rng).run(size));
+            for worker in round.map(run).collect::<Vec<_>>() {
+                total.add(worker.join().unwrap_or_else(|panic| resume_unwind(panic)));
+            }
+        });
+        options.show(&format!("  {} of {} walks", count(total.walks), count(options.count)));
+    }
+    options.show("");
+    total
+}

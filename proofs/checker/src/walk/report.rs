@@ -1,0 +1,278 @@
+//! The result of random walks, as a value and as text.
+
+use std::fmt;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use bisim_models::common::Params;
+use serde::Serialize;
+
+use super::WalkOptions;
+use super::rules::{Rules, Trail, state_at};
+use super::shorten::shorten;
+use super::walker::{Failure, Tally};
+use crate::report::{PropertyInfo, Trace, TraceFile, count, counted, line, render};
+use crate::{ActionCount, Fault, PropertyOutcome, Verdict, fingerprint};
+
+/// The verdict of random walks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum WalkVerdict {
+    /// No walk has violated a property. This does not show that the properties hold.
+    Sampled,
+    /// The walks had nothing to check, or have missed what they were to reach.
+    Vacuous,
+    /// An interrupt has ended the walks, or the model is past a limit of the checker.
+    Truncated,
+    /// A walk has violated a property, or the model has panicked.
+    Violated,
+}
+
+impl fmt::Display for WalkVerdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.serialize(f)
+    }
+}
+
+impl WalkVerdict {
+    /// The verdict of a search that has failed in the same way; none for `Sampled`.
+    pub fn failure(self) -> Option<Verdict> {
+        match self {
+            Self::Sampled => None,
+            Self::Vacuous => Some(Verdict::Vacuous),
+            Self::Truncated => Some(Verdict::Truncated),
+            Self::Violated => Some(Verdict::Violated),
+        }
+    }
+}
+
+/// The exit code: 0 sampled, 2 violated, 3 vacuous, 4 truncated.
+impl From<WalkVerdict> for ExitCode {
+    fn from(verdict: WalkVerdict) -> Self {
+        verdict.failure().map_or(Self::SUCCESS, Self::from)
+    }
+}
+
+/// The result of random walks for one property. No result says that a property holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Finding {
+    /// No walk has violated or reached it.
+    Undecided,
+    /// A walk has violated it.
+    Violated,
+    /// A walk has reached it.
+    Reached,
+}
+
+/// One property after the walks.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct WalkedProperty {
+    /// The property.
+    #[serde(flatten)]
+    pub info: PropertyInfo,
+    /// The result.
+    pub verdict: Finding,
+    /// False if the walks did not evaluate it, as with every temporal property.
+    pub examined: bool,
+    /// The number of walks that have decided it, without those whose prefix had.
+    pub walks: u64,
+    /// The shortened counterexample, or [example](WalkOptions::examples).
+    pub trace: Option<Trace>,
+    /// The same for a replay.
+    #[serde(skip)]
+    pub file: Option<TraceFile>,
+}
+
+/// The result of random walks. Its `Display` form is the whole report.
+#[derive(Clone, Debug, Serialize)]
+#[non_exhaustive]
+pub struct WalkReport {
+    /// The name of the model.
+    pub target: &'static str,
+    /// The verdict on the whole.
+    pub verdict: WalkVerdict,
+    /// The seed.
+    pub seed: u64,
+    /// The number of walks that were begun.
+    pub walks: u64,
+    /// The most states that one walk could have.
+    pub max_depth: u32,
+    /// The steps of all walks.
+    pub steps: u64,
+    /// Each property.
+    pub properties: Vec<WalkedProperty>,
+    /// The steps of each class of actions.
+    pub actions: Vec<ActionCount>,
+    /// The fault of the model that has ended the walks, such as a panic.
+    pub fault: Option<Fault>,
+    /// The trace to the state in which the model has panicked.
+    pub fault_trace: Option<Trace>,
+    /// The time that the walks and the shortening took.
+    #[serde(skip)]
+    pub elapsed: Duration,
+}
+
+impl WalkReport {
+    /// The report before the first walk.
+    pub(super) fn empty(target: &'static str, options: &WalkOptions, fault: Option<Fault>) -> Self {
+        Self {
+            target,
+            verdict: WalkVerdict::Truncated,
+            seed: options.seed,
+            walks: 0,
+            max_depth: options.depth,
+            steps: 0,
+            properties: Vec::new(),
+            actions: Vec::new(),
+            fault,
+            fault_trace: None,
+            elapsed: Duration::ZERO,
+        }
+    }
+
+    pub(super) fn new(
+        rules: &Rules<'_>,
+        params: &Params,
+        bug: Option<&'static str>,
+        tally: Tally,
+    ) -> Self {
+        let Rules { instance, options, .. } = rules;
+        let steps = tally.taken.iter().sum();
+        let verdict = match tally.failure {
+            Some(_) => WalkVerdict::Violated,
+            None if options.is_interrupted() => WalkVerdict::Truncated,
+            None if steps == 0 || rules.wanted().next().is_none() => WalkVerdict::Vacuous,
+            None => WalkVerdict::Sampled,
+        };
+        let property = |index| WalkedProperty::new(rules, (params, bug), &tally, index);
+        let properties = (0..instance.properties.len()).map(property).collect();
+        let classes = instance.prepared().classes.names.iter().zip(tally.taken);
+        let present = classes.zip(&instance.absent).filter(|(_, absent)| !**absent);
+        let (fault, path) = match tally.failure {
+            Some(Failure::Panic(fault, path)) => (Some(fault), path),
+            _ => (None, None),
+        };
+        Self {
+            verdict,
+            walks: tally.walks,
+            steps,
+            properties,
+            actions: present.map(|((name, taken), _)| ActionCount { name, taken }).collect(),
+            fault_trace: path.map(|path| trace_to_panic(rules, path)),
+            ..Self::empty(instance.target, options, fault)
+        }
+    }
+
+    /// The violated property with the shortest counterexample.
+    pub fn violated(&self) -> Option<&WalkedProperty> {
+        let violated = self.properties.iter().filter(|p| p.verdict == Finding::Violated);
+        violated.min_by_key(|property| property.trace.as_ref().map(Trace::len))
+    }
+
+    /// The result for each property, and the figures of the walks.
+    pub fn findings(&self) -> String {
+        let mut lines: Vec<_> = self.properties.iter().map(WalkedProperty::line).collect();
+        let taken = self.actions.iter().filter(|action| action.taken > 0).count();
+        let each = self.actions.iter().map(|a| format!("{} {}", a.name, count(a.taken)));
+        let each = each.collect::<Vec<_>>().join(", ");
+        lines.push(format!("  actions {taken}/{} taken · {each}", self.actions.len()));
+        lines.push(format!(
+            "  {} up to depth {} · {} · seed {} · {:.2} s",
+            counted(self.walks as usize, "walk"),
+            self.max_depth,
+            counted(self.steps as usize, "step"),
+            self.seed,
+            self.elapsed.as_secs_f64()
+        ));
+        lines.iter().map(|text| line(text)).collect::<Vec<_>>().join("\n")
+    }
+
+    /// The trace to the violation or the panic.
+    pub fn counterexample(&self) -> Option<String> {
+        let trace = self.fault_trace.as_ref().or_else(|| self.violated()?.trace.as_ref())?;
+        Some(format!("  shortened trace: {}\n{}", trace.extent(), render(trace, "✗")))
+    }
+
+    /// The verdict on the whole.
+    pub fn conclusion(&self) -> String {
+        let walks = counted(self.walks as usize, "random walk");
+        let (mark, why) = match (&self.fault, self.violated(), self.verdict) {
+            (Some(fault), ..) => ("✗", fault.to_string()),
+            (_, Some(property), _) => ("✗", property.info.name.to_owned()),
+            (.., WalkVerdict::Vacuous) => ("!", "the walks had no step or no property".to_owned()),
+            (.., WalkVerdict::Truncated) => ("!", format!("interrupted; no violation in {walks}")),
+            _ => ("~", format!("no violation in {walks}; other runs may have one")),
+        };
+        format!("{mark} {}: {}: {why}", self.target, self.verdict)
+    }
+}
+
+impl fmt::Display for WalkReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}\n{}", self.target, self.findings())?;
+        if let Some(trace) = self.counterexample() {
+            writeln!(f, "\n{trace}")?;
+        }
+        f.write_str(&self.conclusion())
+    }
+}
+
+impl WalkedProperty {
+    fn new(
+        rules: &Rules<'_>,
+        (params, bug): (&Params, Option<&'static str>),
+        tally: &Tally,
+        index: usize,
+    ) -> Self {
+        let info = &rules.instance.properties[index];
+        let mut property = Self {
+            info: info.clone(),
+            verdict: Finding::Undecided,
+            examined: rules.wanted().any(|wanted| wanted == index),
+            walks: 0,
+            trace: None,
+            file: None,
+        };
+        let Some(Some(path)) = tally.paths.get(index) else { return property };
+        let check = &rules.checks[index];
+        property.walks = tally.hits[index];
+        property.verdict = if check.is_invariant() { Finding::Violated } else { Finding::Reached };
+        if check.is_invariant() || rules.options.examples {
+            let path = Some(shorten(rules, path.clone(), &|path| rules.decides(check, path)));
+            let found = PropertyOutcome::of(info.name, check.expectation(), true);
+            let report =
+                rules.instance.judged(params, bug, PropertyOutcome { path, ..found }, info);
+            (property.trace, property.file) = (report.trace, report.file);
+        }
+        property
+    }
+
+    fn line(&self) -> String {
+        let PropertyInfo { kind, name, source, .. } = &self.info;
+        let (mark, result) = match self.verdict {
+            Finding::Violated => ("✗", "violated"),
+            Finding::Reached => {
+                ("✓", &*format!("reached in {}", counted(self.walks as usize, "walk")))
+            }
+            Finding::Undecided if !self.examined => (" ", "undecided: not examined by these walks"),
+            Finding::Undecided if *kind == "always" => (" ", "undecided: no walk violates it"),
+            Finding::Undecided => ("!", "undecided: no walk reaches it"),
+        };
+        let source = if source.is_empty() { String::new() } else { format!(" · {source}") };
+        format!("  {mark} {kind:<9} {name} · {result}{source}")
+    }
+}
+
+/// A shortened trace with the same last step: a property of that step may have panicked.
+fn trace_to_panic(rules: &Rules<'_>, path: Trail) -> Trace {
+    let end = |path: &Trail| {
+        let before = state_at(path, path.steps.len().saturating_sub(1));
+        fingerprint(&(before, path.steps.last()))
+    };
+    let wanted = end(&path);
+    rules.instance.trace(&shorten(rules, path, &|path| end(path) == wanted), None)
+}

@@ -1,0 +1,92 @@
+//! The random weights of one walk.
+
+use std::fmt::{self, Write as _};
+
+use fastrand::Rng;
+
+use super::rules::Rules;
+use crate::{Untyped, UntypedAction};
+
+/// The factor of a class or a lane that runs at its usual pace. One that is held back has 1.
+const USUAL: u64 = 64;
+/// The number of groups into which the actions of a model without classes fall.
+const GROUPS: usize = 251;
+
+/// A factor for each class of actions, and one for each lane.
+pub(super) struct Swarm {
+    classes: Vec<u64>,
+    has_classes: bool,
+    lanes: Vec<u64>,
+    /// The mean number of steps for which the lanes keep their pace.
+    period: u32,
+}
+
+impl Swarm {
+    pub(super) fn draw(rules: &Rules<'_>, rng: &mut Rng) -> Self {
+        let classes = rules.instance.prepared().classes.names.len();
+        let has_classes = classes > 1;
+        let factor = |_| if rng.u32(..12) == 0 { 1 } else { (USUAL / 4) << rng.u32(..5) };
+        let classes = (0..if has_classes { classes } else { GROUPS }).map(factor).collect();
+        let lanes = vec![USUAL; rules.instance.lanes().len()];
+        let mut swarm = Self { classes, has_classes, lanes, period: 8 << rng.u32(..4) };
+        swarm.draw_lanes(rng);
+        swarm
+    }
+
+    fn draw_lanes(&mut self, rng: &mut Rng) {
+        self.lanes.fill_with(|| if rng.u32(..4) == 0 { 1 } else { USUAL });
+    }
+
+    /// The weights of the actions for the next step.
+    pub(super) fn weights(
+        &mut self,
+        rules: &Rules<'_>,
+        state: &Untyped,
+        actions: &[UntypedAction],
+        rng: &mut Rng,
+    ) -> Vec<u128> {
+        if rng.u32(..self.period) == 0 {
+            self.draw_lanes(rng);
+        }
+        let weight = |action: &UntypedAction| {
+            let class = if self.has_classes { action.class() } else { group_of(action) };
+            let lane = rules.instance.lane_of(action).and_then(|lane| self.lanes.get(lane));
+            let own = u64::from((rules.weight)(rules.model, state, action));
+            u128::from(own * self.classes[class] * lane.unwrap_or(&USUAL))
+        };
+        actions.iter().map(weight).collect()
+    }
+}
+
+/// Draws an index by its weight, or uniformly if all weights are 0.
+pub(super) fn pick(weights: &[u128], rng: &mut Rng) -> Option<usize> {
+    let total: u128 = weights.iter().sum();
+    if total == 0 {
+        return (!weights.is_empty()).then(|| rng.u64(..weights.len() as u64) as usize);
+    }
+    let (drawn, mut sum) = (rng.u128(..total), 0);
+    weights.iter().position(|weight| {
+        sum += weight;
+        drawn < sum
+    })
+}
+
+/// A group by the first word of an action's `Debug` form, which names the variant of an enum.
+fn group_of(action: &UntypedAction) -> usize {
+    struct FirstWord(Option<usize>);
+
+    impl fmt::Write for FirstWord {
+        fn write_str(&mut self, text: &str) -> fmt::Result {
+            if self.0.is_none() && text.contains(char::is_alphanumeric) {
+                let add = |hash, byte| (31 * hash + usize::from(byte)) % GROUPS;
+                self.0 = Some(text.bytes().fold(0, add));
+            }
+            // The error spares the rest of the text.
+            self.0.map_or(Ok(()), |_| Err(fmt::Error))
+        }
+    }
+
+    let mut word = FirstWord(None);
+    let _ = write!(word, "{action:?}");
+    word.0.unwrap_or_default()
+}

@@ -1,0 +1,172 @@
+//! One batch of walks.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use bisim_models::common::Model as _;
+use fastrand::Rng;
+
+use super::rules::{Check, Rules, Trail};
+use super::swarm::{Swarm, pick};
+use crate::{Fault, Untyped, UntypedAction};
+
+/// The reason why the walks end early.
+pub(super) enum Failure {
+    /// An invariant is violated.
+    Violation,
+    /// The model has panicked, at the end of this path if it has begun one.
+    Panic(Fault, Option<Trail>),
+}
+
+/// The findings of some walks.
+pub(super) struct Tally {
+    pub(super) walks: u64,
+    /// The steps of each class.
+    pub(super) taken: Vec<u64>,
+    /// For each check, the number of walks that have decided it after their prefix.
+    pub(super) hits: Vec<u64>,
+    /// For each check, the shortest of these walks.
+    pub(super) paths: Vec<Option<Trail>>,
+    pub(super) failure: Option<Failure>,
+}
+
+impl Tally {
+    pub(super) fn new(rules: &Rules<'_>) -> Self {
+        let (classes, checks) = (&rules.instance.prepared().classes.names, rules.checks.len());
+        let (taken, hits, paths) = (vec![0; classes.len()], vec![0; checks], vec![None; checks]);
+        Self { walks: 0, taken, hits, paths, failure: None }
+    }
+
+    /// Adds later walks, unless an earlier one has failed.
+    pub(super) fn add(&mut self, later: Self) {
+        if self.failure.is_some() {
+            return;
+        }
+        self.walks += later.walks;
+        self.taken.iter_mut().zip(later.taken).for_each(|(sum, more)| *sum += more);
+        for (check, (path, hits)) in later.paths.iter().zip(later.hits).enumerate() {
+            path.iter().for_each(|path| self.note(check, path, hits));
+        }
+        self.failure = later.failure;
+    }
+
+    fn note(&mut self, check: usize, path: &Trail, hits: u64) {
+        self.hits[check] += hits;
+        if self.paths[check].as_ref().is_none_or(|known| path.steps.len() < known.steps.len()) {
+            self.paths[check] = Some(path.clone());
+        }
+    }
+}
+
+/// A walk so far.
+#[derive(Clone)]
+struct Walk {
+    path: Trail,
+    /// The checks that it has not decided.
+    open: Vec<usize>,
+}
+
+pub(super) struct Walker<'r> {
+    rules: &'r Rules<'r>,
+    rng: Rng,
+    tally: Tally,
+    /// For each check, the last walk that has reached it with steps to spare.
+    prefixes: Vec<Option<Walk>>,
+    /// The action whose next state the model is computing.
+    trying: Option<UntypedAction>,
+}
+
+impl<'r> Walker<'r> {
+    pub(super) fn new(rules: &'r Rules<'r>, rng: Rng) -> Self {
+        let prefixes = vec![None; rules.checks.len()];
+        Self { rules, rng, tally: Tally::new(rules), prefixes, trying: None }
+    }
+
+    /// Takes so many walks, or fewer if one fails.
+    pub(super) fn run(mut self, count: u64) -> Tally {
+        let mut current = None;
+        let ended = catch_unwind(AssertUnwindSafe(|| {
+            let initial = self.rules.model.init_states();
+            while self.tally.walks < count && !initial.is_empty() && self.goes_on() {
+                self.tally.walks += 1;
+                let walk = self.begin(&initial);
+                self.walk(current.insert(walk));
+            }
+        }));
+        if let Err(panic) = ended {
+            let fault = Fault::panic(&panic, self.trying.as_ref().map(|action| action as _));
+            self.tally.failure = Some(Failure::Panic(fault, current.map(|walk| walk.path)));
+        }
+        self.tally
+    }
+
+    fn goes_on(&self) -> bool {
+        self.tally.failure.is_none() && !self.rules.options.is_interrupted()
+    }
+
+    /// An initial state, or a prefix. The weight of a prefix is inverse to the hits of its check.
+    fn begin(&mut self, initial: &[Untyped]) -> Walk {
+        let known = self.prefixes.iter().zip(&self.tally.hits);
+        let (prefixes, weights): (Vec<_>, Vec<_>) = known
+            .filter_map(|(prefix, &hits)| Some((prefix.as_ref()?, u128::from(u64::MAX / hits))))
+            .unzip();
+        if self.rng.bool()
+            && let Some(index) = pick(&weights, &mut self.rng)
+        {
+            return prefixes[index].clone();
+        }
+        let initial = initial[self.rng.u64(..initial.len() as u64) as usize].clone();
+        Walk { path: Trail { initial, steps: Vec::new() }, open: self.rules.wanted().collect() }
+    }
+
+    fn walk(&mut self, walk: &mut Walk) {
+        let mut swarm = Swarm::draw(self.rules, &mut self.rng);
+        self.check(walk, false);
+        let mut moves = self.rules.is_within(&walk.path);
+        let depth = self.rules.options.depth as usize;
+        while moves && walk.path.steps.len() + 1 < depth && self.goes_on() {
+            moves = self.step(walk, &mut swarm);
+        }
+        if self.goes_on() {
+            self.check(walk, true);
+        }
+    }
+
+    /// Takes one step within the boundary. Returns whether there is one.
+    fn step(&mut self, walk: &mut Walk, swarm: &mut Swarm) -> bool {
+        let rules = self.rules;
+        let mut actions = rules.offered(walk.path.last());
+        let mut weights = swarm.weights(rules, walk.path.last(), &actions, &mut self.rng);
+        while let Some(index) = pick(&weights, &mut self.rng).filter(|_| self.goes_on()) {
+            weights.swap_remove(index);
+            let action = self.trying.insert(actions.swap_remove(index));
+            let next = rules.model.next_state(walk.path.last(), action.clone());
+            let Some((action, next)) = self.trying.take().zip(next) else { continue };
+            self.tally.taken[action.class()] += 1;
+            walk.path.steps.push((action, next));
+            self.check(walk, false);
+            if rules.is_within(&walk.path) {
+                return true;
+            }
+            walk.path.steps.pop();
+        }
+        false
+    }
+
+    /// Checks the last state and the last step. Only the end of a walk can be a deadlock.
+    fn check(&mut self, walk: &mut Walk, is_end: bool) {
+        let rules = self.rules;
+        let decided = walk.open.extract_if(.., |&mut index| {
+            let check = &rules.checks[index];
+            matches!(check, Check::Deadlock) == is_end && rules.decides(check, &walk.path)
+        });
+        for index in decided.collect::<Vec<_>>() {
+            self.tally.note(index, &walk.path, 1);
+            let has_room = walk.path.steps.len() <= rules.options.depth as usize / 4 * 3;
+            if rules.checks[index].is_invariant() {
+                self.tally.failure = Some(Failure::Violation);
+            } else if has_room && rules.is_within(&walk.path) {
+                self.prefixes[index] = Some(walk.clone());
+            }
+        }
+    }
+}
