@@ -1,7 +1,19 @@
 //! All targets. Only the command line and the tests import this list.
 
+use bisim_models::paxos::multi_paxos::MultiPaxos;
+use bisim_models::raft::Raft;
+use bisim_models::zab::Zab;
+
+use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;
 use crate::{channel, classics, counter, hash_ring, lock, paxos, raft, rpc, scheduler, zab};
+
+/// The named scopes and situations of a target's model, if it has any.
+pub fn scoped(target: &Target) -> Option<ScopedModel> {
+    let all =
+        [ScopedModel::of::<Raft>(), ScopedModel::of::<MultiPaxos>(), ScopedModel::of::<Zab>()];
+    all.into_iter().find(|model| model.name == target.name())
+}
 
 /// All targets, in reading order.
 pub fn targets() -> Vec<Target> {

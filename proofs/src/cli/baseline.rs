@@ -57,17 +57,12 @@ impl Baseline {
         self.0.get(name)
     }
 
-    /// See [`bless_named`](Self::bless_named).
-    pub(super) fn bless(&mut self, preset: Preset, report: &CheckReport) -> Result<(), String> {
-        self.bless_named(preset.name(), report)
-    }
-
     /// Replaces the counts of some bounds by those of a run, in the file that the next build
     /// embeds. The source stays if the counts are the same.
     ///
     /// # Errors
     /// One line, when there is no checkout or the file cannot be written.
-    pub(super) fn bless_named(&mut self, name: &str, report: &CheckReport) -> Result<(), String> {
+    pub(super) fn bless(&mut self, name: &str, report: &CheckReport) -> Result<(), String> {
         let path = folder()?.join(format!("{}.toml", report.target));
         // The file may have changed since the build.
         *self = match std::fs::read_to_string(&path) {

@@ -1,92 +1,112 @@
 //! `bisim check`.
 
+mod mutants;
+mod plan;
+mod quick;
+mod situations;
+mod walks;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use bisim_models::common::Preset;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::args::CheckArgs;
 use super::baseline::{self, Baseline};
 use super::exit::Exit;
 use super::findings::{document, print};
-use super::select::{self, Folders, Subject};
+use super::select::{self, Folders};
 use super::{pages, write};
 use crate::checker::{Cut, Engine, Hosts, Options, Verdict};
 use crate::evidence::{CheckReport, Instance};
-use crate::report::{count, line};
+use crate::report::{Picture, count, line};
+use plan::Plan;
+pub(super) use quick::quick_scopes;
+use situations::Situations;
 
 /// Up to this many states Stateright's search counts them as well.
 const SECOND_OPINION: u64 = 100_000;
 
+/// The result of one search, or of one run of walks.
+struct Checked {
+    exit: Exit,
+    verdict: String,
+    document: Value,
+    pictures: Vec<Picture>,
+}
+
 /// Checks the targets one after the other. The worst result is the command's.
 pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     let chosen = select::select(&args.targets, Folders::WhereNoTarget)?;
-    let presets = (args.preset.map(Preset::from), Preset::Standard);
-    let subject = |target| Subject::new(target, presets, &args.set, args.bug.as_deref());
-    let subjects = chosen.iter().map(subject).collect::<Result<Vec<_>, _>>()?;
-    let unequal = |subject: &&Subject<'_>| !subject.model.prepared().knows_equal_processes();
-    if let Some(subject) = subjects.iter().find(unequal).filter(|_| args.symmetry) {
-        let name = subject.target.name();
-        return Err(format!("the model {name} declares no symmetry: leave out --symmetry"));
-    }
-    let hosts = match (&args.hosts, &subjects[..]) {
+    let plans = plan::all(args, &chosen, &options(args, interrupt))?;
+    let hosts = match (&args.hosts, &plans[..]) {
         (None, _) => None,
-        (Some(file), [subject]) => Some(meet(file, args, subject, interrupt)?),
+        (Some(file), [plan]) => Some(meet(file, args, plan, interrupt)?),
         (Some(_), _) => return Err("several processes check one target at a time".to_owned()),
     };
     let mut exit = Exit::Holds;
     let (mut results, mut verdicts, mut pictures) = (Vec::new(), Vec::new(), Vec::new());
-    for subject in subjects {
-        let model = &subject.model;
-        let expected = known_states(args, &subject);
-        let options = Options { expected, hosts: hosts.clone(), ..options(args, interrupt) };
+    for plan in &plans {
+        let (expected, symmetry) = (known_states(plan), plan.reduced);
+        let options =
+            Options { expected, symmetry, hosts: hosts.clone(), ..options(args, interrupt) };
         if let Some(hosts) = hosts.iter().find(|hosts| !hosts.is_first()) {
-            let share = count(model.prepared().assist(hosts, &options));
+            let share = count(plan.subject.model.prepared().assist(hosts, &options));
             println!("{share} states were the share of this process; process 0 has the verdict");
             return Ok(exit);
         }
-        let checked = model.check(&options);
-        let mut report = model.report(&subject.params, subject.slug(), checked);
-        let shows = subject.bug.map(|(_, mutated, _)| mutated.shows_in(&report));
-        report.verdict = match (shows, report.verdict) {
-            // A state that is not reached any more is what the bug breaks.
-            (Some(true), _) => Verdict::Violated,
-            // The check was to find the bug, and has found nothing.
-            (Some(false), Verdict::Holds) => Verdict::Vacuous,
-            (_, verdict) => verdict,
+        let mut checked = match &plan.walks {
+            Some(walks) => walks::run(args, plan, walks),
+            None => search(args, plan, &options)?,
         };
-        let findings = Findings::new(args, &subject, &report, shows, interrupt)?;
-        exit = exit.worst(findings.exit);
-        verdicts.push((report.target, report.verdict));
-        if args.html.is_some() {
-            pictures.extend(pages::of_check(subject.target, &report));
-        }
-        if args.json {
-            results.push(document(&report, &findings));
-        } else {
-            print(&subject, &report, &findings);
-        }
+        checked.document["scope"] = json!(plan.subject.scope.map(|scope| scope.name));
+        exit = exit.worst(checked.exit);
+        verdicts.push((plan.name(), checked.verdict));
+        pictures.extend(checked.pictures);
+        results.push(checked.document);
         if interrupt.load(Ordering::Relaxed) {
             break;
         }
     }
+    if !args.json && plans.len() > 1 {
+        let noun = if args.scope.is_empty() { "targets" } else { "scopes" };
+        println!("{}", line(&summary(plans.len(), noun, &verdicts)));
+    }
+    let mut document = json!({ "schema": 2, "results": results });
+    // A violation of the correct model would kill every mutant.
+    if args.mutants && exit != Exit::Violated {
+        let (end, mutants) = mutants::run(&plans, !args.json, interrupt);
+        (exit, document["mutants"]) = (exit.worst(end), mutants);
+    }
     if args.json {
-        println!("{}", json!({ "schema": 2, "results": results }));
-    } else if chosen.len() > 1 {
-        println!("{}", line(&summary(chosen.len(), &verdicts)));
+        println!("{document}");
     }
     let title = verdicts.iter().map(|(name, verdict)| format!("{name}: {verdict}"));
     pages::save(args.html.as_deref(), &title.collect::<Vec<_>>().join(", "), &pictures)?;
     Ok(exit)
 }
 
+/// Searches, and prints the result unless it is wanted as JSON.
+fn search(args: &CheckArgs, plan: &Plan<'_>, options: &Options) -> Result<Checked, String> {
+    let (report, findings) = Findings::of_search(plan, options, args.bless)?;
+    let mut pictures = Vec::new();
+    if args.html.is_some() {
+        pictures = pages::of_check(plan.subject.target, &report);
+        pictures.extend(findings.situations.pictures(report.target));
+    }
+    if !args.json {
+        print(&plan.subject, &report, &findings);
+    }
+    let document = document(&report, &findings);
+    Ok(Checked { exit: findings.exit, verdict: report.verdict.to_string(), document, pictures })
+}
+
 /// Meets the other processes.
 fn meet(
     file: &Path,
     args: &CheckArgs,
-    subject: &Subject<'_>,
+    Plan { subject, reduced, .. }: &Plan<'_>,
     interrupt: &AtomicBool,
 ) -> Result<Arc<Hosts>, String> {
     let text = std::fs::read_to_string(file).map_err(|why| format!("{}: {why}", file.display()))?;
@@ -99,7 +119,7 @@ fn meet(
         args.max_states.map(|most| format!(" up to {most} states")),
         args.max_depth.map(|most| format!(" up to depth {most}")),
         args.keep_going.then(|| " to the end".to_owned()),
-        args.symmetry.then(|| " with symmetry".to_owned()),
+        reduced.then(|| " with symmetry".to_owned()),
     ];
     let bounds = bounds.into_iter().flatten();
     let name = subject.target.name().to_owned();
@@ -109,31 +129,27 @@ fn meet(
 }
 
 /// The verdicts on several targets in one line. An interrupt leaves some without a verdict.
-fn summary(all: usize, verdicts: &[(&str, Verdict)]) -> String {
-    let others = verdicts.iter().filter(|(_, verdict)| *verdict != Verdict::Holds);
+fn summary(all: usize, noun: &str, verdicts: &[(String, String)]) -> String {
+    let number = |of: &str| verdicts.iter().filter(|(_, verdict)| verdict == of).count();
+    let (hold, sampled) = (number("holds"), number("sampled"));
+    let others = verdicts.iter().filter(|(_, verdict)| verdict != "holds");
     let mut others: Vec<_> = others.map(|(name, verdict)| format!("{name} {verdict}")).collect();
-    let hold = verdicts.len() - others.len();
     if verdicts.len() < all {
         others.push(format!("{} not checked", all - verdicts.len()));
     }
-    match others.is_empty() {
-        true => format!("✓ all {all} targets hold"),
-        false => format!("! {hold} of {all} targets hold; {}", others.join(", ")),
+    if hold == all {
+        format!("✓ all {all} {noun} hold")
+    } else if hold + sampled == all {
+        format!("~ no violation in {all} {noun}: {hold} explored, {sampled} sampled")
+    } else {
+        format!("! {hold} of {all} {noun} hold; {}", others.join(", "))
     }
-}
-
-/// Returns whether these are the bounds of a preset, without a bug.
-fn has_baseline(args: &CheckArgs) -> bool {
-    args.set.is_empty() && args.bug.is_none() && !args.symmetry
 }
 
 /// The number of states that the baseline has for these bounds.
-fn known_states(args: &CheckArgs, subject: &Subject<'_>) -> Option<u64> {
-    if !has_baseline(args) {
-        return None;
-    }
-    let baseline = Baseline::read(subject.target.name()).ok().flatten()?;
-    baseline.known(subject.preset).map(|known| known.distinct)
+fn known_states(plan: &Plan<'_>) -> Option<u64> {
+    let baseline = Baseline::read(plan.subject.target.name()).ok().flatten()?;
+    baseline.named(plan.baseline?).map(|known| known.distinct)
 }
 
 fn options(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Options {
@@ -145,7 +161,6 @@ fn options(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Options {
         max_depth: args.max_depth,
         keep_going: args.keep_going,
         temporal: !args.safety,
-        symmetry: args.symmetry,
         examples: args.json || args.html.is_some(),
         ..usual
     }
@@ -167,35 +182,47 @@ pub(super) struct Findings {
     pub(super) file: Option<PathBuf>,
     /// True if there is a seeded bug and it shows.
     pub(super) shows: Option<bool>,
+    pub(super) situations: Situations,
 }
 
 impl Findings {
-    fn new(
-        args: &CheckArgs,
-        subject: &Subject<'_>,
-        report: &CheckReport,
-        shows: Option<bool>,
-        interrupt: &Arc<AtomicBool>,
-    ) -> Result<Self, String> {
+    /// Searches, and compares the report.
+    fn of_search(
+        plan: &Plan<'_>,
+        options: &Options,
+        bless: bool,
+    ) -> Result<(CheckReport, Self), String> {
+        let (subject, interrupt) = (&plan.subject, &options.interrupt);
+        let mut report = subject.model.run(&subject.params, subject.slug(), options);
+        let situations = Situations::of_search(plan, &mut report);
+        let shows = subject.bug.map(|(_, mutated, _)| mutated.shows_in(&report));
+        // The check was to find a bug or a situation, and has not.
+        let misses = shows == Some(false) || situations.missed().is_some();
+        if shows == Some(true) {
+            // A state that is not reached any more is what the bug breaks.
+            report.verdict = Verdict::Violated;
+        } else if misses && report.holds_within_boundary() {
+            report.verdict = Verdict::Vacuous;
+        }
         let mut exit = Exit::from(report.verdict);
         // The signal may have gone to another process of the search.
         if report.outcome.cut == Some(Cut::Interrupt) {
             interrupt.store(true, Ordering::Relaxed);
         }
         // Stateright's search explores all states.
-        let other = || second_opinion(&subject.model, report, interrupt);
-        let stateright = (!args.symmetry).then(other).flatten();
+        let other = || second_opinion(&subject.model, &report, interrupt);
+        let stateright = (!options.symmetry).then(other).flatten();
         if stateright.is_some_and(|distinct| distinct != report.outcome.distinct) {
             exit = exit.worst(Exit::Internal);
         }
         let mut compared = None;
-        if has_baseline(args) && report.outcome.cut.is_none() {
-            let (text, end) = compare(args.bless, subject.preset, report)?;
+        if let Some(name) = plan.baseline.filter(|_| report.outcome.cut.is_none()) {
+            let (text, end) = compare(bless, name, &report)?;
             compared = text;
             exit = exit.worst(end);
         }
         let file = report.violated().and_then(|property| property.file.as_ref()).and_then(write);
-        Ok(Self { exit, stateright, baseline: compared, file, shows })
+        Ok((report, Self { exit, stateright, baseline: compared, file, shows, situations }))
     }
 }
 
@@ -221,14 +248,14 @@ pub(super) fn second_opinion(
 
 fn compare(
     bless: bool,
-    preset: Preset,
+    name: &str,
     report: &CheckReport,
 ) -> Result<(Option<String>, Exit), String> {
     let mut baseline = Baseline::read(report.target)?.unwrap_or_default();
     if bless {
-        baseline.bless(preset, report)?;
+        baseline.bless(name, report)?;
     }
-    let Some(known) = baseline.known(preset) else { return Ok((None, Exit::Holds)) };
+    let Some(known) = baseline.named(name) else { return Ok((None, Exit::Holds)) };
     Ok(match baseline::difference(known, report) {
         None => (Some(format!("= baseline ({})", known.source)), Exit::Holds),
         Some(difference) => (Some(difference), Exit::BaselineChanged),

@@ -1,6 +1,5 @@
 //! The output of `bisim check` for one target, as text and as JSON.
 
-use bisim_models::common::Params;
 use serde_json::{Value, json};
 
 use super::check::Findings;
@@ -10,15 +9,8 @@ use crate::evidence::CheckReport;
 use crate::report::{count, line};
 
 pub(super) fn print(subject: &Subject<'_>, report: &CheckReport, findings: &Findings) {
-    let bug = report.bug.as_ref().map(|slug| format!(" · bug {slug}")).unwrap_or_default();
-    let preset = Params::preset(subject.target.model.parameters, subject.preset);
-    let base = if preset == report.params { "" } else { " as a base" };
-    let (name, bounds) = (report.target, subject.bounds());
-    println!(
-        "{}",
-        line(&format!("{name}{bug} · {bounds} · preset {}{base}", subject.preset.name()))
-    );
-    println!("{}", report.findings());
+    println!("{}\n{}", line(&subject.heading()), report.findings());
+    findings.situations.print();
     let stateright = findings.stateright.map(|distinct| match distinct {
         same if same == report.outcome.distinct => "= stateright".to_owned(),
         other => format!("✗ stateright counts {} states", count(other)),
@@ -88,6 +80,7 @@ pub(super) fn document(report: &CheckReport, findings: &Findings) -> Value {
         "cut": outcome.cut,
         "fault": report.fault(),
         "properties": properties.collect::<Vec<_>>(),
+        "situations": findings.situations,
         "actions": outcome.actions,
         "graph": outcome.graph.map(|graph| json!({
             "edges": graph.edges,

@@ -8,7 +8,10 @@ use serde_json::{Value, json};
 use super::args::ListArgs;
 use super::exit::Exit;
 use super::select::{Folders, select};
+use crate::checker::walk::WalkOptions;
 use crate::evidence::{PropertyInfo, Target};
+use crate::report::count;
+use crate::targets::scoped;
 
 /// Prints targets with their parameters, properties and evidence.
 pub(super) fn run(args: &ListArgs) -> Result<Exit, String> {
@@ -36,6 +39,14 @@ fn print(target: &Target) {
             parameter.range(),
             values.join(", ")
         );
+    }
+    for scope in scoped(target).iter().flat_map(|model| model.scopes) {
+        let walks = WalkOptions::of_scope(scope).map(|of| count(of.count) + " random walks");
+        let method = walks.as_deref().unwrap_or("every state, with symmetry");
+        println!("  --scope {:<12} {}; {method}", scope.name, scope.title);
+    }
+    for situation in scoped(target).iter().flat_map(|model| model.situations()) {
+        println!("  situation   {situation}");
     }
     for PropertyInfo { name, kind, source, fairness } in target.model.properties() {
         let under = fairness.map(|fairness| format!(", under {fairness}")).unwrap_or_default();
@@ -73,6 +84,13 @@ fn document(target: &Target) -> Value {
     let bugs = target.bugs.iter().map(
         |bug| json!({ "slug": bug.slug, "row": bug.row, "title": bug.title, "source": bug.source }),
     );
+    let scopes = scoped(target).into_iter().flat_map(|model| model.scopes).map(|scope| {
+        json!({
+            "name": scope.name, "title": scope.title, "reaches": scope.reaches,
+            "params": scope.params(target.model.parameters).to_map(),
+            "walks": WalkOptions::of_scope(scope).map(|walks| walks.count),
+        })
+    });
     json!({
         "target": target.name(),
         "folder": target.folder,
@@ -83,6 +101,8 @@ fn document(target: &Target) -> Value {
         "actions": actions
             .map(|class| json!({ "name": class.name, "source": class.source }))
             .collect::<Vec<_>>(),
+        "scopes": scopes.collect::<Vec<_>>(),
+        "situations": scoped(target).map_or_else(Vec::new, |model| model.situations()),
         "evidence": target.evidence(),
         "bugs": bugs.collect::<Vec<_>>(),
         "files": target.files,

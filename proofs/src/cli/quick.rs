@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use bisim_models::common::{Params, Preset};
 
-use super::check::second_opinion;
+use super::check::{quick_scopes, second_opinion};
 use super::conform::{figures, mark};
 use super::exit::Exit;
 use super::overview::{self, Entry};
@@ -75,7 +75,10 @@ impl Check {
 
     fn run(self, interrupt: &Arc<AtomicBool>) -> Vec<Entry> {
         match self {
-            Self::Model(target) => vec![check(target, interrupt)],
+            Self::Model(target) => [check(target, interrupt)]
+                .into_iter()
+                .chain(quick_scopes(target, interrupt))
+                .collect(),
             Self::System(system) => conform(system, interrupt),
             Self::Simulation(name, run) => vec![simulate(name, run, interrupt)],
         }

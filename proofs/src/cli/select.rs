@@ -1,6 +1,7 @@
 //! From the words of a command line to targets and values of parameters.
 
 use bisim_models::common::{Params, Preset};
+use bisim_models::scope::Scope;
 
 use super::nearest::did_you_mean;
 use crate::evidence::{Instance, MutatedModel, Target};
@@ -94,7 +95,7 @@ fn unknown_target_or_folder(word: &str, all: &[Target]) -> String {
 }
 
 /// A line about a name that is none, with the one that is probably meant, or else with `all`.
-fn unknown(what: &str, word: &str, names: &[&str], all: &str) -> String {
+pub(super) fn unknown(what: &str, word: &str, names: &[&str], all: &str) -> String {
     let meant = did_you_mean(word, names.iter().copied());
     format!("unknown {what} {word}: {}", meant.as_deref().unwrap_or(all))
 }
@@ -104,6 +105,8 @@ pub(super) struct Subject<'t> {
     pub(super) target: &'t Target,
     /// The preset that the constants are taken from, unless they are set.
     pub(super) preset: Preset,
+    /// The scope that they are taken from in place of the preset.
+    pub(super) scope: Option<&'static Scope>,
     pub(super) params: Params,
     pub(super) model: Instance,
     /// The bug, the model that has it, and the smallest preset at which it shows.
@@ -119,14 +122,28 @@ impl<'t> Subject<'t> {
     /// One line that names the wrong part, and the valid ones.
     pub(super) fn new(
         target: &'t Target,
+        presets: (Option<Preset>, Preset),
+        set: &[String],
+        slug: Option<&str>,
+    ) -> Result<Self, String> {
+        Self::within(target, None, presets, set, slug)
+    }
+
+    /// The same, from the constants of a scope if there is one.
+    pub(super) fn within(
+        target: &'t Target,
+        scope: Option<&'static Scope>,
         (preset, usual): (Option<Preset>, Preset),
         set: &[String],
         slug: Option<&str>,
     ) -> Result<Self, String> {
         let bug = slug.map(|slug| bug_of(target, slug)).transpose()?;
         let preset = preset.or(bug.map(|(_, _, from)| from)).unwrap_or(usual);
-        let params =
-            changed(target, params_of(target, bug.map(|(_, model, _)| model), preset), set)?;
+        let params = match scope {
+            Some(scope) => scope.params(target.model.parameters),
+            None => params_of(target, bug.map(|(_, model, _)| model), preset),
+        };
+        let params = changed(target, params, set)?;
         let mut model = target.model.at(&params).map_err(|why| match bug {
             None => why.to_string(),
             Some((slug, ..)) => format!("{why} (the bounds of {slug}, with yours)"),
@@ -134,12 +151,24 @@ impl<'t> Subject<'t> {
         if let Some((_, mutated, _)) = bug {
             model = mutated.at(&params);
         }
-        Ok(Self { target, preset, params, model, bug })
+        Ok(Self { target, preset, scope, params, model, bug })
     }
 
     /// The slug of the bug.
     pub(super) fn slug(&self) -> Option<&'static str> {
         self.bug.map(|(slug, ..)| slug)
+    }
+
+    /// The first line of a result: the target, its bug and its bounds.
+    pub(super) fn heading(&self) -> String {
+        let parameters = self.target.model.parameters;
+        let (kind, name, params) = match self.scope {
+            Some(scope) => ("scope", scope.name, scope.params(parameters)),
+            None => ("preset", self.preset.name(), Params::preset(parameters, self.preset)),
+        };
+        let bug = self.slug().map(|slug| format!(" · bug {slug}")).unwrap_or_default();
+        let base = if params == self.params { "" } else { " as a base" };
+        format!("{}{bug} · {} · {kind} {name}{base}", self.target.name(), self.bounds())
     }
 
     /// The words after `bisim explore` that name the same model.

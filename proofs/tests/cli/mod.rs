@@ -112,7 +112,7 @@ fn wrong_usage_is_one_clear_line() {
         ("check counter mutex --bug counter/no-wait-group", "unknown bug counter/no-wait-group"),
         ("check counter --set =3", "write NAME=VALUE"),
         ("check counter --set goroutines=2 --set goroutines=3", "goroutines is set twice"),
-        ("check raft --safety --symmetry", "raft declares no symmetry"),
+        ("check rpc --safety --symmetry", "rpc declares no symmetry"),
         ("check paxos --symmetry", "--safety"),
         ("check paxos --process 1", "--hosts <FILE>"),
         ("check paxos --hosts nosuch.txt --process 1", "nosuch.txt: No such file"),

@@ -1,12 +1,16 @@
 //! Models with a bug, as mutants that the checker must kill.
 
+use std::any::Any;
 use std::sync::Arc;
 
 use bisim_models::common::{Parameter, Params, Preset, Spec};
+use bisim_models::scope::{Scope, Scopes};
 
 use super::{
     BugOptions, CheckReport, Evidence, Fate, Instance, Mutant, PropertyReport, Seeded, params_of,
 };
+use crate::checker::scope::ScopedModel;
+use crate::checker::walk::WalkOptions;
 use crate::checker::{Mutation, Options, PropertyVerdict, Verdict};
 use crate::report::{Replayed, TraceError, TraceFile};
 
@@ -23,13 +27,20 @@ pub fn explored_at<S: Spec>(
     property: &'static str,
     constants: &'static [(&'static str, u32)],
 ) -> Mutant {
-    let make = move |params: &Params| {
-        let made = Instance::mutated(params, mutation.clone());
-        made.expect("every preset makes a model")
-    };
-    let parameters = S::PARAMETERS;
-    let model = MutatedModel { make: Box::new(make), parameters, constants, property };
-    Mutant::new(Evidence::Explored, property, model)
+    Mutant::new(Evidence::Explored, property, MutatedModel::new(mutation, property, constants))
+}
+
+/// A mutant of a model that is too deep for a search. The random walks of the scope with this name
+/// must violate the invariant.
+///
+/// # Panics
+/// If the model has no such scope of walks.
+pub fn walked<S: Scopes>(mutation: Mutation<S>, invariant: &'static str, scope: &str) -> Mutant {
+    let mut walked = S::SCOPES.iter().filter(|known| WalkOptions::of_scope(known).is_some());
+    let scope = walked.find(|known| known.name == scope).expect("the model has the scope of walks");
+    let mut model = MutatedModel::new(mutation, invariant, scope.constants);
+    model.walked = Some((ScopedModel::of::<S>(), scope));
+    Mutant::new(Evidence::Sampled, invariant, model)
 }
 
 /// A model with a bug.
@@ -38,11 +49,60 @@ pub struct MutatedModel {
     parameters: &'static [Parameter],
     constants: &'static [(&'static str, u32)],
     property: &'static str,
+    mutation: Box<dyn Any + Send + Sync>,
+    walked: Option<(ScopedModel, &'static Scope)>,
 }
 
 impl MutatedModel {
+    fn new<S: Spec>(
+        mutation: Mutation<S>,
+        property: &'static str,
+        constants: &'static [(&'static str, u32)],
+    ) -> Self {
+        Self {
+            mutation: Box::new(mutation.clone()),
+            make: Box::new(move |params| {
+                Instance::mutated(params, mutation.clone()).expect("every preset makes a model")
+            }),
+            parameters: S::PARAMETERS,
+            constants,
+            property,
+            walked: None,
+        }
+    }
+
+    /// The [`Mutation`], as [`ScopedModel::at`] takes it.
+    pub fn mutation(&self) -> &dyn Any {
+        &*self.mutation
+    }
+
+    /// The scope whose random walks show the bug; none if a search shows it.
+    pub fn scope(&self) -> Option<&'static Scope> {
+        self.walked.map(|(_, scope)| scope)
+    }
+
+    /// Takes the walks of that scope.
+    fn walk(&self, slug: &'static str, options: &BugOptions) -> Option<Fate> {
+        let (scoped, scope) = self.walked?;
+        let mut walks = WalkOptions::of_scope(scope)?;
+        (walks.only, walks.interrupt) = (Some(self.property), Arc::clone(&options.interrupt));
+        let params = scope.params(self.parameters);
+        let model = scoped.at(&params, Some(self.mutation())).expect("every scope makes a model");
+        let report = scoped.walk(&model, &params, Some(slug), &walks);
+        let walks = format!("{} walks of the scope {}", report.walks, scope.name);
+        Some(match report.violated().cloned() {
+            Some(found) => {
+                Fate::killed(format!("{} in {walks}", self.property), found.trace, found.file)
+            }
+            None => Fate::survived(walks),
+        })
+    }
+
     /// The constants at which the bug shows, from the preset of its mutant on.
     pub fn params(&self, preset: Preset) -> Params {
+        if let Some(scope) = self.scope() {
+            return scope.params(self.parameters);
+        }
         let with = |params: Params, &(name, value): &_| params.with(name, value);
         self.constants.iter().fold(Params::preset(self.parameters, preset), with)
     }
@@ -69,6 +129,9 @@ impl Seeded for MutatedModel {
     }
 
     fn run(&self, slug: &'static str, options: &BugOptions) -> Fate {
+        if let Some(fate) = self.walk(slug, options) {
+            return fate;
+        }
         let preset = Params::preset(self.parameters, options.preset);
         let params = self.params(options.preset);
         let model = (self.make)(&params).judged_by(self.property);

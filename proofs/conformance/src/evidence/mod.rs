@@ -8,4 +8,4 @@ pub use bisim_checker::report::{CheckReport, PropertyInfo, PropertyReport};
 pub use bisim_checker::{Instance, TargetModel, breaks, params_of, replay_path, stale, verdict_of};
 pub use bug::{Bug, BugOptions, Deferred, Fate, Known, Mutant, Seeded, deferred, known};
 pub use conformance::{ConformOptions, ConformReport, Conformance, Evidence, Figure};
-pub use explored::{MutatedModel, explored, explored_at};
+pub use explored::{MutatedModel, explored, explored_at, walked};

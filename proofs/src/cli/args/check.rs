@@ -17,6 +17,21 @@ pub(crate) struct CheckArgs {
     /// The bounds [default: standard; with --bug, those at which the bug shows].
     #[arg(long, value_enum)]
     pub(crate) preset: Option<PresetArg>,
+    /// Named bounds in place of a preset: names with commas between them, or `all`. `bisim list`
+    /// shows them. A scope is searched with symmetry, or sampled by random walks.
+    #[arg(long, value_name = "NAMES", value_delimiter = ',',
+          conflicts_with_all = ["preset", "engine"])]
+    pub(crate) scope: Vec<String>,
+    /// Take this many random walks in place of a search. They can find a violation at any bounds,
+    /// but their best verdict is "sampled".
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) walks: Option<u64>,
+    /// The seed of the random walks [default: 0].
+    #[arg(long, value_name = "S")]
+    pub(crate) seed: Option<u64>,
+    /// Then seed each known bug of the model, and demand that the same random walks show it.
+    #[arg(long, conflicts_with_all = ["bug", "bless"])]
+    pub(crate) mutants: bool,
     /// The search.
     #[arg(long, value_enum, default_value_t = EngineArg::Bisim)]
     pub(crate) engine: EngineArg,
@@ -26,7 +41,8 @@ pub(crate) struct CheckArgs {
     /// Stop after this many distinct states.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) max_states: Option<u64>,
-    /// Explore no deeper; an initial state has depth 1.
+    /// Explore no deeper; an initial state has depth 1 [default for walks: that of the scope, or
+    /// 400; at most 100000].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) max_depth: Option<u32>,
     /// Explore everything, also after a violation.
@@ -51,7 +67,7 @@ pub(crate) struct CheckArgs {
     /// Seed a bug; `bisim list` shows their names.
     #[arg(long, value_name = "SLUG")]
     pub(crate) bug: Option<String>,
-    /// Rewrite the baseline of this preset with the counts of this run.
+    /// Rewrite the baseline of this preset or scope with the counts of this run.
     #[arg(long, conflicts_with_all = ["set", "bug", "max_states", "max_depth"])]
     pub(crate) bless: bool,
     /// Write a page that shows the runs, to be opened in a browser.

@@ -2,7 +2,8 @@
 //!
 //! Most show with few servers and few terms, but not all: the presets start at `Init`, and an
 //! exhaustive search from there does not reach Figure 8 of the paper. The bugs of elections over
-//! logs that differ start in that figure instead, by the parameter `start`.
+//! logs that differ start in that figure instead, by the parameter `start`. Random walks show
+//! every bug of the model from `Init`: `bisim check raft --scope all --mutants`.
 
 mod absent;
 mod compaction;

@@ -6,12 +6,12 @@ mod history;
 use bisim::protocol::{Effect, Event};
 use bisim::zab::{Link, Message};
 use bisim_models::common::SmallSet;
-use bisim_models::zab::{Action, Message as Sent, State, Txn, Zab};
+use bisim_models::zab::{Action, Message as Sent, Role, State, Txn, Zab};
 
 use super::ZabNodes;
 use crate::checker::{Mutation, step_with};
 use crate::cluster::{NodeMapping, NodeMutation, Nodes};
-use crate::evidence::{Bug, explored_at, known};
+use crate::evidence::{Bug, explored_at, known, walked};
 use crate::refinement::Failure;
 
 type Code = NodeMutation<<ZabNodes as NodeMapping>::Node>;
@@ -65,6 +65,7 @@ pub(super) fn bugs() -> Vec<Bug> {
         forgets_accepted_epoch(),
         counts_epoch_twice(),
         old_leader_is_heard(),
+        commits_before_proposing(),
         known("zab/interrupted-truncation", "Z17")
             .title("a crash during TRUNC leaves the memory ahead of the log")
             .source("ZOOKEEPER-5094")
@@ -95,6 +96,28 @@ fn proposes_too_late() -> Bug {
         .title("a leader sends proposals to those followers alone that have taken over its history")
         .source(ISSUES)
         .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::WrongEnd)])
+}
+
+/// The leader takes its other steps as if it had proposed every request.
+fn commits_before_proposing() -> Bug {
+    let model = Mutation::new(|model: &Zab, state: &State, action| {
+        let (i, _) = action.servers();
+        let proposes = matches!(action, Action::LeaderBroadcastPROPOSE { .. });
+        if proposes || state.server(i).state != Role::Leading {
+            return None;
+        }
+        let mut proposed = state.clone();
+        proposed.server_mut(i).send_counter = u16::MAX;
+        step_with(model, &proposed, action, |next| {
+            let sent = &mut next.server_mut(i).send_counter;
+            *sent = state.server(i).send_counter.min(*sent);
+        })
+    });
+    known("zab/commits-before-proposing", "own")
+        .title("a late follower's ACKLD commits a request that the leader has not proposed yet")
+        .source("this model with `links`, which had it")
+        .killed_by([walked(model, ILLEGAL, "links")])
+        .note("Needs three servers, two transactions and 24 steps: too deep for a plain search.")
 }
 
 fn proposal_twice() -> Bug {

@@ -1,0 +1,83 @@
+//! `bisim check --mutants`: the walks that the correct model has passed must show its known bugs.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use serde_json::{Value, json};
+
+use super::plan::Plan;
+use crate::checker::walk::WalkedProperty;
+use crate::cli::exit::Exit;
+use crate::cli::{say, write};
+use crate::evidence::MutatedModel;
+use crate::report::{Trace, count, line};
+
+/// Most mutants are killed early, so each plan first takes no more than its first walks.
+const FIRST_WALKS: u64 = 500;
+
+/// The counterexample of a mutant.
+struct Kill {
+    plan: String,
+    /// The number of the walk, from 1.
+    walk: u64,
+    found: WalkedProperty,
+}
+
+/// Runs the walks of the plans on each mutant of their models. A survivor makes the check vacuous.
+pub(super) fn run(plans: &[Plan<'_>], prints: bool, interrupt: &AtomicBool) -> (Exit, Value) {
+    let (mut results, mut killed) = (Vec::new(), 0);
+    for plans in plans.chunk_by(|a, b| a.subject.target.name() == b.subject.target.name()) {
+        let target = plans[0].subject.target;
+        let mutants = target.bugs.iter().flat_map(|bug| bug.mutants.iter().map(|m| (bug.slug, m)));
+        for (slug, mutant) in mutants {
+            let Some(model) = mutant.system.model() else { continue };
+            let kill = kill(plans, (slug, model), mutant.check);
+            if interrupt.load(Ordering::Relaxed) {
+                say(&format!("interrupted: {killed} of {} mutants were killed", results.len()));
+                return (Exit::Interrupted, json!(results));
+            }
+            let (check, kill) = (mutant.check, kill.as_ref());
+            let steps = kill.and_then(|kill| kill.found.trace.as_ref()).map(Trace::len);
+            let file = kill.and_then(|kill| write(kill.found.file.as_ref()?));
+            if prints {
+                let text = match kill.zip(steps) {
+                    Some((Kill { plan, walk, .. }, steps)) => {
+                        let walk = count(*walk);
+                        format!("  ✓ {slug} · {check} · walk {walk} of {plan}, {steps} steps")
+                    }
+                    None => format!("  ! {slug} · {check} · survives these walks"),
+                };
+                println!("{}", line(&text));
+            }
+            killed += usize::from(kill.is_some());
+            results.push(json!({
+                "target": target.name(), "bug": slug, "check": check, "killed": kill.is_some(),
+                "by": kill.map(|kill| &kill.plan), "walk": kill.map(|kill| kill.walk),
+                "steps": steps, "file": file,
+            }));
+        }
+    }
+    let all = results.len();
+    let (mark, exit) =
+        if killed == all && all > 0 { ("✓", Exit::Holds) } else { ("! vacuous:", Exit::Vacuous) };
+    if prints {
+        println!("{mark} the same walks kill {killed} of {all} mutants");
+    }
+    (exit, json!(results))
+}
+
+/// The first walk that violates the invariant that is meant for a mutant.
+fn kill(
+    plans: &[Plan<'_>],
+    mutant: (&'static str, &MutatedModel),
+    check: &'static str,
+) -> Option<Kill> {
+    let attempt = |plan: &Plan<'_>, most: u64| {
+        let mut options = plan.walks.clone()?;
+        (options.count, options.only, options.examples) =
+            (options.count.min(most), Some(check), false);
+        let report = plan.walk(Some(mutant), &options);
+        Some(Kill { plan: plan.name(), walk: report.walks, found: report.violated()?.clone() })
+    };
+    let round = |most| plans.iter().find_map(|plan| attempt(plan, most));
+    round(FIRST_WALKS).or_else(|| round(u64::MAX))
+}

@@ -1,0 +1,175 @@
+//! From the arguments of `bisim check` to the searches and walks that it runs.
+
+use std::sync::Arc;
+
+use bisim_models::common::Preset;
+use bisim_models::scope::{Method, Scope};
+
+use crate::checker::Options;
+use crate::checker::scope::ScopedModel;
+use crate::checker::walk::{WalkOptions, WalkReport};
+use crate::cli::args::{CheckArgs, EngineArg};
+use crate::cli::select::{Subject, unknown};
+use crate::evidence::{Instance, MutatedModel, Target};
+use crate::targets::scoped;
+
+/// The most states on one walk, which are all kept in memory.
+const DEEPEST_WALK: u32 = 100_000;
+
+/// One search, or one run of walks.
+pub(super) struct Plan<'t> {
+    /// The model, in its wrapper if it has scopes.
+    pub(super) subject: Subject<'t>,
+    pub(super) scoped: Option<ScopedModel>,
+    /// None for a search.
+    pub(super) walks: Option<WalkOptions>,
+    /// True if the search uses symmetry.
+    pub(super) reduced: bool,
+    /// The name of the baseline for these bounds.
+    pub(super) baseline: Option<&'static str>,
+    /// The situations that must be reached.
+    pub(super) required: &'static [&'static str],
+}
+
+/// The plans of a command line.
+///
+/// # Errors
+/// One line, when the arguments do not fit the targets or each other.
+pub(super) fn all<'t>(
+    args: &CheckArgs,
+    targets: &'t [Target],
+    options: &Options,
+) -> Result<Vec<Plan<'t>>, String> {
+    let mut plans = Vec::new();
+    // `all --scope` means all targets that have scopes.
+    let only_scoped = !args.scope.is_empty() && args.targets == ["all"];
+    for target in targets.iter().filter(|target| !only_scoped || scoped(target).is_some()) {
+        for scope in scopes(args, target)? {
+            let presets = (args.preset.map(Preset::from), Preset::Standard);
+            let subject = Subject::within(target, scope, presets, &args.set, args.bug.as_deref())?;
+            plans.push(Plan::new(subject).adjusted(args, options)?);
+        }
+    }
+    let needs_walks = first_given([("--seed", args.seed.is_some()), ("--mutants", args.mutants)]);
+    if let Some(flag) = needs_walks.filter(|_| plans.iter().all(|plan| plan.walks.is_none())) {
+        return Err(format!("{flag} is for random walks: add --walks N, or a --scope of walks"));
+    }
+    Ok(plans)
+}
+
+fn first_given<const N: usize>(flags: [(&'static str, bool); N]) -> Option<&'static str> {
+    flags.into_iter().find_map(|(flag, is_given)| is_given.then_some(flag))
+}
+
+/// An argument that only a search can obey.
+fn needs_search(args: &CheckArgs) -> Option<&'static str> {
+    first_given([
+        ("--engine", args.engine != EngineArg::Bisim),
+        ("--max-states", args.max_states.is_some()),
+        ("--keep-going", args.keep_going),
+        ("--symmetry", args.symmetry),
+        ("--hosts", args.hosts.is_some()),
+        ("--bless", args.bless),
+    ])
+}
+
+/// The scopes that the arguments name; `None` stands for a preset.
+fn scopes(args: &CheckArgs, target: &Target) -> Result<Vec<Option<&'static Scope>>, String> {
+    if args.scope.is_empty() {
+        let bug = target.bugs.iter().find(|bug| Some(bug.slug) == args.bug.as_deref());
+        let of_bug = bug.and_then(|bug| bug.model()?.0.scope());
+        return Ok(vec![of_bug.filter(|_| needs_search(args).is_none())]);
+    }
+    let name = target.name();
+    let Some(ScopedModel { scopes, .. }) = scoped(target) else {
+        return Err(format!("{name} has no named scopes: use --preset or --set"));
+    };
+    let names: Vec<_> = scopes.iter().map(|scope| scope.name).chain(["all"]).collect();
+    if let Some(word) = args.scope.iter().find(|word| !names.contains(&word.as_str())) {
+        return Err(unknown("scope", word, &names, &format!("{name} has {}", names.join(", "))));
+    }
+    let is_named = |name: &str| args.scope.iter().any(|word| word == name);
+    // Walks have no baseline to bless.
+    let in_all = |scope: &Scope| is_named("all") && (!args.bless || scope.method == Method::Search);
+    Ok(scopes.iter().filter(|scope| is_named(scope.name) || in_all(scope)).map(Some).collect())
+}
+
+impl<'t> Plan<'t> {
+    /// The check that the subject's scope or preset describes.
+    pub(super) fn new(subject: Subject<'t>) -> Self {
+        let Subject { target, scope, preset, bug, .. } = subject;
+        let mut plan = Self {
+            subject,
+            scoped: scoped(target),
+            walks: scope.and_then(WalkOptions::of_scope),
+            // A bug may tell servers apart, or read what the view forgets.
+            reduced: scope.is_some() && bug.is_none(),
+            baseline: Some(scope.map_or(preset.name(), |scope| scope.name)),
+            required: scope.map_or(&[], |scope| scope.reaches),
+        };
+        if let Some(model) = plan.wrapped(bug.map(|(_, mutated, _)| mutated)) {
+            plan.subject.model = model;
+        }
+        plan
+    }
+
+    fn adjusted(mut self, args: &CheckArgs, options: &Options) -> Result<Self, String> {
+        let name = self.name();
+        if args.symmetry && !self.subject.model.prepared().knows_equal_processes() {
+            return Err(format!("the model {name} declares no symmetry: leave out --symmetry"));
+        }
+        let is_changed = !args.set.is_empty() || args.bug.is_some();
+        if is_changed || args.symmetry && !self.reduced {
+            self.baseline = None;
+        }
+        if is_changed || args.walks.is_some() || args.max_depth.is_some() {
+            self.required = &[];
+        }
+        self.reduced |= args.symmetry;
+        self.walks = self.walks.or(args.walks.map(WalkOptions::new));
+        let Some(walks) = &mut self.walks else { return Ok(self) };
+        if let Some(flag) = needs_search(args) {
+            return Err(format!("{name} is checked by random walks here: leave out {flag}"));
+        }
+        walks.count = args.walks.unwrap_or(walks.count);
+        walks.seed = args.seed.unwrap_or(walks.seed);
+        walks.depth = args.max_depth.unwrap_or(walks.depth);
+        (walks.workers, walks.progress) = (options.workers, options.progress);
+        (walks.examples, walks.interrupt) = (args.html.is_some(), Arc::clone(&options.interrupt));
+        if walks.depth > DEEPEST_WALK {
+            return Err(format!(
+                "--max-depth {}: a walk takes at most {DEEPEST_WALK}",
+                walks.depth
+            ));
+        }
+        Ok(self)
+    }
+
+    /// The target, with its scope.
+    pub(super) fn name(&self) -> String {
+        let scope = self.subject.scope.map(|scope| format!(" --scope {}", scope.name));
+        format!("{}{}", self.subject.target.name(), scope.unwrap_or_default())
+    }
+
+    /// The model in its wrapper; none if it has no scopes.
+    fn wrapped(&self, bug: Option<&MutatedModel>) -> Option<Instance> {
+        let model = self.scoped?.at(&self.subject.params, bug.map(MutatedModel::mutation));
+        Some(model.expect("the subject has a model at these constants"))
+    }
+
+    /// Takes walks through the model, or through one of its mutants.
+    pub(super) fn walk(
+        &self,
+        mutant: Option<(&'static str, &MutatedModel)>,
+        options: &WalkOptions,
+    ) -> WalkReport {
+        let Subject { params, model, .. } = &self.subject;
+        let (slug, mutant) = mutant.unzip();
+        let mutant = mutant.map(|bug| self.wrapped(Some(bug)).unwrap_or_else(|| bug.at(params)));
+        let (model, slug) = (mutant.as_ref().unwrap_or(model), slug.or(self.subject.slug()));
+        match self.scoped {
+            Some(scoped) => scoped.walk(model, params, slug, options),
+            None => model.walk(params, slug, options),
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! `bisim check --walks`.
+
+use serde_json::json;
+
+use super::Checked;
+use super::plan::Plan;
+use super::situations::{Situations, picture};
+use crate::checker::walk::{Finding, WalkOptions, WalkReport, WalkVerdict};
+use crate::cli::args::CheckArgs;
+use crate::cli::exit::Exit;
+use crate::cli::write;
+use crate::report::{Picture, line};
+
+/// Takes the walks, and prints the result unless it is wanted as JSON.
+pub(super) fn run(args: &CheckArgs, plan: &Plan<'_>, options: &WalkOptions) -> Checked {
+    let (subject, target) = (&plan.subject, plan.subject.target.name());
+    let mut report = plan.walk(None, options);
+    let pictures = if args.html.is_some() { pictures(&report) } else { Vec::new() };
+    let situations = Situations::of_walks(plan, &mut report);
+    let missed = match subject.slug() {
+        Some(slug) => Some(format!("shows the bug; bisim check {target} --bug {slug} does")),
+        None => situations.missed().map(|name| format!("reaches \"{name}\"; try another --seed")),
+    };
+    let mut conclusion = report.conclusion();
+    if let Some(missed) = missed.filter(|_| report.verdict == WalkVerdict::Sampled) {
+        report.verdict = WalkVerdict::Vacuous;
+        conclusion = format!("! {target}: vacuous: no walk {missed}");
+    }
+    let file = report.violated().and_then(|property| property.file.as_ref()).and_then(write);
+    if !args.json {
+        println!("{}\n{}", line(&subject.heading()), report.findings());
+        situations.print();
+        if let Some(trace) = report.counterexample() {
+            let replay =
+                file.as_ref().map(|at| format!("  replay   bisim replay {}\n", at.display()));
+            println!("\n{trace}{}", replay.unwrap_or_default());
+        }
+        println!("{}", line(&conclusion));
+    }
+    let mut document = json!(report);
+    document["params"] = json!(subject.params.to_map());
+    document["bug"] = json!(subject.slug());
+    document["bug_shows"] = json!(subject.slug().map(|_| report.violated().is_some()));
+    document["complete"] = json!(false);
+    document["situations"] = json!(situations);
+    document["seconds"] = json!(report.elapsed.as_secs_f64());
+    document["file"] = json!(file);
+    Checked { exit: exit_of(&report), verdict: report.verdict.to_string(), document, pictures }
+}
+
+pub(super) fn exit_of(report: &WalkReport) -> Exit {
+    report.verdict.failure().map_or(Exit::Holds, Exit::from)
+}
+
+/// The traces of a report, counterexamples first.
+fn pictures(report: &WalkReport) -> Vec<Picture> {
+    let of = |verdict, result| {
+        let found = report.properties.iter().filter(move |found| found.verdict == verdict);
+        found.filter_map(move |p| {
+            Some(picture(report.target, result, p.info.name, p.trace.as_ref()?))
+        })
+    };
+    of(Finding::Violated, "Violated").chain(of(Finding::Reached, "Reached")).collect()
+}
