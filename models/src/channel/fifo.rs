@@ -125,7 +125,7 @@ impl Spec for Fifo {
         let mut next = state.clone();
         match *action {
             Action::SSend { msg } if msg >= self.messages => {
-                return Err(Disabled("there is no such message"));
+                return Err(Disabled("there is no such value"));
             }
             Action::SSend { msg } => next.input = state.input.send(msg)?,
             Action::BufRcv => {

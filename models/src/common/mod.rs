@@ -3,6 +3,7 @@
 mod bag;
 mod draft;
 mod fairness;
+mod limit;
 mod parameter;
 mod property;
 mod sequence;
@@ -16,6 +17,7 @@ mod temporal;
 pub use bag::Bag;
 pub use draft::Draft;
 pub use fairness::{FairActions, Fairness, KeyOfStep, Strength};
+pub use limit::Limit;
 pub use parameter::{Kind, Parameter, ParameterError, Params, Preset};
 pub use property::{StateProperty, StepCondition, StepProperty};
 pub use sequence::Sequence;

@@ -1,28 +1,41 @@
 //! A sequence of small values: in place while it is short.
 
+use std::cmp::Ordering;
 use std::hash::{Hash, Hasher};
 use std::ops::Deref;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use tinyvec::ArrayVec;
 
 /// A sequence as TLA+ has it. Up to `N` items lie in the state itself, which makes it cheap to
 /// copy and to hash; more are shared between the states that have the same ones. In a trace it
 /// is the list of its items.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "Vec<T>", into = "Vec<T>")]
 #[serde(bound(deserialize = "T: Copy + Default + Deserialize<'de>"))]
 #[serde(bound(serialize = "T: Copy + Default + Serialize"))]
 pub struct Sequence<T: Copy + Default, const N: usize>(Items<T, N>);
 
-/// Of two representations of one sequence only the first that fits is used, and free places hold
-/// the default: equal sequences are equal values, so that traits can be derived. (`Many` is a
-/// pointer to a pointer, which is half as large as an `Arc<[T]>`: states hold many sequences, as
-/// a rule short ones.)
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Items<T, const N: usize> {
-    Few { len: u8, items: [T; N] },
+/// Of two representations of one sequence only the first that fits is used, so equal sequences are
+/// equal values. (`Many` is a pointer to a pointer, which is half as large as an `Arc<[T]>`: states
+/// hold many sequences, as a rule short ones.)
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Items<T: Default, const N: usize> {
+    Few(ArrayVec<[T; N]>),
     Many(Arc<Vec<T>>),
+}
+
+impl<T: Copy + Default + PartialOrd, const N: usize> PartialOrd for Sequence<T, N> {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        self.rank().partial_cmp(&other.rank())
+    }
+}
+
+impl<T: Copy + Default + Ord, const N: usize> Ord for Sequence<T, N> {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.rank().cmp(&other.rank())
+    }
 }
 
 /// As the list of its items, which is shorter than the whole array.
@@ -41,24 +54,23 @@ impl<T: Copy + Default, const N: usize> Sequence<T, N> {
 
     /// `n` times the same item.
     pub fn repeat(item: T, n: usize) -> Self {
-        if n > N {
-            return Self(Items::Many(vec![item; n].into()));
-        }
-        let mut items = [T::default(); N];
-        items[..n].fill(item);
-        Self(Items::Few { len: n as u8, items })
+        std::iter::repeat_n(item, n).collect()
+    }
+
+    /// The key of the order. Stored traces list the members of sets in this order.
+    fn rank(&self) -> (usize, &[T]) {
+        (self.len().min(N + 1), self)
     }
 
     /// The sequence with one more item at the end (`Append`).
     #[must_use]
     pub fn with(&self, item: T) -> Self {
-        match &self.0 {
-            Items::Few { len, items } if usize::from(*len) < N => {
-                let mut items = *items;
-                items[usize::from(*len)] = item;
-                Self(Items::Few { len: len + 1, items })
+        match self.0 {
+            Items::Few(mut items) if items.len() < N => {
+                items.push(item);
+                Self(Items::Few(items))
             }
-            _ => Self(Items::Many(Arc::new(self.iter().copied().chain([item]).collect()))),
+            _ => Self(Items::Many([&self[..], &[item]].concat().into())),
         }
     }
 
@@ -71,7 +83,7 @@ impl<T: Copy + Default, const N: usize> Sequence<T, N> {
     /// Changes the item at a place, counted from 0. A place beyond the end is left alone.
     pub fn set(&mut self, place: usize, item: T) {
         match &mut self.0 {
-            Items::Few { len, items } if place < usize::from(*len) => items[place] = item,
+            Items::Few(items) if place < items.len() => items[place] = item,
             Items::Many(items) if place < items.len() => Arc::make_mut(items)[place] = item,
             _ => {}
         }
@@ -89,7 +101,7 @@ impl<T: Copy + Default, const N: usize> Deref for Sequence<T, N> {
 
     fn deref(&self) -> &[T] {
         match &self.0 {
-            Items::Few { len, items } => &items[..usize::from(*len)],
+            Items::Few(items) => items,
             Items::Many(items) => items,
         }
     }
@@ -97,13 +109,9 @@ impl<T: Copy + Default, const N: usize> Deref for Sequence<T, N> {
 
 impl<T: Copy + Default, const N: usize> From<&[T]> for Sequence<T, N> {
     fn from(from: &[T]) -> Self {
-        const { assert!(N <= u8::MAX as usize, "the length has eight bits") };
-        if from.len() > N {
-            return Self(Items::Many(from.to_vec().into()));
-        }
-        let mut items = [T::default(); N];
-        items[..from.len()].copy_from_slice(from);
-        Self(Items::Few { len: from.len() as u8, items })
+        Self(
+            ArrayVec::try_from(from).map_or_else(|_| Items::Many(from.to_vec().into()), Items::Few),
+        )
     }
 }
 
@@ -128,6 +136,12 @@ impl<T: Copy + Default, const N: usize> FromIterator<T> for Sequence<T, N> {
 #[cfg(test)]
 mod tests {
     use super::Sequence;
+
+    #[test]
+    fn short_sequences_are_ordered_by_length_first() {
+        let sorted: [&[u8]; 6] = [&[], &[9], &[1, 1], &[1, 2], &[0, 0, 0, 0], &[0, 0, 1]];
+        assert!(sorted.map(Sequence::<u8, 2>::from).is_sorted_by(|a, b| a < b && a.cmp(b).is_lt()));
+    }
 
     #[test]
     fn short_and_long_sequences_do_the_same() {

@@ -185,6 +185,12 @@ pub trait Spec: Model<State: Value, Action: Value> + Send + Sync + 'static {
         false
     }
 
+    /// Translates an action from a program's log, if programs may write it in another form than the
+    /// model does. `None` takes it as it is.
+    fn logged_action(&self, _: &Self::State, _action: &Self::Action) -> Option<Self::Action> {
+        None
+    }
+
     /// The lanes of a trace: one name per thread, node or client.
     fn lanes(&self) -> Vec<String> {
         Vec::new()

@@ -79,8 +79,11 @@ type Next = Result<State, Disabled>;
 impl TicketLock {
     fn draw(&self, state: &State, thread: usize) -> Next {
         let me = state.threads[thread];
-        if me.ticket.is_some() || me.rounds == 0 {
-            return Err(Disabled("the thread has a number, or no rounds left"));
+        if me.ticket.is_some() {
+            return Err(Disabled("the thread has a number"));
+        }
+        if me.rounds == 0 {
+            return Err(Disabled("the thread has no rounds left"));
         }
         let mut next = state.clone();
         next.next += 1;

@@ -6,6 +6,8 @@
 //! and the set has no order. Leaders have no state but the messages of their ballot. All state of
 //! an acceptor is durable, so that a crash is a pause and a restart is no step.
 
+mod search;
+
 use serde::{Deserialize, Serialize};
 
 pub use super::state::{AcceptorState, Message, State};
@@ -65,9 +67,6 @@ type Taken = Result<(), Disabled>;
 impl Paxos {
     /// `Phase1a`: the leader of `bal` asks for promises; sending again changes nothing.
     fn phase_1a(&self, state: &State, next: Next<'_>, bal: Ballot) -> Taken {
-        if state.msgs.contains(&Message::OneA { bal }) && next.unchanged() {
-            return Ok(());
-        }
         next.of(state).msgs.insert(Message::OneA { bal });
         Ok(())
     }
@@ -79,9 +78,6 @@ impl Paxos {
         }
         if !state.msgs.contains(&Message::OneA { bal }) {
             return Err(Disabled("there is no such 1a message"));
-        }
-        if next.sleeps() {
-            return Ok(());
         }
         let next = next.of(state);
         let acceptor = next.acceptor_mut(acc);
@@ -99,9 +95,6 @@ impl Paxos {
         }
         if !self.constants.some_quorum(|quorum| state.promises_allow(quorum, bal, val)) {
             return Err(Disabled("no quorum's promises allow the value"));
-        }
-        if next.sleeps() {
-            return Ok(());
         }
         let next = next.of(state);
         next.msgs.insert(Message::TwoA { bal, val });
@@ -121,9 +114,6 @@ impl Paxos {
         }
         if !state.msgs.contains(&Message::TwoA { bal, val }) {
             return Err(Disabled("there is no such 2a message"));
-        }
-        if next.sleeps() || state.voted_for(acc, bal, val) && next.unchanged() {
-            return Ok(());
         }
         let next = next.of(state);
         *next.acceptor_mut(acc) =
@@ -185,6 +175,7 @@ impl Spec for Paxos {
             {
                 Err(Disabled("there is no such acceptor"))
             }
+            _ if search::skips(state, next, action) => Ok(()),
             Action::Phase1a { bal } => self.phase_1a(state, next, bal),
             Action::Phase1b { acc, bal } => self.phase_1b(state, next, acc, bal),
             Action::Phase2a { bal, val } => self.phase_2a(state, next, bal, val),
@@ -243,15 +234,9 @@ impl Spec for Paxos {
         properties
     }
 
-    /// The leaders' steps come before those of acceptors, in the order of the lanes, unless they
-    /// need the promise of the last step.
     #[inline]
     fn sleeps_after(&self, last: &Action, action: &Action) -> bool {
-        let needs = match (action, last) {
-            (Action::Phase2a { bal, .. }, Action::Phase1b { bal: promised, .. }) => bal == promised,
-            _ => false,
-        };
-        !needs && self.lane_of(action) < self.lane_of(last)
+        self.is_in_sleep_set(last, action)
     }
 
     fn symmetry(&self) -> Option<Symmetry<State>> {

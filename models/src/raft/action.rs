@@ -146,33 +146,6 @@ impl Action {
         }
     }
 
-    /// Returns whether the action [sleeps](crate::common::Spec::sleeps_after) after another one. A
-    /// search takes failures as early as it can: restarts first, then losses of messages.
-    #[inline]
-    pub(super) fn sleeps_after(&self, last: &Self) -> bool {
-        match self {
-            // A restart commutes with the steps of other servers, and undoes what a leader does in
-            // memory. It also undoes what a response changes: the search restarts the server, then
-            // drops the response. A server answers vote requests, and adopts larger terms, alike
-            // before and after a restart.
-            Self::Restart { i } => match last {
-                Self::Restart { i: other } => i < other,
-                Self::BecomeLeader { .. } | Self::AdvanceCommitIndex { .. } => true,
-                Self::Receive { m } => m.mdest() != *i || !m.is_from_leader(),
-                _ => last.server() != Some(*i),
-            },
-            // To send a message and to lose it changes nothing. If a server refuses a request, and
-            // the answer is lost, the request may as well be lost.
-            Self::DropMessage { m } => match last {
-                Self::Restart { .. } => false,
-                Self::DropMessage { m: other } => m < other,
-                Self::Receive { m: handled } => m != handled && !m.may_accept(handled),
-                _ => true,
-            },
-            _ => false,
-        }
-    }
-
     /// The action as it is when history is off.
     #[must_use]
     pub fn without_history(&self) -> Self {

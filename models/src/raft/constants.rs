@@ -57,12 +57,12 @@ impl Constants {
     /// The parameters of the model.
     pub const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("servers", "servers", (1, Self::SERVERS as u32), [2, 2, 2]),
-        Parameter::count("values", "values that clients request", (1, 100), [1, 1, 1]),
+        Parameter::count("values", "values that clients request", (1, 65_535), [1, 1, 1]),
         Parameter::count("max_term", "largest term; the first is 1", (1, 100), [3, 3, 3]),
         Parameter::count("max_log", "longest log", (0, 100), [2, 1, 2]),
         Parameter::count("max_msgs", "different messages in flight", (0, 100), [1, 2, 2]),
         Parameter::count("max_dup", "copies of each message in flight", (0, 100), [1, 1, 1]),
-        Parameter::count("max_entries", "most entries of a request", (1, 100), [1, 1, 1]),
+        Parameter::count("max_entries", "most entries of a request", (1, 65_535), [1, 1, 1]),
         flag("history", "keep the specification's history variables", [0; 3]),
         flag("hardened", "matchIndex and commitIndex never go backwards", [0; 3]),
         flag("step_down", "a leader may become a follower in its term", [0; 3]),

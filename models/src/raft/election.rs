@@ -1,26 +1,17 @@
 //! Elections: section 5.2 of the paper, and the election restriction of 5.4.1.
 
 use super::state::{last_index, last_term};
-use super::{
-    Durable, Indices, Message, Next, Raft, Role, Server, ServerId, State, Taken, Volatile,
-};
+use super::{Durable, Indices, Message, Next, Raft, Role, ServerId, State, Taken, Volatile};
 use crate::common::{Disabled, SmallSet};
 
 impl Raft {
     /// `Restart(i)`: server `i` loses everything but its term, its vote and its log, as far as that
     /// is on its disk.
     pub(super) fn restart(&self, state: &State, next: Next<'_>, i: ServerId) -> Taken {
-        if next.sleeps() {
-            return Ok(());
-        }
-        let Server { durable: Durable { log, synced, snapshot, .. }, volatile } = state.server(i);
+        let Durable { log, synced, snapshot, .. } = &state.server(i).durable;
         let started =
             Volatile { commit_index: *snapshot, ..Volatile::started(state.servers.len()) };
         let loses_entries = self.constants.sync && usize::from(*synced) < log.len();
-        let changes = *volatile != started || loses_entries || self.constants.history;
-        if !changes && next.unchanged() {
-            return Ok(());
-        }
         let next = next.of(state);
         next.server_mut(i).volatile = started;
         if loses_entries {
@@ -40,10 +31,6 @@ impl Raft {
         let Some(term) = server.durable.current_term.checked_add(1) else {
             return Err(Disabled("there is no larger term"));
         };
-        // Properties speak of votes and of leaders; a new candidate has none and is none.
-        if term > self.constants.max_term && next.leave_out() {
-            return Ok(());
-        }
         let next = next.of(state);
         let server = next.server_mut(i);
         server.durable.current_term = term;
@@ -78,7 +65,7 @@ impl Raft {
             msource: i,
             mdest: j,
         };
-        self.only_send(state, next, &request);
+        next.of(state).send(request);
         Ok(())
     }
 

@@ -129,21 +129,6 @@ impl Message {
         }
     }
 
-    /// Returns whether the message is a leader's request.
-    pub(super) fn is_from_leader(&self) -> bool {
-        matches!(self, Self::AppendEntriesRequest { .. } | Self::InstallSnapshotRequest { .. })
-    }
-
-    /// Returns whether the message may be the answer to a request that changed its receiver.
-    pub(super) fn may_accept(&self, request: &Self) -> bool {
-        let success = match *self {
-            Self::RequestVoteResponse { mvote_granted: success, .. }
-            | Self::AppendEntriesResponse { msuccess: success, .. } => success,
-            _ => false,
-        };
-        success && (self.msource(), self.mdest()) == (request.mdest(), request.msource())
-    }
-
     /// The message without `mlog`, as it is when history is off.
     #[must_use]
     pub fn without_history(&self) -> Self {

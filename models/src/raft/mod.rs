@@ -56,11 +56,13 @@ mod action;
 mod constants;
 mod election;
 mod ghost;
+mod logged;
 mod message;
 mod network;
 mod property;
 mod replication;
 mod scenario;
+mod search;
 mod snapshot;
 mod state;
 
@@ -120,6 +122,12 @@ impl Raft {
                 self.install_snapshot(state, next, (i, j), last)
             }
         }
+    }
+
+    #[inline]
+    fn network_is_within(&self, state: &State) -> bool {
+        state.messages.distinct() <= self.constants.max_msgs
+            && state.messages.iter().all(|(_, count)| count <= self.constants.max_dup)
     }
 
     /// The actions of a leader, but for a restart.
@@ -228,7 +236,11 @@ impl Spec for Raft {
         if usize::from(action.largest_server()) >= state.servers.len() {
             return Err(Disabled("there is no such server"));
         }
+        if self.skips(state, next, action) {
+            return Ok(());
+        }
         self.take(state, next, action)?;
+        self.prune(next, action);
         if let Some(next) = next.written() {
             next.remember_logs(state);
         }
@@ -237,10 +249,7 @@ impl Spec for Raft {
 
     #[inline]
     fn sleeps_after(&self, last: &Action, action: &Action) -> bool {
-        // With history, the order of steps is part of the state. What a server has on its disk
-        // after a restart may decide its vote.
-        let Constants { history, sync, .. } = self.constants;
-        action.sleeps_after(last) && !history && !sync
+        self.is_in_sleep_set(last, action)
     }
 
     fn has(&self, class: &str) -> bool {
@@ -263,8 +272,7 @@ impl Spec for Raft {
 
     fn within(&self, state: &State) -> bool {
         let constants = &self.constants;
-        state.messages.distinct() <= constants.max_msgs
-            && state.messages.iter().all(|(_, count)| count <= constants.max_dup)
+        self.network_is_within(state)
             && state.servers.iter().all(|server| {
                 server.durable.current_term <= constants.max_term
                     && server.durable.log.len() <= constants.max_log
@@ -275,6 +283,10 @@ impl Spec for Raft {
     fn goes_on(&self, state: &State, action: &Action, next: &State) -> bool {
         let copies = |of: &State, m| of.messages.count(m);
         matches!(action, Action::Receive { m } if copies(state, m) == copies(next, m))
+    }
+
+    fn logged_action(&self, state: &State, action: &Action) -> Option<Action> {
+        self.with_clamped_commit(state, action)
     }
 
     fn lanes(&self) -> Vec<String> {

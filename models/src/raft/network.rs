@@ -1,6 +1,6 @@
 //! Receiving, duplicating and losing messages.
 
-use super::{Constants, Message, Next, Raft, Role, State, Taken};
+use super::{Message, Next, Raft, Role, State, Taken};
 use crate::common::Disabled;
 
 const NOT_IN_FLIGHT: Disabled = Disabled("the message is not in flight");
@@ -34,18 +34,6 @@ impl Raft {
         }
     }
 
-    /// `Send(m)` by a step that changes nothing else. If there is no room for `m` within the
-    /// bounds, a search need not see the next state: properties read only the votes of responses in
-    /// messages, and those are sent in place of the request.
-    pub(super) fn only_send(&self, state: &State, next: Next<'_>, m: &Message) {
-        let (copies, others) = (state.messages.count(m), state.messages.distinct());
-        let Constants { max_msgs, max_dup, .. } = self.constants;
-        let full = if copies > 0 { copies >= max_dup } else { others >= max_msgs };
-        if !(full && next.leave_out()) {
-            next.of(state).send(m.clone());
-        }
-    }
-
     /// `UpdateTerm`: the message stays in flight, to be handled next.
     fn update_term(&self, state: &State, next: Next<'_>, m: &Message) {
         let next = next.of(state);
@@ -58,11 +46,10 @@ impl Raft {
 
     /// `DuplicateMessage(m)`.
     pub(super) fn duplicate_message(&self, state: &State, next: Next<'_>, m: &Message) -> Taken {
-        match state.messages.count(m) {
-            0 => return Err(NOT_IN_FLIGHT),
-            copies if copies >= self.constants.max_dup && next.leave_out() => {}
-            _ => next.of(state).send(m.clone()),
+        if !state.messages.contains(m) {
+            return Err(NOT_IN_FLIGHT);
         }
+        next.of(state).send(m.clone());
         Ok(())
     }
 
@@ -70,9 +57,6 @@ impl Raft {
     pub(super) fn drop_message(&self, state: &State, next: Next<'_>, m: &Message) -> Taken {
         if !state.messages.contains(m) {
             return Err(NOT_IN_FLIGHT);
-        }
-        if next.sleeps() {
-            return Ok(());
         }
         let next = next.of(state);
         next.discard(m);

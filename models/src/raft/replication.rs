@@ -33,7 +33,8 @@ impl Raft {
         if server.volatile.state != Role::Leader {
             return Err(Disabled("the server is not a leader"));
         }
-        if last_index(&server.durable.log) == Index::MAX {
+        // nextIndex must be able to name the entry after the last one.
+        if last_index(&server.durable.log) >= Index::MAX - 1 {
             return Err(Disabled("there is no larger index"));
         }
         let entry = Entry { term: server.durable.current_term, value: v };
@@ -74,14 +75,17 @@ impl Raft {
         if leader.volatile.state != Role::Leader {
             return Err(Disabled("the server is not a leader"));
         }
-        if !self.batches(state, i, j).contains(&entries) {
-            return Err(Disabled("the leader does not send that many entries"));
-        }
         let log = &leader.durable.log;
         let next_index = leader.volatile.next_index.get(usize::from(j)).copied().unwrap_or(1);
         let prev = next_index.saturating_sub(1);
         if usize::from(prev) > log.len() {
             return Err(Disabled("nextIndex is beyond the log"));
+        }
+        if usize::from(prev) + usize::from(entries) > log.len() {
+            return Err(Disabled("the leader does not send that many entries"));
+        }
+        if !self.batches(state, i, j).contains(&entries) {
+            return Err(Disabled("max_entries allows no batch of that size"));
         }
         let last = prev + entries;
         let request = Message::AppendEntriesRequest {
@@ -94,7 +98,7 @@ impl Raft {
             msource: i,
             mdest: j,
         };
-        self.only_send(state, next, &request);
+        next.of(state).send(request);
         Ok(())
     }
 

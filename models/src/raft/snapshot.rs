@@ -65,7 +65,7 @@ impl Raft {
             msource: i,
             mdest: j,
         };
-        self.only_send(state, next, &request);
+        next.of(state).send(request);
         Ok(())
     }
 
