@@ -109,9 +109,7 @@ fn meet(
     Plan { subject, reduced, .. }: &Plan<'_>,
     interrupt: &AtomicBool,
 ) -> Result<Arc<Hosts>, String> {
-    let text = std::fs::read_to_string(file).map_err(|why| format!("{}: {why}", file.display()))?;
-    let addresses = text.lines().map(str::trim).filter(|line| !line.is_empty());
-    let addresses: Vec<_> = addresses.map(str::to_owned).collect();
+    let addresses = Hosts::read(file)?;
     let workers = args.workers.map_or(Options::on_all_cores().workers, |workers| workers as usize);
     let params = subject.params.iter().map(|(name, value)| format!(" {name}={value}"));
     let bounds = [

@@ -1,24 +1,35 @@
 //! `bisim conform --log`.
 
-use std::fs::File;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
-use bisim_models::common::Preset;
+use bisim_models::common::{Preset, Spec as _};
+use bisim_models::raft::Raft;
 use serde_json::{Value, json};
 
 use super::args::ConformArgs;
 use super::exit::Exit;
 use super::select::{self, Subject};
 use super::{pages, say};
-use crate::checker::log::{Followed, Log, LoggedStep, Refusal};
-use crate::report::{counted, fold};
+use crate::checker::log::{Followed, LoggedStep, Reader, Refusal};
+use crate::evidence::Target;
+use crate::raft::etcd;
+use crate::report::{counted, escaped, fold, read_text, shortened};
 
 /// The steps that are shown before the one that is refused.
 const SHOWN: usize = 5;
 
 /// The same on a page.
 const DRAWN: usize = 100;
+
+/// The verdict on a file.
+struct Checked {
+    lines: usize,
+    lanes: Vec<String>,
+    /// The parameters of the model; `None` for a trace of etcd-io/raft, which implies them.
+    bounds: Option<String>,
+    followed: Followed,
+}
 
 /// Holds the logs of another program against a model.
 pub(super) fn run(args: &ConformArgs, interrupt: &AtomicBool) -> Result<Exit, String> {
@@ -29,43 +40,54 @@ pub(super) fn run(args: &ConformArgs, interrupt: &AtomicBool) -> Result<Exit, St
     let (mut exit, mut results, mut pictures) = (Exit::Holds, Vec::new(), Vec::new());
     let kept = if args.html.is_some() { DRAWN } else { SHOWN };
     for path in &args.log {
-        let judged = open(path).and_then(|log| {
-            let subject = Subject::new(&target, (None, Preset::Standard), &log.set, None)?;
-            let followed = subject.model.follow(&log, kept, interrupt)?;
-            Ok((log.lines.len(), subject.model.lanes().to_vec(), subject.bounds(), followed))
-        });
-        let (lines, lanes, bounds, followed) = match judged {
-            Ok(judged) => judged,
+        let name = escaped(&path.display().to_string());
+        let checked = match check(&target, path, kept, interrupt) {
+            Ok(checked) => checked,
             Err(why) => {
-                say(&format!("error: {}: {why}", path.display()));
+                say(&format!("error: {name}: {}", shortened(&escaped(&why))));
                 exit = exit.worst(Exit::Usage);
                 continue;
             }
         };
-        exit = exit.worst(verdict(&followed));
+        exit = exit.worst(verdict(&checked.followed));
         if args.html.is_some() {
-            pictures.push(pages::of_log(path, &lanes, &followed));
+            pictures.push(pages::of_log(path, &checked.lanes, &checked.followed));
         }
         if args.json {
-            results.push(document(path, lines, &followed));
+            results.push(document(path, checked));
         } else {
-            print(&format!("{}: {}", target.name(), path.display()), lines, &lanes, &followed);
-            if followed.refusal.is_some() {
-                let text = format!("          with {bounds}; the first line can set others");
-                println!("{}", fold(&text, 12));
-            }
+            print(&format!("{}: {name}", target.name()), &checked);
         }
     }
     if args.json {
-        println!("{}", json!({ "schema": 2, "target": target.name(), "logs": results }));
+        let mut all = json!({ "schema": 2, "target": target.name() });
+        all["logs"] = results.into();
+        println!("{}", escaped(&all.to_string()));
     }
     pages::save(args.html.as_deref(), &format!("logs of {}", target.name()), &pictures)?;
     Ok(exit)
 }
 
-fn open(path: &Path) -> Result<Log, String> {
-    let file = File::open(path).map_err(|why| why.to_string())?;
-    Log::parse(&bisim_history::text(file).map_err(|why| why.to_string())?)
+fn check(
+    target: &Target,
+    path: &Path,
+    kept: usize,
+    interrupt: &AtomicBool,
+) -> Result<Checked, String> {
+    let text = read_text(path)?;
+    if etcd::is_trace(&text) {
+        if target.name() != Raft::NAME {
+            return Err("this is a trace of etcd-io/raft: run `bisim conform raft`".to_owned());
+        }
+        let etcd::Validated { events, lanes, followed } = etcd::validate(&text, kept, interrupt)?;
+        return Ok(Checked { lines: events, lanes, bounds: None, followed });
+    }
+    let log = Reader::new(&text)?;
+    let subject = Subject::new(target, (None, Preset::Standard), &log.set, None)
+        .map_err(|why| why.trim_start_matches("--").to_owned())?;
+    let followed = subject.model.follow_reader(&log, kept, interrupt)?;
+    let (lanes, bounds) = (subject.model.lanes().to_vec(), Some(subject.bounds()));
+    Ok(Checked { lines: log.steps(), lanes, bounds, followed })
 }
 
 fn verdict(followed: &Followed) -> Exit {
@@ -76,41 +98,49 @@ fn verdict(followed: &Followed) -> Exit {
     }
 }
 
-fn print(name: &str, lines: usize, lanes: &[String], followed: &Followed) {
+fn print(name: &str, Checked { lines, lanes, bounds, followed }: &Checked) {
+    let name = match bounds {
+        Some(_) => name.to_owned(),
+        None => format!("{name} (etcd-io/raft, {})", counted(lanes.len(), "node")),
+    };
     let inserted = match followed.inserted {
         0 => String::new(),
         steps => format!(", with {} inserted", counted(steps, "step")),
     };
     let Some(Refusal { line, action, why, cut }) = &followed.refusal else {
-        println!("✓ {name}: a run of the model, {}{inserted}", counted(lines, "line"));
+        println!("✓ {name}: a run of the model, {}{inserted}", counted(*lines, "line"));
         return;
     };
     match cut {
         false => println!("✗ {name}: line {line} is no step of the model{inserted}"),
-        true => println!("! {name}: no run was found in time; none so far goes past line {line}"),
+        true => println!("! {name}: a run of the model before line {line}, undecided from there"),
     }
     let first = followed.steps.len().saturating_sub(SHOWN);
     for LoggedStep { line, step } in &followed.steps[first..] {
         let lane = step.lane.and_then(|lane| lanes.get(lane));
         let lane = lane.map(|lane| format!("{lane}: ")).unwrap_or_default();
         let line = if *line == 0 { "+".to_owned() } else { line.to_string() };
-        println!("{}", fold(&format!("{line:>8}  {lane}{}", step.title()), 12));
+        println!("{}", fold(&format!("{line:>8}  {lane}{}", shortened(&step.title())), 12));
         let changes: Vec<_> = step.changed.iter().map(ToString::to_string).collect();
         if !changes.is_empty() {
-            println!("{}", fold(&format!("            {}", changes.join(", ")), 14));
+            println!("{}", fold(&format!("            {}", shortened(&changes.join(", "))), 14));
         }
     }
     println!("{}", fold(&format!("{line:>8}  {action}"), 12));
-    println!("{}", fold(&format!("          ✗ {why}"), 12));
+    let mark = if *cut { '!' } else { '✗' };
+    println!("{}", fold(&format!("          {mark} {why}"), 12));
+    if let Some(bounds) = bounds {
+        let text = format!("          with {bounds}; the first line can set others");
+        println!("{}", fold(&text, 12));
+    }
 }
 
-fn document(path: &Path, lines: usize, followed: &Followed) -> Value {
-    let steps = followed.steps.iter();
-    let steps = steps.map(|LoggedStep { line, step }| json!({ "line": line, "step": step }));
+fn document(path: &Path, Checked { lines, bounds, followed, .. }: Checked) -> Value {
     let refusal = followed.refusal.as_ref();
-    json!({
-        "file": path,
-        "verdict": match verdict(followed) {
+    let mut document = json!({
+        "file": path.to_string_lossy(),
+        "format": if bounds.is_some() { "actions" } else { "etcd-io/raft" },
+        "verdict": match verdict(&followed) {
             Exit::Holds => "holds",
             Exit::Violated => "violated",
             _ => "truncated",
@@ -118,6 +148,11 @@ fn document(path: &Path, lines: usize, followed: &Followed) -> Value {
         "lines": lines,
         "inserted": followed.inserted,
         "refused": refusal.map(|refusal| json!({ "line": refusal.line, "why": refusal.why })),
-        "steps": steps.collect::<Vec<_>>(),
-    })
+    });
+    // States may be large, and `json!` copies them.
+    drop(followed.before);
+    let steps = followed.steps.into_iter();
+    document["steps"] =
+        steps.map(|LoggedStep { line, step }| json!({ "line": line, "step": step })).collect();
+    document
 }

@@ -9,14 +9,14 @@ use super::args::ReplayArgs;
 use super::exit::Exit;
 use super::interrupt::end_without_verdict;
 use super::{say, select};
-use crate::report::{Replayed, TraceError, TraceFile, fold, render};
+use crate::report::{Replayed, TraceError, TraceFile, escaped, fold, render, shortened};
 
 /// Runs a trace again. The exit code is the recorded verdict's if the trace ends as recorded.
 pub(super) fn run(args: &ReplayArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     end_without_verdict(interrupt, "interrupted: the trace was not replayed to its end");
     let file = TraceFile::read(&args.file).map_err(|why| why.to_string())?;
-    let target = select::one(&file.target, |_| true)
-        .map_err(|why| format!("{}: {why}", args.file.display()))?;
+    let about = |why: &str| escaped(&format!("{}: {why}", args.file.display()));
+    let target = select::one(&file.target, |_| true).map_err(|why| about(&why))?;
     let ended = target.replay(&file).and_then(|replayed| match replayed.verdict {
         verdict if verdict == file.verdict => Ok(replayed),
         verdict => Err(TraceError::NoLongerApplies(format!(
@@ -29,12 +29,13 @@ pub(super) fn run(args: &ReplayArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit
             show(args, &file, &replayed);
             Ok(replayed.verdict.into())
         }
-        Err(TraceError::Unreadable(why)) => Err(format!("{}: {why}", args.file.display())),
+        Err(TraceError::Unreadable(why)) => Err(about(&why)),
         Err(TraceError::NoLongerApplies(why)) => {
             if args.json {
-                println!("{}", json!({ "schema": 2, "target": file.target, "stale": why }));
+                let result = json!({ "schema": 2, "target": file.target, "stale": why });
+                println!("{}", escaped(&result.to_string()));
             }
-            say(&format!("{}: the trace no longer applies: {why}", args.file.display()));
+            say(&about(&format!("the trace no longer applies: {}", shortened(&why))));
             Ok(Exit::Stale)
         }
     }
@@ -47,14 +48,14 @@ fn show(args: &ReplayArgs, file: &TraceFile, replayed: &Replayed) {
             "schema": 2, "target": file.target, "property": file.property, "verdict": verdict,
             "steps": trace.len(), "why": why, "trace": trace,
         });
-        println!("{result}");
+        println!("{}", escaped(&result.to_string()));
         return;
     }
     let bug = file.bug.as_ref().map(|slug| format!(" · bug {slug}")).unwrap_or_default();
     println!("{}{bug} · {}", file.target, trace.extent());
     print!("{}", render(trace, "◀"));
     if let Some(why) = why {
-        println!("{}", fold(&format!("  {why}"), 4));
+        println!("{}", fold(&format!("  {}", escaped(why)), 4));
     }
-    println!("replayed: {} is {verdict}, as recorded", file.property);
+    println!("replayed: {} is {verdict}, as recorded", escaped(&file.property));
 }

@@ -1,1 +1,145 @@
 //! Logs, traces and lists of hosts, as other programs and editors write them.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use bisim_proofs::checker::Hosts;
+use serde_json::Value;
+
+use super::{bisim, exit, folder, is_refused, stderr, stdout};
+
+fn fixture(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/logs").join(name)
+}
+
+/// A text as editors and shells save it.
+fn saved(text: &str) -> [Vec<u8>; 6] {
+    let marked = format!("\u{feff}{text}");
+    [
+        text.replace('\n', "\r\n").into(),
+        text.replace('\n', "\r").into(),
+        format!("\n{}", text.replace('\n', " \n\t\n")).into(),
+        marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        marked.into(),
+    ]
+}
+
+#[test]
+fn each_log_gets_its_verdict() {
+    for (name, code, says) in [
+        ("batch", 0, "10 lines"),
+        ("bom", 0, "1 line"),
+        ("escape", 2, r"\u001b[32mCandidate"),
+        ("extra-field", 0, "1 line"),
+        ("leader-commit", 0, "16 lines"),
+        ("term", 4, "there is no larger term"),
+        ("times", 0, "1 line"),
+        ("two-heads", 0, "8 lines"),
+        ("value", 1, "line 10: the model's parameters leave no room"),
+    ] {
+        let output = bisim(&fixture("inputs"), &format!("conform raft --log raft-{name}.jsonl"));
+        let said = stdout(&output) + &stderr(&output);
+        assert!(exit(&output) == code && said.contains(says), "{name}: {said}");
+    }
+}
+
+/// All states of this log together take 1.8 GB.
+#[test]
+#[cfg(target_os = "linux")]
+fn a_long_log_takes_little_memory() {
+    let folder = folder("files-long");
+    let log = fs::read_to_string(fixture("inputs/raft-batch.jsonl")).unwrap();
+    let requests = "{\"action\":{\"ClientRequest\":{\"i\":0,\"v\":0}}}\n".repeat(30_000);
+    fs::write(folder.join("log"), log + &requests).unwrap();
+    let script = "ulimit -d 400000 && exec \"$0\" conform raft --log log";
+    let mut shell = std::process::Command::new("sh");
+    shell.args(["-c", script, env!("CARGO_BIN_EXE_bisim")]).current_dir(folder);
+    let output = shell.output().unwrap();
+    assert!(stdout(&output).ends_with("30,010 lines\n"), "{}", stderr(&output));
+}
+
+#[test]
+fn logs_and_traces_are_read_however_they_were_saved() {
+    let folder = folder("files-saved");
+    for (name, args, code) in [
+        ("raft-rs.jsonl", "conform raft --log file", 0),
+        ("etcd-5.ndjson", "conform raft --log file", 0),
+        ("traces/2-raft-model.json", "replay file", 2),
+    ] {
+        let run = |bytes: Vec<u8>| {
+            fs::write(folder.join("file"), bytes).unwrap();
+            let output = bisim(&folder, args);
+            assert_eq!(exit(&output), code, "{name}: {}", stderr(&output));
+            stdout(&output)
+        };
+        let text = fs::read_to_string(fixture(name)).unwrap();
+        let extra = format!("\n{text}").replace("\n{", "\n{\"time\": 1, \"span\": {},");
+        let clean = run(text.clone().into());
+        for bytes in saved(&text).into_iter().chain([extra.into()]) {
+            assert_eq!(run(bytes), clean, "{name}");
+        }
+    }
+}
+
+#[test]
+fn hosts_are_read_however_they_were_saved() {
+    let folder = folder("files-hosts");
+    let path = folder.join("hosts");
+    for bytes in saved("127.0.0.1:1\n# the other\n[::1]:2 # of two\n") {
+        fs::write(&path, bytes).unwrap();
+        assert_eq!(Hosts::read(&path).unwrap(), ["127.0.0.1:1", "[::1]:2"]);
+    }
+    for (text, says) in [
+        ("\n", "hosts: the file has no address"),
+        ("127.0.0.1", "line 1: `127.0.0.1` is no address"),
+        ("\u{1b}[2J:0", r"`\u001b[2J:0` is no address"),
+        ("127.0.0.1:0 slots=2", "line 1: `slots=2` follows the address"),
+        ("127.0.0.1:0\n\n127.0.0.1:0", "line 3: 127.0.0.1:0 is also on line 1"),
+    ] {
+        fs::write(&path, text).unwrap();
+        is_refused(&folder, "check paxos --safety --hosts hosts --process 9", says);
+    }
+}
+
+#[test]
+fn control_characters_of_a_file_are_escaped() {
+    let folder = folder("files-escaped");
+    let trace = fs::read_to_string(fixture("traces/2-raft-model.json")).unwrap();
+    let traces = ["/target", "/system", "/bug", "/property", "/verdict", "/steps/0", "/last/ghost"];
+    let traces = traces.map(|field| {
+        let mut trace: Value = trace.parse().unwrap();
+        *trace.pointer_mut(field).unwrap() = "@".into();
+        ("replay", trace.to_string())
+    });
+    let logs = [
+        r#"{"action":"@"}"#,
+        r#"{"action":{"Timeout":{"i":0,"@":1}}}"#,
+        r#"{"action":{"Timeout":{"i":0}},"state":{"@":1}}"#,
+        r#"{"action":{"Timeout":{"i":0}},"state":{"servers":{"@":1}}}"#,
+        "{\"set\":{\"@\":1}}\n{\"action\":1}",
+        "{\"set\":{\"servers\":\"@\"}}\n{\"action\":1}",
+        "{\"insert\":[\"@\"]}\n{\"action\":1}",
+        r#"{"name":"@","nid":"1"}"#,
+    ];
+    let logs = logs.map(|log| ("conform raft --log", log.to_owned()));
+    for (command, text) in traces.into_iter().chain(logs) {
+        fs::write(folder.join("file"), text.replace('@', r"\u001b\u009b\r")).unwrap();
+        for json in ["", "--json"] {
+            let output = bisim(&folder, &format!("{command} file {json}"));
+            let said = (stdout(&output) + &stderr(&output)).replace('\n', "");
+            assert!(said.contains(r"\u009b") && !said.contains(char::is_control), "{said:?}");
+        }
+    }
+}
+
+#[test]
+fn a_printed_trace_leaves_out_extensions_that_are_off() {
+    let replay =
+        |json| stdout(&bisim(&fixture("traces"), &format!("replay 2-raft-model.json {json}")));
+    let (text, json) = (replay(""), replay("--json"));
+    assert!(text.contains("commit_index=0"), "{text}");
+    for field in ["synced", "snapshot", "ghost", "mlog"] {
+        assert!(!text.contains(field) && json.contains(field), "{field}: {text}");
+    }
+}

@@ -1,5 +1,9 @@
 //! Logs of other programs, held against the models.
 
+mod damaged;
+mod etcd;
+mod limits;
+
 use std::sync::atomic::AtomicBool;
 
 use bisim_models::common::{Model as _, Params, Preset};
@@ -83,6 +87,20 @@ fn raft_rs_sends_entries_that_are_known_to_be_there() {
 }
 
 #[test]
+fn a_refusal_names_the_nearest_message_and_its_differences() {
+    let why = refusal("raft", &changed(110, "\"mmatch_index\":3", "\"mmatch_index\":4")).why;
+    assert!(why.contains("the nearest is Receive(m=AppendEntriesResponse("), "{why}");
+    assert!(why.ends_with("): mmatch_index is 4 in the log, and 3 in flight"), "{why}");
+}
+
+#[test]
+fn a_request_cannot_carry_a_commit_index_that_its_leader_lacks() {
+    let log = include_str!("inputs/raft-leader-commit.jsonl");
+    let why = refusal("raft", &log.replace("commit_index\": 2", "commit_index\": 3")).why;
+    assert!(why.ends_with("mcommit_index is 3 in the log, and 1 in flight"), "{why}");
+}
+
+#[test]
 fn steps_that_a_log_leaves_out_are_inserted() {
     let lines = RAFT_RS.lines().filter(|line| !line.contains("AdvanceCommitIndex"));
     let log = lines.collect::<Vec<_>>().join("\n");
@@ -158,7 +176,11 @@ fn a_line_that_is_wrong_is_named() {
     for (text, says) in [
         ("", "there is no step in the log"),
         ("{\"action\"", "line 1 is cut off"),
-        ("{\"step\": 1}", "line 1: unknown field `step`"),
+        ("{\"step\": 1}", "line 1: missing field `action`"),
+        (r#"{"action": 1, "stat": {}}"#, "line 1: unknown field `stat`: did you mean `state`?"),
+        ("{\"set\": {\"n\": 1}}\r{\"set\": {\"n\": 2}}", "line 2: n is 1 already"),
+        ("{\"action\": 1}\r\n\r\n{\"set\": {}}", "line 3: write `set` and `insert` on a line"),
+        ("[{\"action\": 1}]", "line 1 is no JSON object"),
         ("{\"set\": {}}\n{\"state\": 1}", "line 2: missing field `action`"),
         ("{\"set\": {}, \"inserts\": []}\n", "line 1: unknown field `inserts`"),
     ] {

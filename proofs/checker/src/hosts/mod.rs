@@ -6,6 +6,7 @@
 //! ends all others: the states that it owned are lost.
 
 mod congestion;
+mod file;
 mod line;
 mod meet;
 

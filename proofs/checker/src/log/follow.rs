@@ -4,20 +4,29 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use bisim_models::common::Model as _;
+use bisim_models::common::{Disabled, Limit, Model as _};
 use serde_json::Value;
 
-use super::{Line, Log, Steps};
-use crate::report::{TraceStep, brief, changes, to_value};
+use super::compare::{Differs, compare};
+use super::explain::{last_steps, nearest_message};
+use super::places::{Edge, Places};
+use super::{Line, Log, Reader, Steps};
+use crate::report::{TraceStep, brief, escaped, shortened, to_value};
 use crate::{Instance, Untyped, UntypedAction, fingerprint};
 
-/// The steps that are inserted at most while the reader looks for an explanation.
+/// The inserted steps that the search tries without getting to a new line.
 const MOST_INSERTED: usize = 100_000;
+
+/// The places that the search keeps, besides a few for each line.
+const MOST_PLACES: usize = 1_000_000;
+
+/// The steps that one line stands for at most.
+const MOST_TIMES: u32 = 1_000_000;
 
 /// The result of following a log.
 #[derive(Clone, Debug)]
 pub struct Followed {
-    /// The last steps, as many as were asked for.
+    /// The last steps, as many as were asked for; fewer if their states are very large.
     pub steps: Vec<LoggedStep>,
     /// The state before them.
     pub before: Value,
@@ -45,17 +54,45 @@ pub struct Refusal {
     pub action: String,
     /// The guard that is false, or the difference between the states.
     pub why: String,
-    /// True if the search was ended before it had tried everything.
+    /// True if the search was ended before it had tried everything, or the log has passed a limit
+    /// of the model. The log is then undecided.
     pub cut: bool,
 }
 
-/// A state that the model can be in before a line.
-struct Place {
-    line: usize,
-    state: Untyped,
-    /// The place before, and the action that leads here.
-    from: Option<(usize, UntypedAction)>,
-    inserted: bool,
+/// A line, in little memory.
+struct Logged {
+    number: usize,
+    action: UntypedAction,
+    times: Option<u32>,
+    /// JSON as text, which is many times smaller than its tree.
+    state: Option<Box<str>>,
+}
+
+impl Logged {
+    fn new(line: &Line, steps: &dyn Steps) -> Result<Self, String> {
+        let Line { number, times, .. } = *line;
+        let action = steps.action(&line.action).map_err(|why| format!("line {number}: {why}"))?;
+        let state = (!line.state.is_null()).then(|| line.state.to_string().into());
+        Ok(Self { number, action, times, state })
+    }
+
+    fn state(&self) -> Option<Value> {
+        Some(self.state.as_ref()?.parse().expect("the text was written from JSON"))
+    }
+}
+
+/// The reason why a line is no step from some place.
+enum Failure {
+    /// A guard is false in this state.
+    Guard(Disabled, Untyped),
+    /// The step leads to this state, and the line reports another one.
+    State(Untyped),
+    /// The parameters leave no room for the step.
+    Parameter(Disabled),
+    /// The model or the search has reached a fixed limit.
+    Undecided(String),
+    /// The line reports something that no state has.
+    Malformed(String),
 }
 
 /// The next thing to do with a place: to take the line's step, or one that the log leaves out.
@@ -68,218 +105,237 @@ enum Next {
 struct Search<'l> {
     model: &'l Instance,
     steps: &'l dyn Steps,
-    lines: Vec<(&'l Line, UntypedAction)>,
+    lines: &'l [Logged],
+    interrupt: &'l AtomicBool,
     /// The classes of the actions that may be inserted.
     insert: Vec<usize>,
-    places: Vec<Place>,
+    places: Places<'l>,
+    /// The most lines that a run has followed.
+    reached: usize,
+    /// The steps that were inserted since `reached` grew.
+    inserted: usize,
     seen: HashSet<(usize, u64)>,
     /// The latest line first; there, the fewest inserted steps first.
     queue: BinaryHeap<(usize, Reverse<usize>, Next, Reverse<usize>)>,
-    /// A field that a log tells of and no state has.
-    unknown: Option<String>,
 }
 
 impl Instance {
     /// Looks for a run of the model that the log tells. Keeps so many of its last steps.
     ///
     /// # Errors
-    /// The first line whose action or field the model does not have.
+    /// The first line whose action or field the model does not have, or for which its parameters
+    /// leave no room.
     pub fn follow(
         &self,
         log: &Log,
         kept: usize,
         interrupt: &AtomicBool,
     ) -> Result<Followed, String> {
-        let Some(steps) = self.steps.as_deref() else {
-            return Err("this model does not read its actions back".to_owned());
-        };
-        let lines = log.lines.iter().map(|line| {
-            let action = steps.action(&line.action);
-            let action = action.map_err(|why| format!("line {}: {why}", line.number))?;
-            Ok((line, action))
-        });
-        let lines = lines.collect::<Result<Vec<_>, String>>()?;
+        let mut lines = log.lines.iter().cloned().map(Ok);
+        self.follow_lines(&log.insert, &mut lines, kept, interrupt).map_err(|why| escaped(&why))
+    }
+
+    /// Does the same as [`follow`](Self::follow) for a log that is parsed line by line.
+    ///
+    /// # Errors
+    /// Those of [`follow`](Self::follow) and of [`Log::parse`].
+    pub fn follow_reader(
+        &self,
+        log: &Reader<'_>,
+        kept: usize,
+        interrupt: &AtomicBool,
+    ) -> Result<Followed, String> {
+        self.follow_lines(&log.insert, &mut log.lines(), kept, interrupt)
+            .map_err(|why| escaped(&why))
+    }
+
+    fn follow_lines(
+        &self,
+        insert: &[String],
+        log: &mut dyn Iterator<Item = Result<Line, String>>,
+        kept: usize,
+        interrupt: &AtomicBool,
+    ) -> Result<Followed, String> {
+        let steps = self.steps.as_deref().ok_or("this model does not read its actions back")?;
         let names = &self.prepared().classes.names;
-        let insert = log.insert.iter().map(|name| {
+        let insert = insert.iter().map(|name| {
             let class = names.iter().position(|known| known == name);
             class.ok_or_else(|| format!("insert {name}: the actions are {}", names.join(", ")))
         });
         let insert = insert.collect::<Result<Vec<_>, String>>()?;
-        let (places, seen, queue, unknown) = Default::default();
-        let search = Search { model: self, steps, lines, insert, places, seen, queue, unknown };
-        search.run(kept, interrupt)
+        let (mut lines, mut out_of_range) = (Vec::new(), None);
+        for line in log {
+            match Logged::new(&line?, steps) {
+                Ok(line) => lines.push(line),
+                // The lines before it still get their verdict.
+                Err(why) if why.contains(": invalid value: integer") => out_of_range = Some(why),
+                Err(why) => return Err(why),
+            }
+            if out_of_range.is_some() || interrupt.load(Ordering::Relaxed) {
+                break;
+            }
+        }
+        let places = Places::new(steps, self.prepared().model.init_states());
+        let queue = (0..places.all.len()).map(|at| (0, Reverse(0), Next::Take, Reverse(at)));
+        let (queue, lines) = (queue.collect(), &lines[..]);
+        let (reached, inserted, seen) = Default::default();
+        let mut search = Search {
+            model: self,
+            steps,
+            lines,
+            interrupt,
+            insert,
+            places,
+            reached,
+            inserted,
+            seen,
+            queue,
+        };
+        let (at, failure) = search.run();
+        let refusal = failure.map(|failure| search.refusal(at, failure)).transpose()?;
+        if let (None, Some(why)) = (&refusal, out_of_range) {
+            return Err(format!("{why}: the model has no such number; the lines before it fit"));
+        }
+        let followed = last_steps(self, &mut search.places, at, kept, &|line| lines[line].number);
+        Ok(Followed { refusal, ..followed })
     }
 }
 
 impl Search<'_> {
-    fn run(mut self, kept: usize, interrupt: &AtomicBool) -> Result<Followed, String> {
-        for state in self.model.prepared().model.init_states() {
-            self.add(Place { line: 0, state, from: None, inserted: false }, 0);
-        }
-        let mut inserted = 0;
-        let mut farthest: Option<(usize, usize, String)> = None;
-        while let Some((line, Reverse(row), next, Reverse(at))) = self.queue.pop() {
+    /// Returns the end of the longest run, and the reason if the log goes on from there.
+    fn run(&mut self) -> (usize, Option<Failure>) {
+        let mut farthest: Option<((usize, bool), usize, Failure)> = None;
+        while let Some(&(line, Reverse(row), next, Reverse(at))) = self.queue.peek() {
             if line == self.lines.len() {
-                return Ok(self.end(at, None, kept));
+                return (at, None);
             }
-            if inserted > MOST_INSERTED || interrupt.load(Ordering::Relaxed) {
-                self.queue.push((line, Reverse(row), next, Reverse(at)));
+            let is_spent = self.inserted > MOST_INSERTED
+                || self.places.all.len() > MOST_PLACES + 4 * self.lines.len();
+            if is_spent || self.interrupt.load(Ordering::Relaxed) {
+                if farthest.as_ref().is_none_or(|((farthest, _), ..)| *farthest < line) {
+                    return (at, Some(Failure::Undecided("the search was ended".to_owned())));
+                }
                 break;
             }
+            self.queue.pop();
             if next == Next::Insert {
-                inserted += self.insert_after(at, row);
+                self.insert_after(at, row);
                 continue;
             }
-            if let Err(why) = self.take(at)
-                && farthest.as_ref().is_none_or(|(farthest, ..)| *farthest < line)
-            {
-                farthest = Some((line, at, why));
-            }
-            if let Some(why) = self.unknown {
-                return Err(why);
+            match self.take(at) {
+                Ok(()) => {}
+                Err(failure @ Failure::Malformed(_)) => return (at, Some(failure)),
+                Err(failure) => {
+                    // A line is no violation if one run stops there only because of a limit.
+                    let rank = (line, !matches!(failure, Failure::Guard(..) | Failure::State(_)));
+                    if farthest.as_ref().is_none_or(|(farthest, ..)| *farthest < rank) {
+                        farthest = Some((rank, at, failure));
+                    }
+                }
             }
             if !self.insert.is_empty() {
                 self.queue.push((line, Reverse(row + 1), Next::Insert, Reverse(at)));
             }
         }
-        let (line, at, why) = farthest.unwrap_or((0, 0, "the search was ended".to_owned()));
-        let (line, _) = &self.lines[line];
-        let (action, cut) = (brief(&line.action), !self.queue.is_empty());
-        Ok(self.end(at, Some(Refusal { line: line.number, action, why, cut }), kept))
+        let (_, at, failure) = farthest.expect("a run that does not reach the end has failed");
+        (at, Some(failure))
     }
 
     /// Adds a place unless it is known. Returns whether it is new.
-    fn add(&mut self, place: Place, row: usize) -> bool {
-        let is_new =
-            self.insert.is_empty() || self.seen.insert((place.line, fingerprint(&place.state)));
-        if is_new {
-            self.queue.push((place.line, Reverse(row), Next::Take, Reverse(self.places.len())));
-            self.places.push(place);
+    fn add(&mut self, line: usize, edge: Edge, state: Untyped, row: usize) -> bool {
+        // The first place of a line needs no fingerprint until the search comes back to it.
+        if line > self.reached {
+            (self.reached, self.inserted) = (line, 0);
+        } else if !self.seen.insert((line, fingerprint(&state))) {
+            return false;
         }
-        is_new
+        let at = self.places.add(line, edge, state);
+        self.queue.push((line, Reverse(row), Next::Take, Reverse(at)));
+        true
     }
 
     /// Takes the steps of a line.
-    fn take(&mut self, at: usize) -> Result<(), String> {
-        let Place { line: number, ref state, .. } = self.places[at];
-        let (line, action) = &self.lines[number];
-        let mut taken = vec![state.clone()];
-        loop {
-            let before = taken.last().expect("there is a first state");
-            let next = self.steps.step(before, action).map_err(|why| why.to_string())?;
-            let goes_on = match line.times {
-                Some(times) => taken.len() < times as usize,
-                None => self.steps.goes_on(before, action, &next),
+    fn take(&mut self, from: usize) -> Result<(), Failure> {
+        let (index, mut state) = (self.places.all[from].line, self.places.state(from));
+        let line = &self.lines[index];
+        let action = self.steps.translated(&state, &line.action);
+        let (mut times, mut goes_on) = (0, true);
+        while goes_on {
+            if times == MOST_TIMES || self.interrupt.load(Ordering::Relaxed) {
+                let why = format!("the search was ended after {times} steps of this line");
+                return Err(Failure::Undecided(why));
+            }
+            let next = self.step(&state, &action)?;
+            times += 1;
+            goes_on = match line.times {
+                // A step that changes nothing can be repeated any number of times.
+                Some(all) => times < all && !self.steps.are_equal(&state, &next),
+                None => self.steps.goes_on(&state, &action, &next),
             };
-            taken.push(next);
-            if !goes_on {
-                break;
+            state = next;
+        }
+        if let Some(logged) = line.state() {
+            match compare("", &logged, &self.steps.projected(&state, &logged)) {
+                Ok(()) => {}
+                Err(Differs { why, unknown: true }) => return Err(Failure::Malformed(why)),
+                Err(_) => return Err(Failure::State(state)),
             }
         }
-        let last = taken.last().expect("there is a first state");
-        let compared = match &line.state {
-            Value::Null => Ok(()),
-            told => compare("", told, &to_value(last)),
-        };
-        if let Err(Differs { why, unknown }) = compared {
-            self.unknown = unknown.then(|| format!("line {}: {why}", line.number));
-            return Err(why);
-        }
-        let (action, steps) = (action.clone(), taken.len() - 1);
-        let mut from = at;
-        for (step, state) in (1..).zip(taken.into_iter().skip(1)) {
-            let place =
-                Place { line: number, state, from: Some((from, action.clone())), inserted: false };
-            from = self.places.len();
-            if step == steps {
-                self.add(Place { line: number + 1, ..place }, 0);
-            } else {
-                self.places.push(place);
-            }
-        }
+        self.add(index + 1, Edge { from, action, times }, state, 0);
         Ok(())
     }
 
-    /// Takes each step that the log may leave out. Returns how many are new.
-    fn insert_after(&mut self, at: usize, row: usize) -> usize {
-        let Place { line, ref state, .. } = self.places[at];
-        let (state, model) = (state.clone(), &self.model.prepared().model);
+    fn step(&self, state: &Untyped, action: &UntypedAction) -> Result<Untyped, Failure> {
+        self.steps.step(state, action).map_err(|guard| match guard.limit() {
+            Some(Limit::Range) => Failure::Undecided(format!("a limit of the model: {guard}")),
+            None => Failure::Guard(guard, state.clone()),
+            Some(_) => Failure::Parameter(guard),
+        })
+    }
+
+    /// Takes each step that the log may leave out.
+    fn insert_after(&mut self, from: usize, row: usize) {
+        let (line, state) = (self.places.all[from].line, self.places.state(from));
         let mut offered = Vec::new();
-        model.actions(&state, &mut offered);
+        self.model.prepared().model.actions(&state, &mut offered);
         offered.retain(|action| self.insert.contains(&action.class()));
-        let mut new = 0;
+        if row == 1 {
+            self.seen.insert((line, fingerprint(&state)));
+        }
         for action in offered {
-            if let Some(next) = model.next_state(&state, action.clone()) {
-                let from = Some((at, action));
-                new +=
-                    usize::from(self.add(Place { line, state: next, from, inserted: true }, row));
+            let Ok(next) = self.steps.step(&state, &action) else { continue };
+            if self.steps.are_equal(&state, &next) {
+                continue;
             }
+            let is_new = self.add(line, Edge { from, action, times: 1 }, next, row);
+            self.inserted += usize::from(is_new);
         }
-        new
     }
 
-    /// The last steps that lead to a place.
-    fn end(&self, mut at: usize, refusal: Option<Refusal>, kept: usize) -> Followed {
-        let (mut steps, mut inserted) = (Vec::new(), 0);
-        let mut before = to_value(&self.places[at].state);
-        while let Some((from, action)) = &self.places[at].from {
-            let place = &self.places[at];
-            inserted += usize::from(place.inserted);
-            if steps.len() < kept {
-                let state = std::mem::replace(&mut before, to_value(&self.places[*from].state));
-                let step = TraceStep {
-                    action: to_value(action),
-                    lane: self.model.lane_of(action),
-                    changed: changes(&before, &state),
-                    state,
-                };
-                let (line, _) = &self.lines[self.places[*from].line];
-                steps.push(LoggedStep { line: if place.inserted { 0 } else { line.number }, step });
+    /// Puts a failure into words.
+    fn refusal(&self, at: usize, failure: Failure) -> Result<Refusal, String> {
+        let line = &self.lines[self.places.all[at].line];
+        let (number, action) = (line.number, shortened(&brief(&to_value(&line.action))));
+        let cut = !self.queue.is_empty() || matches!(failure, Failure::Undecided(_));
+        let why = match failure {
+            Failure::Guard(guard, state) => {
+                let logged = self.steps.translated(&state, &line.action);
+                let nearest = nearest_message(self.model, guard, &state, &logged);
+                nearest.map_or_else(|| guard.to_string(), |nearest| format!("{guard}; {nearest}"))
             }
-            at = *from;
-        }
-        steps.reverse();
-        Followed { steps, before, inserted, refusal }
-    }
-}
-
-/// A difference between what a log tells of a state and the model's state.
-struct Differs {
-    why: String,
-    /// True if the model has no such field in any state.
-    unknown: bool,
-}
-
-/// Compares what a log tells of a state with the model's state. An object tells some of the fields,
-/// or some of the items of a list by their places.
-fn compare(path: &str, told: &Value, state: &Value) -> Result<(), Differs> {
-    let join = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
-    match (told, state) {
-        (Value::Object(told), Value::Object(fields)) => told.iter().try_for_each(|(key, told)| {
-            let Some(field) = fields.get(key) else {
-                let names: Vec<_> = fields.keys().map(String::as_str).collect();
-                let why = format!("the model has no {}: it has {}", join(key), names.join(", "));
-                // An object with one field is a variant: another state may have another one.
-                return Err(Differs { why, unknown: fields.len() > 1 });
-            };
-            compare(&join(key), told, field)
-        }),
-        (Value::Object(told), Value::Array(items)) => told.iter().try_for_each(|(key, told)| {
-            let item = key.parse().ok().and_then(|place: usize| items.get(place));
-            let why = || format!("the model has {} in {path}, and no {key}", items.len());
-            compare(&join(key), told, item.ok_or_else(|| Differs { why: why(), unknown: false })?)
-        }),
-        (Value::Array(told), Value::Array(items)) if told.len() == items.len() => {
-            let mut items = (0_usize..).zip(told.iter().zip(items));
-            items.try_for_each(|(place, (told, item))| {
-                compare(&join(&place.to_string()), told, item)
-            })
-        }
-        _ if told == state => Ok(()),
-        _ => {
-            let (told, state) = (brief(told), brief(state));
-            let why = format!("{path} is {told} in the log, and {state} in the model");
-            Err(Differs { why, unknown: false })
-        }
+            Failure::State(state) => {
+                let compared = compare("", &line.state().unwrap_or_default(), &to_value(&state));
+                compared.err().map(|differs| differs.why).unwrap_or_default()
+            }
+            Failure::Undecided(why) => why,
+            Failure::Malformed(why) => return Err(format!("line {number}: {why}")),
+            Failure::Parameter(guard) => {
+                return Err(format!(
+                    "line {number}: the model's parameters leave no room for {action}: {guard}; \
+                     change them in a first line {{\"set\": {{NAME: VALUE}}}} (see `bisim list`)"
+                ));
+            }
+        };
+        Ok(Refusal { line: number, action, why: escaped(&why), cut })
     }
 }

@@ -1,9 +1,13 @@
 #![doc = include_str!("README.md")]
 
+mod compare;
+mod explain;
 mod follow;
+mod places;
+mod project;
 mod read;
 mod steps;
 
 pub use follow::{Followed, LoggedStep, Refusal};
-pub use read::{Line, Log};
+pub use read::{Line, Log, Reader};
 pub(crate) use steps::Steps;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
-use crate::report::brief;
+use crate::report::{brief, escaped, json_line, numbered_lines};
 
 /// The steps that another program has taken, in the words of a model.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -20,7 +20,6 @@ pub struct Log {
 
 /// A line of a log.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct Line {
     /// The number of the line, from 1.
     #[serde(skip)]
@@ -39,9 +38,8 @@ pub struct Line {
     pub note: Option<String>,
 }
 
-/// The first line, if it is no step.
+/// A line before the first step.
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 struct Head {
     #[serde(default)]
     set: BTreeMap<String, Value>,
@@ -55,32 +53,90 @@ impl Log {
     /// # Errors
     /// The first line that is wrong, and why.
     pub fn parse(text: &str) -> Result<Self, String> {
-        let mut log = Self::default();
-        for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty()) {
-            let wrong = |why: serde_json::Error| {
-                if why.is_eof() {
-                    return format!(
-                        "line {number} is cut off: without it, the others can be judged"
-                    );
-                }
-                let why = why.to_string();
-                let why = why.split(" at line 1").next().unwrap_or_default();
-                format!("line {number}: {why}")
-            };
-            let value: Value = serde_json::from_str(line).map_err(wrong)?;
-            if log.lines.is_empty() && (value.get("set").is_some() || value.get("insert").is_some())
-            {
-                let Head { set, insert } = serde_json::from_value(value).map_err(wrong)?;
-                let words = set.iter().map(|(name, value)| format!("{name}={}", brief(value)));
-                (log.set, log.insert) = (words.collect(), insert);
-                continue;
+        let reader = Reader::new(text)?;
+        let lines = reader.lines().collect::<Result<_, _>>()?;
+        Ok(Self { set: reader.set, insert: reader.insert, lines })
+    }
+}
+
+/// A log that is parsed line by line. It takes much less memory than a [`Log`].
+#[derive(Clone, Debug)]
+pub struct Reader<'t> {
+    /// The parameters of the model that the log sets, each as `NAME=VALUE`.
+    pub set: Vec<String>,
+    /// The names of the actions that the log leaves out.
+    pub insert: Vec<String>,
+    text: &'t str,
+    /// The number of lines before the first step.
+    heads: usize,
+}
+
+impl<'t> Reader<'t> {
+    /// Reads the lines before the first step.
+    ///
+    /// # Errors
+    /// When one of them is wrong, or there is no step.
+    pub fn new(text: &'t str) -> Result<Self, String> {
+        let (mut set, mut insert) = (BTreeMap::new(), Vec::new());
+        for (heads, (number, line)) in numbered_lines(text).enumerate() {
+            let fields = fields(number, line)?;
+            if fields.contains_key("action") || !is_head(&fields) {
+                let set = set.iter().map(|(name, value)| format!("{name}={value}")).collect();
+                return Ok(Self { set, insert, text, heads });
             }
-            let line: Line = serde_json::from_value(value).map_err(wrong)?;
-            log.lines.push(Line { number, ..line });
+            let head: Head = json_line(number, line)?;
+            insert.extend(head.insert);
+            for (name, value) in head.set {
+                let (name, new) = (escaped(&name), brief(&value));
+                if let Some(old) = set.insert(name.clone(), new.clone()).filter(|old| *old != new) {
+                    return Err(format!("line {number}: {name} is {old} already: set it once"));
+                }
+            }
         }
-        match log.lines.is_empty() {
-            true => Err("there is no step in the log".to_owned()),
-            false => Ok(log),
+        Err("there is no step in the log".to_owned())
+    }
+
+    /// Returns the number of steps.
+    pub fn steps(&self) -> usize {
+        numbered_lines(self.text).count() - self.heads
+    }
+
+    /// Parses the steps.
+    pub fn lines(&self) -> impl Iterator<Item = Result<Line, String>> {
+        numbered_lines(self.text).skip(self.heads).map(|(number, line)| {
+            let fields = fields(number, line)?;
+            if is_head(&fields) {
+                return Err(format!(
+                    "line {number}: write `set` and `insert` on a line before the first step"
+                ));
+            }
+            let line = Line::deserialize(fields).map_err(|why| format!("line {number}: {why}"))?;
+            Ok(Line { number, ..line })
+        })
+    }
+}
+
+fn is_head(fields: &Map<String, Value>) -> bool {
+    fields.contains_key("set") || fields.contains_key("insert")
+}
+
+/// Parses the fields of a line. A logger may add its own, but a misspelt field is an error: to
+/// ignore it would leave a part of the log unchecked.
+fn fields(number: usize, line: &str) -> Result<Map<String, Value>, String> {
+    let fields: Map<String, Value> = json_line(number, line)?;
+    for (name, value) in &fields {
+        let known: &[&str] = match value {
+            Value::Object(_) => &["state", "set"],
+            Value::Array(_) => &["insert"],
+            _ => &[],
+        };
+        let mut missing = known.iter().filter(|known| !fields.contains_key(**known));
+        if let Some(meant) =
+            missing.find(|known| strsim::osa_distance(&name.to_lowercase(), known) <= 1)
+        {
+            let name = escaped(name);
+            return Err(format!("line {number}: unknown field `{name}`: did you mean `{meant}`?"));
         }
     }
+    Ok(fields)
 }

@@ -4,6 +4,7 @@ use bisim_models::common::{Disabled, Spec};
 use serde::Deserialize as _;
 use serde_json::Value;
 
+use super::project::project;
 use crate::report::{brief, to_value};
 use crate::{Untyped, UntypedAction};
 
@@ -23,6 +24,15 @@ pub(crate) trait Steps: Send + Sync {
 
     /// See [`Spec::goes_on`].
     fn goes_on(&self, state: &Untyped, action: &UntypedAction, next: &Untyped) -> bool;
+
+    /// Returns whether two states are equal.
+    fn are_equal(&self, state: &Untyped, other: &Untyped) -> bool;
+
+    /// The action as the model writes it. See [`Spec::logged_action`].
+    fn translated(&self, state: &Untyped, action: &UntypedAction) -> UntypedAction;
+
+    /// The state as JSON, with null for the parts that `logged` does not name.
+    fn projected(&self, state: &Untyped, logged: &Value) -> Value;
 }
 
 impl<S: Spec> Steps for S {
@@ -33,8 +43,7 @@ impl<S: Spec> Steps for S {
         if let Some(name) = unknown(written, &to_value(&action)) {
             return Err(wrong(format!("unknown argument `{name}`")));
         }
-        let class = S::class_of(&action);
-        Ok(UntypedAction { class, action: Untyped::new(action, to_value, 0) })
+        Ok(untyped::<S>(action))
     }
 
     fn step(&self, state: &Untyped, action: &UntypedAction) -> Result<Untyped, Disabled> {
@@ -45,6 +54,22 @@ impl<S: Spec> Steps for S {
     fn goes_on(&self, state: &Untyped, action: &UntypedAction, next: &Untyped) -> bool {
         Spec::goes_on(self, state.get(), action.get(), next.get())
     }
+
+    fn are_equal(&self, state: &Untyped, other: &Untyped) -> bool {
+        state.get::<S::State>() == other.get()
+    }
+
+    fn translated(&self, state: &Untyped, action: &UntypedAction) -> UntypedAction {
+        self.logged_action(state.get(), action.get()).map_or_else(|| action.clone(), untyped::<S>)
+    }
+
+    fn projected(&self, state: &Untyped, logged: &Value) -> Value {
+        project(state.get::<S::State>(), logged)
+    }
+}
+
+fn untyped<S: Spec>(action: S::Action) -> UntypedAction {
+    UntypedAction { class: S::class_of(&action), action: Untyped::new(action, to_value, 0) }
 }
 
 /// The first field that was written and is none of the value that was read.

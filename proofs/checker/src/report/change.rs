@@ -3,7 +3,9 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Map, Value};
+
+use super::escaped;
 
 /// One field that differs between two states.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -53,6 +55,9 @@ fn walk(path: &str, before: &Value, after: &Value, found: &mut Vec<Change>) {
             }
         }
         (Value::Array(old), Value::Array(new)) if old.len() != new.len() => {
+            // Long logs differ at their ends.
+            let same = old.iter().zip(new).take_while(|(old, new)| old == new).count();
+            let (old, new) = (&old[same..], &new[same..]);
             let gone = old.iter().filter(|item| !new.contains(item));
             let come = new.iter().filter(|item| !old.contains(item));
             let count = found.len();
@@ -80,27 +85,29 @@ fn replaced(path: &str, before: &Value, after: &Value) -> Change {
 
 impl fmt::Display for Change {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let path = if self.path.is_empty() { "state" } else { &self.path };
+        let path = escaped(if self.path.is_empty() { "state" } else { &self.path });
         match (&self.before, &self.after) {
             (None, Some(after)) => write!(f, "{path} +{}", brief(after)),
             (Some(before), None) => write!(f, "{path} -{}", brief(before)),
             (Some(before), Some(after)) => write!(f, "{path}: {}→{}", brief(before), brief(after)),
-            (None, None) => f.write_str(path),
+            (None, None) => f.write_str(&path),
         }
     }
 }
 
-/// A JSON value in few characters: no quotes, `–` for null, `Name(fields)` for a variant.
+/// A JSON value in few characters: no quotes, `–` for null, `Name(fields)` for a variant. Control
+/// characters are escaped.
 pub fn brief(value: &Value) -> String {
     match value {
         Value::Null => "–".to_owned(),
-        Value::String(text) => text.clone(),
+        Value::String(text) => escaped(text),
         Value::Array(items) => {
             let items: Vec<_> = items.iter().map(brief).collect();
             format!("[{}]", items.join(","))
         }
-        Value::Object(fields) if fields.len() == 1 => {
+        Value::Object(fields) if is_variant(fields) => {
             let (name, inner) = fields.iter().next().expect("the object has one field");
+            let name = escaped(name);
             match inner {
                 Value::Object(inner) => format!("{name}({})", pairs(inner)),
                 Value::Array(items) => {
@@ -115,8 +122,27 @@ pub fn brief(value: &Value) -> String {
     }
 }
 
-fn pairs(fields: &serde_json::Map<String, Value>) -> String {
-    let pairs: Vec<_> = fields.iter().map(|(k, v)| format!("{k}={}", brief(v))).collect();
+/// Returns whether an object is a variant of an enum, and not a map with one numeric key.
+fn is_variant(fields: &Map<String, Value>) -> bool {
+    fields.len() == 1 && fields.keys().all(|key| key.parse::<i128>().is_err())
+}
+
+/// The fields that extensions add to a published specification, each with a published field of the
+/// same struct. They stay null or 0 while the extension is off. JSON has them all the same.
+const EXTENSIONS: [(&str, &str); 4] =
+    [("ghost", "messages"), ("mlog", "mterm"), ("snapshot", "voted_for"), ("synced", "voted_for")];
+
+/// The fields of an object, without those of extensions that are not in use.
+pub(super) fn shown(fields: &Map<String, Value>) -> impl Iterator<Item = (&String, &Value)> {
+    fields.iter().filter(|&(name, value)| {
+        let is_it = |&(added, beside): &(&str, &str)| added == name && fields.contains_key(beside);
+        !((value.is_null() || *value == 0) && EXTENSIONS.iter().any(is_it))
+    })
+}
+
+fn pairs(fields: &Map<String, Value>) -> String {
+    let pairs: Vec<_> =
+        shown(fields).map(|(k, v)| format!("{}={}", escaped(k), brief(v))).collect();
     pairs.join(" ")
 }
 

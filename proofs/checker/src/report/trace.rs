@@ -4,7 +4,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Change, change::brief, changes, counted};
+use super::change::{brief, shown};
+use super::{Change, changes, counted, escaped};
 
 /// One step of a trace.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -65,7 +66,8 @@ impl Trace {
     /// The initial state in few characters.
     pub fn beginning(&self) -> String {
         let Value::Object(fields) = &self.initial else { return brief(&self.initial) };
-        let fields: Vec<_> = fields.iter().map(|(k, v)| format!("{k}: {}", brief(v))).collect();
+        let fields: Vec<_> =
+            shown(fields).map(|(k, v)| format!("{}: {}", escaped(k), brief(v))).collect();
         fields.join(", ")
     }
 

@@ -7,12 +7,11 @@ use std::{fmt, io};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::Trace;
+use super::{Trace, escaped, read_text, shortened};
 use crate::{Verdict, fingerprint};
 
 /// A recorded run: enough to run it again and to see whether it still ends the same way.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct TraceFile {
     /// The version of this format: 2.
     pub schema: u32,
@@ -53,20 +52,22 @@ impl TraceFile {
     /// # Errors
     /// One line that names the file and its fault.
     pub fn read(path: &Path) -> Result<Self, TraceError> {
-        let text = std::fs::read(path)
-            .map_err(|why| TraceError::Unreadable(format!("{}: {why}", path.display())))?;
-        let trace: Self = serde_json::from_slice(&text).map_err(|why| {
-            TraceError::Unreadable(format!("{}: not a bisim trace: {why}", path.display()))
-        })?;
-        if trace.schema != Self::SCHEMA {
-            return Err(TraceError::Unreadable(format!(
-                "{}: trace format {}, this program reads {}",
-                path.display(),
-                trace.schema,
-                Self::SCHEMA
-            )));
+        read_text(path).and_then(|text| Self::parse(&text)).map_err(|why| {
+            TraceError::Unreadable(shortened(&escaped(&format!("{}: {why}", path.display()))))
+        })
+    }
+
+    fn parse(text: &str) -> Result<Self, String> {
+        #[derive(Deserialize)]
+        #[serde(expecting = "an object with a field `schema`")]
+        struct Version {
+            schema: u32,
         }
-        Ok(trace)
+        let wrong = |why| format!("not a bisim trace: {why}");
+        match serde_json::from_str::<Version>(text).map_err(wrong)?.schema {
+            Self::SCHEMA => serde_json::from_str(text).map_err(wrong),
+            other => Err(format!("trace format {other}, this program reads {}", Self::SCHEMA)),
+        }
     }
 
     /// Writes the trace into a folder and returns its path. The name holds a hash of the content: a

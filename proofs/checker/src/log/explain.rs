@@ -1,0 +1,131 @@
+//! The context of a verdict: the last steps, and the message that a line may have meant.
+
+use std::collections::VecDeque;
+
+use bisim_models::common::{Disabled, Model as _};
+use serde_json::Value;
+
+use super::places::Places;
+use super::{Followed, LoggedStep};
+use crate::report::{TraceStep, brief, changes, shortened, to_value};
+use crate::{Instance, Untyped, UntypedAction};
+
+/// The number of JSON values after which a result gets no further state.
+const MOST_VALUES: usize = 500_000;
+
+/// The number of differences that a refusal names.
+const MOST_DIFFERENCES: usize = 6;
+
+/// Returns the last steps that lead to a place. `number` gives a line's number in the file.
+pub(super) fn last_steps(
+    model: &Instance,
+    places: &mut Places<'_>,
+    mut at: usize,
+    kept: usize,
+    number: &dyn Fn(usize) -> usize,
+) -> Followed {
+    let mut before = to_value(&places.state(at));
+    let kept = kept.min(MOST_VALUES / size(&before));
+    let (mut steps, mut inserted) = (Vec::new(), 0);
+    while let Some(from) = places.all[at].edge.as_ref().map(|edge| edge.from) {
+        let line = places.all[from].line;
+        let is_inserted = line == places.all[at].line;
+        inserted += usize::from(is_inserted);
+        for earlier in states_before(places, at, kept - steps.len()) {
+            let state = std::mem::replace(&mut before, to_value(&earlier));
+            let action = &places.edge(at).action;
+            let (lane, changed) = (model.lane_of(action), changes(&before, &state));
+            let step = TraceStep { action: to_value(action), lane, changed, state };
+            steps.push(LoggedStep { line: if is_inserted { 0 } else { number(line) }, step });
+        }
+        at = from;
+    }
+    steps.reverse();
+    Followed { steps, before, inserted, refusal: None }
+}
+
+/// Returns the states before the last steps of the edge into a place, the latest first.
+fn states_before(places: &mut Places<'_>, at: usize, most: usize) -> VecDeque<Untyped> {
+    let mut states = VecDeque::new();
+    if most > 0 {
+        states.push_front(places.state(places.edge(at).from));
+        for _ in 1..places.edge(at).times {
+            states.push_front(places.step(at, &states[0]));
+            states.truncate(most);
+        }
+    }
+    states
+}
+
+fn size(value: &Value) -> usize {
+    1 + match value {
+        Value::Array(items) => items.iter().map(size).sum(),
+        Value::Object(fields) => fields.values().map(size).sum(),
+        _ => 0,
+    }
+}
+
+/// If the guard misses a message, describes the most similar action that has one. Messages of the
+/// same type come first, and among them those for the same receiver.
+pub(super) fn nearest_message(
+    model: &Instance,
+    Disabled(guard): Disabled,
+    state: &Untyped,
+    action: &UntypedAction,
+) -> Option<String> {
+    let is_unsent = guard.starts_with("there is no such") && guard.ends_with("message");
+    if !is_unsent && !guard.ends_with("not in flight") {
+        return None;
+    }
+    let (logged, mut offered) = (to_value(action), Vec::new());
+    model.prepared().model.actions(state, &mut offered);
+    offered.retain(|other| other.class() == action.class());
+    let mut ranked: Vec<_> = offered
+        .iter()
+        .filter_map(|other| {
+            let mut found = Vec::new();
+            differences("", &logged, &to_value(other), &mut found)?;
+            Some((model.lane_of(other) != model.lane_of(action), found.len(), other))
+        })
+        .collect();
+    ranked.sort_by_key(|&(is_elsewhere, differences, _)| (is_elsewhere, differences));
+    // A model may offer an action whether or not its message exists.
+    let steps = model.steps.as_deref()?;
+    let exists = |other| steps.step(state, other).err() != Some(Disabled(guard));
+    let Some(&(.., nearest)) = ranked.iter().find(|&&(.., other)| exists(other)) else {
+        return Some("no message of this type is in flight".to_owned());
+    };
+    let (nearest, mut found) = (to_value(nearest), Vec::new());
+    differences("", &logged, &nearest, &mut found);
+    if found.len() > MOST_DIFFERENCES {
+        let more = found.split_off(MOST_DIFFERENCES).len();
+        found.push(format!("and {more} more"));
+    }
+    Some(format!("the nearest is {}: {}", shortened(&brief(&nearest)), found.join("; ")))
+}
+
+/// Lists the fields in which two actions differ. Returns `None` if they have different variants.
+fn differences(path: &str, logged: &Value, sent: &Value, found: &mut Vec<String>) -> Option<()> {
+    match (logged, sent) {
+        (Value::Object(logged), Value::Object(sent)) => {
+            for (name, field) in logged {
+                // The names of the action and of the message say nothing new.
+                let is_wrapper = logged.len() == 1 && field.is_object();
+                let path = if is_wrapper { path.to_owned() } else { format!("{path}.{name}") };
+                differences(&path, field, sent.get(name)?, found)?;
+            }
+        }
+        (Value::Array(logged), Value::Array(sent)) if logged.len() == sent.len() => {
+            for (index, (logged, sent)) in logged.iter().zip(sent).enumerate() {
+                differences(&format!("{path}.{index}"), logged, sent, found)?;
+            }
+        }
+        _ if logged == sent => {}
+        _ => {
+            let [logged, sent] = [logged, sent].map(|value| shortened(&brief(value)));
+            let path = path.trim_start_matches('.');
+            found.push(format!("{path} is {logged} in the log, and {sent} in flight"));
+        }
+    }
+    Some(())
+}

@@ -1,0 +1,105 @@
+//! Text from users' files: read as editors save it, and shown without effect on a terminal.
+
+use std::fmt::Write as _;
+use std::fs::File;
+use std::io::{self, Read as _};
+use std::path::Path;
+
+use serde::Deserialize;
+
+/// The size of the largest file, in bytes.
+const LARGEST: u64 = 1 << 28;
+
+/// The number of characters that [`shortened`] keeps at each end.
+const ENDS: usize = 300;
+
+const BOM: char = '\u{feff}';
+
+/// Reads a file of up to 256 MiB in UTF-8, or in UTF-16 with a byte order mark.
+///
+/// # Errors
+/// One line with the cause. It does not name the file.
+pub fn read_text(path: &Path) -> Result<String, String> {
+    let bytes = read_bytes(path).map_err(|why| why.to_string())?;
+    let text = match &bytes[..] {
+        [0xff, 0xfe, rest @ ..] => from_utf16(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => from_utf16(rest, u16::from_be_bytes),
+        [0x1f, 0x8b, ..] => Err("the file is compressed: unpack it with gunzip".to_owned()),
+        [0, _, ..] | [_, 0, ..] => Err("the file has zero bytes: save it as UTF-8".to_owned()),
+        _ => String::from_utf8(bytes).map_err(|why| {
+            let line = why.as_bytes()[..why.utf8_error().valid_up_to()].split(|b| *b == b'\n');
+            format!("line {}: invalid UTF-8: save the file as UTF-8", line.count())
+        }),
+    };
+    let mut text = text?;
+    text.drain(..text.len() - text.trim_start_matches(BOM).len());
+    Ok(text)
+}
+
+fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
+    let (file, mut bytes) = (File::open(path)?, Vec::new());
+    // A pipe has no length.
+    if file.metadata()?.len() > LARGEST
+        || file.take(LARGEST + 1).read_to_end(&mut bytes)? as u64 > LARGEST
+    {
+        let most = LARGEST >> 20;
+        return Err(io::Error::other(format!("the file exceeds {most} MiB: use its first lines")));
+    }
+    Ok(bytes)
+}
+
+fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
+    let (pairs, odd) = bytes.as_chunks();
+    let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
+    let text = text.ok().filter(|_| odd.is_empty());
+    text.ok_or_else(|| "invalid UTF-16: save the file as UTF-8".to_owned())
+}
+
+/// Returns the lines that are not blank, trimmed and numbered from 1. A line ends in LF, CRLF or CR.
+/// Any line may have a byte order mark, as it does when files were joined.
+pub fn numbered_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
+    let lines = text.lines().flat_map(|line| line.trim_end_matches('\r').split('\r'));
+    let lines = lines.map(|line| line.trim_matches(|c: char| c.is_whitespace() || c == BOM));
+    (1..).zip(lines).filter(|(_, line)| !line.is_empty())
+}
+
+/// Parses a line that holds one JSON object.
+///
+/// # Errors
+/// One line with the line's number and the cause.
+pub fn json_line<'l, T: Deserialize<'l>>(number: usize, line: &'l str) -> Result<T, String> {
+    if !line.starts_with('{') || line == "{" {
+        return Err(format!("line {number} is no JSON object: write one object on each line"));
+    }
+    serde_json::from_str(line).map_err(|why| {
+        if why.is_eof() {
+            return format!("line {number} is cut off: remove it to check the others");
+        }
+        let why = why.to_string().replace(" at line 1 column ", " at column ");
+        format!("line {number}: {}", shortened(&escaped(&why)))
+    })
+}
+
+/// Writes control characters, and those that change the direction of text, as `\u001b`. Compact
+/// JSON stays JSON with the same meaning.
+pub fn escaped(text: &str) -> String {
+    let mut plain = String::with_capacity(text.len());
+    for c in text.chars() {
+        if c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}') {
+            let _ = write!(plain, "\\u{:04x}", u32::from(c));
+        } else {
+            plain.push(c);
+        }
+    }
+    plain
+}
+
+/// Leaves out the middle of a text that is longer than a few lines.
+pub fn shortened(text: &str) -> String {
+    match (text.char_indices().nth(ENDS), text.char_indices().nth_back(ENDS)) {
+        (Some((head, _)), Some((tail, _))) if head < tail => {
+            format!("{} … {}", &text[..head], &text[tail..])
+        }
+        _ => text.to_owned(),
+    }
+}

@@ -1,0 +1,112 @@
+//! Validates traces of etcd-io/raft against the model of Raft.
+//!
+//! Each event takes its steps of the model. The state and the message that it reports must then be
+//! the model's. [`bisim_checker::log`] lists the differences between the two that this allows.
+
+mod event;
+mod messages;
+mod restart;
+mod run;
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use serde_json::Value;
+
+use crate::checker::log::{Followed, LoggedStep, Refusal};
+use crate::report::{TraceStep, brief, changes, numbered_lines};
+use event::{Event, Id, Name, events};
+use run::{Run, Stop};
+
+/// The verdict on a trace.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Validated {
+    /// The number of events in the trace.
+    pub events: usize,
+    /// The names of the members.
+    pub lanes: Vec<String>,
+    /// The refusal, if any, and the last events before it; at a violation, those of its node.
+    pub followed: Followed,
+}
+
+/// Returns whether a text is a trace of etcd-io/raft, and not a log of the model's actions.
+pub fn is_trace(text: &str) -> bool {
+    let mut records = numbered_lines(text).map_while(|(_, line)| line.parse::<Value>().ok());
+    let decided = records.find_map(|record| {
+        if ["action", "set", "insert"].iter().any(|field| record.get(field).is_some()) {
+            return Some(false);
+        }
+        record.get("event").unwrap_or(&record).get("nid").map(|_| true)
+    });
+    decided.unwrap_or(false)
+}
+
+/// Follows a trace up to its first change of members, and keeps so many of the last events.
+///
+/// # Errors
+/// When a line is no event, or the trace is not that of a whole cluster from its first election on.
+pub fn validate(text: &str, kept: usize, interrupt: &AtomicBool) -> Result<Validated, String> {
+    let goes_on = || if interrupt.load(Ordering::Relaxed) { Err("interrupted") } else { Ok(()) };
+    let events = events(text).map(|event| goes_on().map_err(str::to_owned).and(event));
+    let events = events.collect::<Result<Vec<_>, _>>()?;
+    let first = events.iter().find(|event| !event.is_setup());
+    let first = first.ok_or("the trace ends before the first election: record a longer run")?;
+    let mut run = Run::new(first).map_err(|why| format!("line {}: {why}", first.line))?;
+    let stop = events.iter().enumerate().find_map(|(at, event)| {
+        let allowed = goes_on().map_err(|why| Stop::Undecided(why.to_owned()));
+        Some((at, allowed.and_then(|()| run.follow(event)).err()?))
+    });
+    let end = stop.as_ref().map_or(events.len(), |(at, _)| *at);
+    let refusal = stop.map(|(at, stop)| refusal(&events, at, stop)).transpose()?;
+    let culprit = refusal.as_ref().filter(|refusal| !refusal.cut).map(|_| events[end].nid);
+    let shown = events[..end].iter().filter(|event| {
+        event.name != Name::Ready && culprit.is_none_or(|culprit| culprit == event.nid)
+    });
+    let followed = Followed { refusal, ..last_events(&shown.collect::<Vec<_>>(), &run.ids, kept) };
+    Ok(Validated { events: events.len(), lanes: run.ids.iter().map(lane).collect(), followed })
+}
+
+const MERGE: &str = "merge the traces of all nodes, sorted by time";
+
+fn refusal(events: &[Event], at: usize, stop: Stop) -> Result<Refusal, String> {
+    let event = &events[at];
+    let line = event.line;
+    let (why, cut) = match stop {
+        Stop::Malformed(why) => return Err(format!("line {line}: {why}")),
+        Stop::Undecided(why) => (why, true),
+        Stop::Violated(why) => (why, false),
+        Stop::Unsent(from, why) => {
+            if events[..at].iter().all(|earlier| earlier.nid != from) {
+                return Err(format!("line {line}: {} has no event so far: {MERGE}", lane(&from)));
+            }
+            let sent = events[at..].iter().find(|e| e.name == Name::Send && e.msg == event.msg);
+            if let Some(sent) = sent.filter(|sent| sent.time.is_some() && sent.time <= event.time) {
+                return Err(format!("line {line}: line {} sends the message: {MERGE}", sent.line));
+            }
+            (why, false)
+        }
+    };
+    let action = format!("{}: {}", lane(&event.nid), brief(&event.action()));
+    Ok(Refusal { line, action, why, cut })
+}
+
+fn lane(id: &Id) -> String {
+    format!("node {}", id.0)
+}
+
+/// The last events as steps. A state holds the latest report of each node.
+fn last_events(events: &[&Event], ids: &[Id], kept: usize) -> Followed {
+    let (earlier, last) = events.split_at(events.len().saturating_sub(kept));
+    let latest: BTreeMap<_, _> = earlier.iter().map(|event| (event.nid, event)).collect();
+    let before: Value = latest.iter().map(|(id, event)| (lane(id), event.reported())).collect();
+    let mut state = before.clone();
+    let steps = last.iter().map(|event| {
+        let known = &mut state[lane(&event.nid)];
+        let changed = changes(&std::mem::replace(known, event.reported()), known);
+        let lane = ids.binary_search(&event.nid).ok();
+        let step = TraceStep { action: event.action(), lane, state: state.clone(), changed };
+        LoggedStep { line: event.line, step }
+    });
+    Followed { steps: steps.collect(), before, inserted: 0, refusal: None }
+}
