@@ -51,12 +51,12 @@ pub fn replay_path<M: Model<State: Plain + Serialize, Action: Plain + Serialize>
     file: &TraceFile,
 ) -> Result<PathOf<M>, TraceError> {
     let mut initial = model.init_states().into_iter();
-    let initial = initial.find(|state| to_value(state) == file.initial);
+    let initial = initial.find(|state| file.has_old_internals() || to_value(state) == file.initial);
     let initial = initial.ok_or_else(|| stale("the recorded initial state is no longer one"))?;
     let steps = follow(model, &initial, &file.steps, "step")?;
     let path = Path { initial, steps };
     let differs = changes(&file.last, &to_value(path.last()));
-    match differs.first() {
+    match differs.first().filter(|_| !file.has_old_internals()) {
         Some(first) => Err(stale(format!("the steps now lead to another state: {first}"))),
         None => Ok(path),
     }

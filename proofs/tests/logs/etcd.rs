@@ -1,5 +1,5 @@
-//! Traces of etcd-io/raft. The fixtures were recorded from its `RawNode`s on a random schedule, with
-//! pre-votes, snapshots, crashes, and messages that are lost, duplicated and reordered.
+//! Traces of etcd-io/raft. The fixtures were recorded from its `RawNode`s on a random schedule,
+//! with pre-votes, snapshots, crashes, and messages that are lost, duplicated and reordered.
 
 use std::sync::atomic::AtomicBool;
 
@@ -94,6 +94,20 @@ fn a_restart_must_keep_what_the_node_has_promised() {
         *events.last_mut().unwrap().pointer_mut(field).unwrap() = lost;
         ends_in_violation(&events, "the node restarts with term");
     }
+}
+
+#[test]
+fn a_crash_may_undo_a_vote_that_no_node_receives() {
+    let mut events = events(THREE);
+    events
+        .truncate(events.iter().position(|e| e["name"] == "SendRequestVoteResponse").unwrap() + 1);
+    then(&mut events, "InitState");
+    let restarted = then(&mut events, "BecomeFollower");
+    restarted["role"] = "StateFollower".into();
+    restarted["state"] = json!({ "term": 1, "vote": "0", "commit": 3 });
+    assert!(verdict(&events).unwrap().is_none());
+    then(&mut events, "ReceiveRequestVoteResponse");
+    ends_in_violation(&events, "the sender has lost its state");
 }
 
 #[test]

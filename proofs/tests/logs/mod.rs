@@ -3,6 +3,7 @@
 mod damaged;
 mod etcd;
 mod limits;
+mod traces;
 
 use std::sync::atomic::AtomicBool;
 

@@ -55,7 +55,7 @@ fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> 
     text.ok_or_else(|| "invalid UTF-16: save the file as UTF-8".to_owned())
 }
 
-/// Returns the lines that are not blank, trimmed and numbered from 1. A line ends in LF, CRLF or CR.
+/// Returns the lines that are not blank, trimmed and numbered from 1. Lines end in LF, CRLF or CR.
 /// Any line may have a byte order mark, as it does when files were joined.
 pub fn numbered_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     let lines = text.lines().flat_map(|line| line.trim_end_matches('\r').split('\r'));

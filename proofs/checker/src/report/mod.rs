@@ -6,6 +6,7 @@ mod debug;
 mod findings;
 mod input;
 mod page;
+mod schema_1;
 mod text;
 mod trace;
 mod trace_file;

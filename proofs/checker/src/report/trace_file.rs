@@ -7,13 +7,13 @@ use std::{fmt, io};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Trace, escaped, read_text, shortened};
+use super::{Trace, escaped, read_text, schema_1, shortened};
 use crate::{Verdict, fingerprint};
 
 /// A recorded run: enough to run it again and to see whether it still ends the same way.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TraceFile {
-    /// The version of this format: 2.
+    /// The version of this format: 2, or 1 if it [has old internals](Self::has_old_internals).
     pub schema: u32,
     /// The target's name on the command line.
     pub target: String,
@@ -41,13 +41,20 @@ pub struct TraceFile {
 }
 
 impl TraceFile {
-    /// The version of the format that this code reads and writes.
+    /// The version of the format that this code writes.
     pub const SCHEMA: u32 = 2;
 
     /// The system of a trace of the target's model.
     pub const MODEL: &'static str = "model";
 
-    /// Reads a trace file.
+    /// Returns whether the trace holds the states of nodes, or the events of threads, as schema 1
+    /// wrote them. A replay runs the same schedule and must fail the same check, but it cannot
+    /// compare those.
+    pub fn has_old_internals(&self) -> bool {
+        self.schema == 1
+    }
+
+    /// Reads a trace file, and migrates one of schema 1.
     ///
     /// # Errors
     /// One line that names the file and its fault.
@@ -65,8 +72,9 @@ impl TraceFile {
         }
         let wrong = |why| format!("not a bisim trace: {why}");
         match serde_json::from_str::<Version>(text).map_err(wrong)?.schema {
+            1 => serde_json::from_str(text).and_then(schema_1::migrate).map_err(wrong),
             Self::SCHEMA => serde_json::from_str(text).map_err(wrong),
-            other => Err(format!("trace format {other}, this program reads {}", Self::SCHEMA)),
+            other => Err(format!("trace format {other}, this program reads 1 to {}", Self::SCHEMA)),
         }
     }
 

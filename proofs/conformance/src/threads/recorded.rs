@@ -102,11 +102,12 @@ pub(super) fn compare<A: Algorithm>(
     failure: Option<Failure<EventOf<A>>>,
 ) -> Result<Replayed, TraceError> {
     let failure = failure.ok_or_else(|| stale("the run does not fail any more"))?;
-    if to_value(&failure.what) != file.last {
+    let is_old = file.has_old_internals();
+    if failure.check() != file.property || !is_old && to_value(&failure.what) != file.last {
         return Err(stale(format!("the run now fails in another way: {}", failure.what)));
     }
     let events: Vec<_> = failure.events.iter().map(to_value).collect();
-    if events != file.steps {
+    if !is_old && events != file.steps {
         let same = events.iter().zip(&file.steps).take_while(|(new, old)| new == old).count();
         return Err(stale(format!("step {} is another one now", same + 1)));
     }

@@ -80,11 +80,16 @@ fn refusal(events: &[Event], at: usize, stop: Stop) -> Result<Refusal, String> {
             if events[..at].iter().all(|earlier| earlier.nid != from) {
                 return Err(format!("line {line}: {} has no event so far: {MERGE}", lane(&from)));
             }
-            let sent = events[at..].iter().find(|e| e.name == Name::Send && e.msg == event.msg);
-            if let Some(sent) = sent.filter(|sent| sent.time.is_some() && sent.time <= event.time) {
-                return Err(format!("line {line}: line {} sends the message: {MERGE}", sent.line));
+            match events.iter().find(|other| other.name == Name::Send && other.msg == event.msg) {
+                Some(sent) if sent.line < line => {
+                    let lost = "the sender has lost its state of that time in a crash";
+                    (format!("line {} sends the message, but {lost}", sent.line), false)
+                }
+                Some(sent) if sent.time.is_some() && sent.time <= event.time => {
+                    return Err(format!("line {line}: line {} sends it later: {MERGE}", sent.line));
+                }
+                _ => (why, false),
             }
-            (why, false)
         }
     };
     let action = format!("{}: {}", lane(&event.nid), brief(&event.action()));

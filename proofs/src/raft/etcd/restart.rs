@@ -19,8 +19,8 @@ impl Disk {
         self.0.retain(|(written, _)| *written >= line);
     }
 
-    /// Returns the possible logs of a length, the latest first, each with the last line whose entries
-    /// it has for sure. The last resort is a write that the crash has cut short.
+    /// Returns the possible logs of a length, the latest first, each with the last line whose
+    /// entries it has for sure. The last resort is a write that the crash has cut short.
     fn logs(&self, len: usize) -> Vec<(usize, Log)> {
         let whole = self.0.iter().rev().filter(|(_, durable)| durable.log.len() == len);
         let whole = whole.map(|(line, durable)| (*line, durable.log.clone()));

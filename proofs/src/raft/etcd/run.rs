@@ -145,7 +145,7 @@ impl Run {
     }
 
     fn handle(&mut self, i: ServerId, event: &Event) -> Result<(), Stop> {
-        // Only these events count a majority. A node that replays its log has other voters meanwhile.
+        // Only these events count a majority. A node that replays its log has other voters.
         let counts = matches!(event.name, Name::BecomeLeader | Name::Commit);
         if counts && (event.conf[0] != self.ids || !event.conf[1].is_empty()) {
             return Err(other_members());
