@@ -89,7 +89,7 @@ macro_rules! folders {
     };
 }
 
-folders!(mutants_of, kills: counter channel scheduler rpc hash_ring classics; lock paxos raft zab);
+folders!(mutants_of, kills: counter channel scheduler rpc classics; lock paxos raft zab hash_ring);
 folders! {
     systems_of, conforms: counter lock channel scheduler rpc paxos raft zab hash_ring classics;
 }

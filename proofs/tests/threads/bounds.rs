@@ -27,18 +27,21 @@ fn conforms<A: Algorithm>(most: usize) {
 }
 
 #[test]
-fn the_mutex_conforms_when_threads_come_back() {
+#[ignore = "long: .ci/run runs it"]
+fn long_the_mutex_conforms_when_threads_come_back() {
     conforms::<MutexAlgorithm>(2);
 }
 
 #[test]
-fn the_channels_conform_with_deadlines_and_three_threads() {
+#[ignore = "long: .ci/run runs it"]
+fn long_the_channels_conform_with_deadlines_and_three_threads() {
     conforms::<ChannelAlgorithm<Channel>>(2);
     conforms::<ChannelAlgorithm<Rendezvous>>(2);
 }
 
 #[test]
-fn the_actor_lock_conforms_with_two_clients() {
+#[ignore = "long: .ci/run runs it"]
+fn long_the_actor_lock_conforms_with_two_clients() {
     type ActorLock = ActorLockAlgorithm;
     let pair = ActorLock::groups(false).remove(0);
     let report = explored::<ActorLock, <ActorLock as Algorithm>::OnLoom>(&pair);
