@@ -42,7 +42,7 @@ pub(super) fn survives(
                 _ => drop(bytes.splice(digit..=digit, number.bytes())),
             }
         }
-        std::fs::write(&path, bytes).unwrap();
+        std::fs::write(&path, bytes).expect("the folder can be written");
         let (Ok(said) | Err(said)) = read(&path).inspect_err(|_| errors.set(errors.get() + 1));
         prop_assert!(!said.contains(char::is_control), "{said:?}");
         Ok(())

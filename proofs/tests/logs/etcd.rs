@@ -13,7 +13,7 @@ pub(super) const THREE: &str = include_str!("etcd-3.ndjson");
 const FIVE: &str = include_str!("etcd-5.ndjson");
 
 fn events(text: &str) -> Vec<Value> {
-    text.lines().map(|line| line.parse::<Value>().unwrap()["event"].take()).collect()
+    text.lines().map(|line| line.parse::<Value>().expect("it is JSON")["event"].take()).collect()
 }
 
 fn verdict(events: &[Value]) -> Result<Option<Refusal>, String> {
@@ -24,21 +24,24 @@ fn verdict(events: &[Value]) -> Result<Option<Refusal>, String> {
 /// The events up to the last one with this name.
 fn until(name: &str) -> Vec<Value> {
     let mut events = events(THREE);
-    events.truncate(events.iter().rposition(|event| event["name"] == name).unwrap() + 1);
+    events.truncate(
+        events.iter().rposition(|event| event["name"] == name).expect("there is one") + 1,
+    );
     events
 }
 
 /// Appends a copy of the last event under another name.
 fn then<'e>(events: &'e mut Vec<Value>, name: &str) -> &'e mut Value {
-    events.push(events.last().unwrap().clone());
-    let event = events.last_mut().unwrap();
+    events.push(events.last().expect("there is one").clone());
+    let event = events.last_mut().expect("there is one");
     event["name"] = name.into();
     event
 }
 
 #[track_caller]
 fn ends_in_violation(events: &[Value], says: &str) {
-    let refusal = verdict(events).unwrap().unwrap_or_else(|| panic!("{says}: it holds"));
+    let refusal =
+        verdict(events).expect("it can be read").unwrap_or_else(|| panic!("{says}: it holds"));
     assert!(!refusal.cut && refusal.why.contains(says), "{says}: {refusal:?}");
     assert_eq!(refusal.line, events.len(), "{says}");
 }

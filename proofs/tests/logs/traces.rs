@@ -11,7 +11,10 @@ use super::target;
 
 fn fixtures() -> Vec<PathBuf> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/logs/traces");
-    let paths: Vec<_> = fs::read_dir(folder).unwrap().map(|file| file.unwrap().path()).collect();
+    let paths: Vec<_> = fs::read_dir(folder)
+        .expect("it exists")
+        .map(|file| file.expect("it exists").path())
+        .collect();
     assert!(paths.len() >= 20);
     paths
 }
