@@ -1,0 +1,70 @@
+//! Reads a `.pyv` file: tokens, syntax, names and sorts.
+
+mod declare;
+mod lexer;
+mod parser;
+mod resolve;
+mod syntax;
+
+use std::fmt;
+
+use crate::{Specification, Statement};
+
+/// The size of the largest specification.
+const MAX_BYTES: usize = 1 << 20;
+
+/// A mistake in a specification, or a construct that the prover does not support.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ReadError {
+    /// The line, from 1.
+    pub line: usize,
+    /// The column in characters, from 1.
+    pub column: usize,
+    /// The cause and the cure.
+    pub message: String,
+}
+
+impl fmt::Display for ReadError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}:{}: {}", self.line, self.column, self.message)
+    }
+}
+
+impl std::error::Error for ReadError {}
+
+type Read<T> = Result<T, ReadError>;
+
+impl Specification {
+    /// Reads the text of a `.pyv` file.
+    ///
+    /// # Errors
+    /// The first mistake, or the first construct that the prover does not support.
+    pub fn read(text: &str) -> Result<Self, ReadError> {
+        let refuse = |message: &str| Err(ReadError { line: 1, column: 1, message: message.into() });
+        if text.len() > MAX_BYTES {
+            return refuse("the file is larger than 1 MiB, the limit for a specification");
+        }
+        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+        let tokens = lexer::tokens(&text)?;
+        let mut specification = declare::specification(&parser::parse(&tokens)?)?;
+        if specification.invariants.is_empty() && specification.safety.is_empty() {
+            return refuse("there is nothing to prove: add a `safety` or an `invariant`");
+        }
+        specification.statement = Statement {
+            theorem: paragraph(&text, "Theorem:"),
+            assumes: paragraph(&text, "Assumes:"),
+            leaves_out: paragraph(&text, "Leaves out:"),
+        };
+        Ok(specification)
+    }
+}
+
+/// The paragraph of comments that begins with `heading`, as one line.
+fn paragraph(text: &str, heading: &str) -> Option<String> {
+    let mut comments = text.lines().map(|line| line.trim().strip_prefix('#').unwrap_or("").trim());
+    let first = comments.find_map(|comment| comment.strip_prefix(heading))?;
+    let lines = std::iter::once(first).chain(comments.take_while(|comment| !comment.is_empty()));
+    let words: Vec<_> = lines.flat_map(str::split_whitespace).collect();
+    Some(words.join(" "))
+}

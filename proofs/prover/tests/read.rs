@@ -1,0 +1,69 @@
+//! Reading a specification: mistakes, unsupported constructs and limits.
+
+use bisim_prover::Specification;
+
+use super::{LOCK, edited, spec};
+
+#[test]
+fn a_mistake_has_its_line_and_column() {
+    for (from, to, error) in [
+        ("holds(client)", "holds(node)", "7:24: unknown sort `node`"),
+        ("holds(client)", "holds(int)", "7:24: integers and arithmetic (`int`) are not supported"),
+        ("holds(client)", "grant(client)", "7:18: `grant` is declared twice"),
+        ("init free", "init fre", "9:6: unknown name `fre`"),
+        ("init free", "init ¬free", "9:6: unexpected character '¬'"),
+        ("init free", "init grant", "9:6: `grant` takes 1 argument(s), not 0"),
+        ("init free", "init grant(free)", "9:12: expected sort client, but `free` has sort bool"),
+        ("init free", "init X = Y", "9:6: the sort of `X` is open"),
+        ("init free", "init new(free)", "9:6: `new` reads the next state"),
+        ("init free", "init free'", "9:6: `free` reads the next state"),
+        ("init free", "axiom free", "9:7: `free` is mutable"),
+        ("init free", "init free <-> free <-> free", "9:20: `<->` does not chain"),
+        ("init free", "init (free", "10:1: expected `)`, found `init`"),
+        ("init free", "definition d() = d", "9:18: `d` uses itself"),
+        ("init free", "fbii { }", "9:1: `fbii` is not supported"),
+        ("free, grant", "grant", "16:5: `free` is used in `new`"),
+        ("free, grant", "free, grant, holds", "14:25: `holds` gets no new value"),
+        (LOCK, "", "1:1: there is nothing to prove"),
+    ] {
+        let found = Specification::read(&edited(from, to)).unwrap_err().to_string();
+        assert!(found.starts_with(error), "{to}: {found}");
+    }
+}
+
+#[test]
+fn line_ends_and_a_byte_order_mark_change_nothing() {
+    let clean = format!("{:?}", spec(LOCK));
+    assert!(clean.contains("For any number of clients, at most one holds the lock."));
+    for text in [LOCK.replace('\n', "\r\n"), LOCK.replace('\n', "\r"), format!("\u{feff}{LOCK}")] {
+        assert_eq!(format!("{:?}", spec(&text)), clean);
+    }
+}
+
+#[test]
+fn a_file_that_is_cut_off_before_its_properties_is_refused() {
+    for end in 0..LOCK.find("(A)").unwrap() {
+        assert!(Specification::read(&LOCK[..end]).is_err(), "{end}");
+    }
+}
+
+#[test]
+fn input_past_the_limits_is_refused() {
+    let doubling = (0..40).map(|n| format!("definition d{n}() = d{0} & d{0}\n", n + 1));
+    let chain = (0..400).map(|n| format!("definition d{n}() = d{}\n", n + 1));
+    for (text, error) in [
+        (format!("init {}free", "(".repeat(10_000)), "100 levels"),
+        (format!("init {}free", "!".repeat(10_000)), "100 levels"),
+        (doubling.collect::<String>() + "definition d40() = free", "500000 terms"),
+        (chain.collect(), "200 levels"),
+        (
+            format!("init {}x", "let x = free in ".to_owned() + &"let x = x & x in ".repeat(40)),
+            "terms",
+        ),
+        ("init free\n".repeat(2_000), "1000 declarations"),
+        (" ".repeat(1 << 20), "1 MiB"),
+    ] {
+        let found = Specification::read(&edited("init free", &text)).unwrap_err();
+        assert!(found.message.contains(error), "{found}");
+    }
+}
