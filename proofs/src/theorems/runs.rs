@@ -1,0 +1,98 @@
+//! Follows sampled runs of the implementations through their models to the specifications.
+
+use std::sync::Arc;
+
+use bisim_models::common::Spec as _;
+use bisim_prover::Specification;
+use proptest::strategy::{Strategy, ValueTree as _};
+use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
+use stateright::Model as _;
+
+use super::search::weighted;
+use super::tie::{begin, follow};
+use super::{Divergence, Tie};
+use crate::sampling::{Scheduled, Walk};
+use crate::simulation::Rng;
+use crate::threads::{self, Algorithm, Choices, Lockstep, model_of};
+
+/// The value of a strategy that a seed decides.
+pub(crate) fn draw<S: Strategy>(strategy: &S, seed: u64) -> S::Value {
+    let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
+    let tree = strategy.new_tree(&mut TestRunner::new_with_rng(Config::default(), rng));
+    tree.expect("the strategy has values").current()
+}
+
+/// Follows a path of a model. Returns its length.
+pub(crate) fn path<T: Tie>(
+    spec: &Specification,
+    model: &T,
+    initial: T::State,
+    actions: &[T::Action],
+) -> Result<u64, Divergence> {
+    let failed = |index: usize, reason| Divergence::new(&actions[..=index], reason);
+    let mut states = vec![initial];
+    for (index, action) in actions.iter().enumerate() {
+        states.push(model.step(&states[index], action).map_err(|why| failed(index, why.0.into()))?);
+    }
+    let mut shadow = model.start_run(spec, &states).map_err(Divergence::of)?;
+    model.compare(&states[0], &shadow).map_err(Divergence::of)?;
+    for (index, action) in actions.iter().enumerate() {
+        let edge = (&states[index], action, &states[index + 1]);
+        follow(model, edge, &mut shadow).map_err(|reason| failed(index, reason))?;
+    }
+    Ok(actions.len() as u64)
+}
+
+/// Runs the nodes of a protocol on a random schedule with faults, in lockstep with their model.
+pub(crate) fn of_nodes<I>(spec: &Specification, seed: u64) -> Result<u64, Divergence>
+where
+    I: Scheduled<Abstract: Tie>,
+{
+    let (nodes, mut rng) = (I::new(draw(&I::scopes(), seed), None), Rng::new(seed));
+    let weights: Vec<_> = I::KINDS.iter().map(|(_, weight)| u64::from(*weight)).collect();
+    let mut walk = Walk::begin(&nodes).map_err(|(_, reason)| Divergence::of(reason))?;
+    let (initial, mut steps) = (nodes.map(walk.state()), Vec::new());
+    for _ in 0..I::Abstract::CHOICES {
+        let (kind, mut offered) = (weighted(&mut rng, &weights), Vec::new());
+        nodes.concrete().actions(walk.state(), &mut offered);
+        offered.retain(|action| Some(I::kind_of(action)) == kind);
+        if let Some(action) = rng.pick(&offered)
+            && let Some((_, label)) = nodes.edge(walk.state(), action)
+        {
+            steps.extend(label);
+            walk.take(action.clone()).map_err(|(_, reason)| Divergence::new(&steps, reason))?;
+        }
+    }
+    path(spec, nodes.specification(), initial, &steps)
+}
+
+/// Runs threads on a random schedule of shuttle, in lockstep with their model.
+pub(crate) fn of_threads<A>(spec: &Specification, seed: u64) -> Result<u64, Divergence>
+where
+    A: Algorithm<Model: Tie>,
+{
+    let (samples, mut rng) = (A::sampled(), Rng::new(seed));
+    let scenario = draw(&rng.pick(&samples).expect("the code is sampled").scenarios, seed);
+    let model = model_of::<A>(std::slice::from_ref(&scenario));
+    let model = Arc::new(model.expect("a sampled scenario has a model"));
+    let choices = Choices((0..A::Model::CHOICES).map(|_| rng.below(4) as u8).collect());
+    let lockstep = Lockstep::<A>::new(&scenario, Arc::clone(&model));
+    let (result, _, mut edges) = threads::sample::<A, A::OnShuttle>(&scenario, &choices, lockstep);
+    result.map_err(|failure| Divergence::of(failure.what))?;
+
+    // The lockstep reports the edges of the run as a set, which is connected to the initial state.
+    let initial = A::initial(&model, &scenario).expect("the run has begun");
+    let mut open = vec![(begin(&*model, spec, &initial).map_err(Divergence::of)?, initial)];
+    let mut followed = 0;
+    while let Some((shadow, state)) = open.pop() {
+        for (_, action) in edges.extract_if(|(from, _)| *from == state) {
+            let next = model.step(&state, &action).expect("the lockstep has taken this step");
+            let mut shadow = shadow.clone();
+            follow(&*model, (&state, &action, &next), &mut shadow)
+                .map_err(|reason| Divergence::of(format!("{action:?} in {state:?}: {reason}")))?;
+            open.push((shadow, next));
+            followed += 1;
+        }
+    }
+    Ok(followed)
+}

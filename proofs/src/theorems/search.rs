@@ -1,0 +1,173 @@
+//! Carries a shadow along the edges of a model: breadth-first, and on random walks.
+
+use std::collections::{HashSet, VecDeque};
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use bisim_prover::{Shadow, Specification};
+use stateright::Model as _;
+
+use super::tie::Edge;
+use super::{Checked, Divergence, Theorem, TieReport};
+use crate::checker::{Instance, Untyped, UntypedAction, UntypedModel, Verdict, fingerprint};
+use crate::simulation::Rng;
+
+/// The length of the longest walk.
+const LONGEST: usize = 400;
+/// The invariants follow from proof and tie. As a cross-check they are evaluated on one edge in so
+/// many.
+const INVARIANTS_EVERY: u64 = 500;
+
+pub(super) struct Search<'a> {
+    theorem: &'a Theorem,
+    spec: &'a Specification,
+    interrupt: &'a AtomicBool,
+    rng: Rng,
+    pub(super) report: TieReport,
+}
+
+impl<'a> Search<'a> {
+    pub(super) fn new(theorem: &'a Theorem, spec: &'a Specification, stop: &'a AtomicBool) -> Self {
+        let report = TieReport {
+            verdict: Verdict::Holds,
+            explored: 0,
+            exhaustive: false,
+            walked: 0,
+            sampled: 0,
+            fired: spec.transitions().map(|name| (name.to_owned(), 0)).collect(),
+            divergence: None,
+        };
+        Self { theorem, spec, interrupt: stop, rng: Rng::new(0), report }
+    }
+
+    pub(super) fn finish(self, result: Result<(), Divergence>) -> TieReport {
+        let verdict = match result {
+            Err(_) => Verdict::Violated,
+            Ok(()) if self.is_interrupted() => Verdict::Truncated,
+            Ok(()) if self.report.unfired().is_empty() && self.report.sampled > 0 => Verdict::Holds,
+            Ok(()) => Verdict::Vacuous,
+        };
+        TieReport { verdict, divergence: result.err(), ..self.report }
+    }
+
+    fn is_interrupted(&self) -> bool {
+        self.interrupt.load(Ordering::Relaxed)
+    }
+
+    fn begin(&self, model: &UntypedModel, state: &Untyped) -> Result<Shadow<'a>, Divergence> {
+        (self.theorem.tie.begin)(model, self.spec, state).map_err(Divergence::of)
+    }
+
+    fn follow(&mut self, model: &UntypedModel, edge: Edge<'_>, shadow: &mut Shadow<'_>) -> Checked {
+        (self.theorem.tie.follow)(model, edge, shadow)?;
+        for name in shadow.take_fired() {
+            *self.report.fired.get_mut(name).expect("all transitions are listed") += 1;
+        }
+        let edges = self.report.explored + self.report.walked;
+        if edges.is_multiple_of(INVARIANTS_EVERY) { shadow.check_invariants() } else { Ok(()) }
+    }
+
+    /// Checks every edge within the bounds, up to a limit. A state keeps the first shadow that
+    /// reaches it, because there are far more pairs of state and shadow than states.
+    pub(super) fn explore(&mut self, instance: &Instance, limit: u64) -> Result<(), Divergence> {
+        let model = &instance.prepared().model;
+        let (mut seen, mut queue) = (HashSet::new(), VecDeque::new());
+        // The tree of the search: each action with the index of the one before it.
+        let mut tree: Vec<(Option<usize>, UntypedAction)> = Vec::new();
+        for state in model.init_states() {
+            seen.insert(fingerprint(&state));
+            queue.push_back((None, self.begin(model, &state)?, state));
+        }
+        while let Some((parent, shadow, state)) = queue.pop_front() {
+            if self.report.explored >= limit || self.is_interrupted() {
+                return Ok(());
+            }
+            for action in candidates(model, &state) {
+                let Some(next) = successor(model, &state, &action) else { continue };
+                let mut shadow = shadow.clone();
+                self.report.explored += 1;
+                if let Err(reason) = self.follow(model, (&state, &action, &next), &mut shadow) {
+                    let earlier = std::iter::successors(parent, |index: &usize| tree[*index].0);
+                    let mut path = vec![action];
+                    path.extend(earlier.map(|index| tree[index].1.clone()));
+                    path.reverse();
+                    return Err(Divergence::new(&path, reason));
+                }
+                if seen.insert(fingerprint(&next)) {
+                    queue.push_back((Some(tree.len()), shadow, next));
+                    tree.push((parent, action));
+                }
+            }
+        }
+        self.report.exhaustive = true;
+        Ok(())
+    }
+
+    /// Takes random walks with at least this number of edges in all.
+    pub(super) fn walk(&mut self, instance: &Instance, edges: u64) -> Result<(), Divergence> {
+        let model = &instance.prepared().model;
+        let (initial, end) = (model.init_states(), self.report.walked + edges);
+        while self.report.walked < end && !self.is_interrupted() {
+            let mut state = self.rng.pick(&initial).expect("a model has an initial state").clone();
+            let (mut shadow, mut path) = (self.begin(model, &state)?, Vec::new());
+            while path.len() < LONGEST
+                && let Some((action, next)) = self.random_step(model, &state)
+            {
+                self.report.walked += 1;
+                let followed = self.follow(model, (&state, &action, &next), &mut shadow);
+                path.push(action);
+                followed.map_err(|reason| Divergence::new(&path, reason))?;
+                state = next;
+            }
+            if path.is_empty() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn random_step(
+        &mut self,
+        model: &UntypedModel,
+        state: &Untyped,
+    ) -> Option<(UntypedAction, Untyped)> {
+        let mut actions = candidates(model, state);
+        let mut weights: Vec<_> =
+            actions.iter().map(|a| (self.theorem.tie.weight)(state, a)).collect();
+        loop {
+            let index = weighted(&mut self.rng, &weights)?;
+            match successor(model, state, &actions[index]) {
+                Some(next) => return Some((actions.swap_remove(index), next)),
+                None => weights[index] = 0,
+            }
+        }
+    }
+
+    /// Follows this number of runs of the implementation.
+    pub(super) fn sample(&mut self, runs: u64) -> Result<(), Divergence> {
+        for seed in 0..runs {
+            if !self.is_interrupted() {
+                self.report.sampled += (self.theorem.run)(self.spec, seed)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+fn candidates(model: &UntypedModel, state: &Untyped) -> Vec<UntypedAction> {
+    let mut actions = Vec::new();
+    model.actions(state, &mut actions);
+    actions
+}
+
+fn successor(model: &UntypedModel, state: &Untyped, action: &UntypedAction) -> Option<Untyped> {
+    model.next_state(state, action.clone()).filter(|next| model.within_boundary(next))
+}
+
+/// Picks an index in proportion to its weight; `None` if all weights are 0.
+pub(super) fn weighted(rng: &mut Rng, weights: &[u64]) -> Option<usize> {
+    let (point, mut sum) = (rng.below(weights.iter().sum::<u64>().max(1)), 0);
+    weights.iter().position(|weight| {
+        sum += weight;
+        point < sum
+    })
+}
