@@ -1,0 +1,216 @@
+//! `bisim prove`: proves specifications with z3, and ties those of the targets to model and code.
+
+use std::io::{IsTerminal as _, Write as _, stderr};
+use std::num::NonZeroUsize;
+use std::path::Path;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use bisim_models::common::Preset;
+use bisim_prover::{GuardReport, Options, Prover, Report, SolverError, Specification, Verdict};
+use serde::Serialize;
+use serde_json::json;
+
+use super::args::ProveArgs;
+use super::conform::mark;
+use super::exit::Exit;
+use super::nearest::did_you_mean;
+use super::say;
+use super::select::{Folders, select};
+use super::side_by_side::side_by_side;
+use crate::report::{escaped, read_text, shortened};
+use crate::theorems::{Theorem, TieReport, theorems};
+
+const INSTALL: &str = "install z3 with `apt-get install z3` or `pip install z3-solver`";
+
+/// A target with its theorem, or a file.
+struct Subject {
+    name: String,
+    theorem: Option<Theorem>,
+}
+
+#[derive(Serialize)]
+struct Outcome<'a> {
+    name: &'a str,
+    #[serde(flatten)]
+    proof: Report,
+    tie: Option<TieReport>,
+    guards: Option<Vec<GuardReport>>,
+}
+
+pub(super) fn run(args: &ProveArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
+    let (mut exit, mut results) = (Exit::Holds, Vec::new());
+    let interrupted = || interrupt.load(Ordering::Relaxed);
+    for subject in subjects(&args.subjects)? {
+        let outcome = subject.read().map_err(|why| (Exit::Usage, why)).and_then(|spec| {
+            let outcome = prove(&subject, &spec, args, interrupt);
+            outcome.map_err(|why| (Exit::Lost, format!("{why}; {INSTALL}")))
+        });
+        progress("");
+        match outcome {
+            Ok(outcome) => {
+                exit = exit.worst(outcome.exit());
+                if args.json { results.push(json!(outcome)) } else { outcome.print(args) }
+            }
+            Err(_) if interrupted() => {}
+            Err((end, why)) => {
+                exit = exit.worst(end);
+                say(&format!("error: {}", shortened(&escaped(&why))));
+                results.push(json!({ "name": subject.name, "error": why }));
+            }
+        }
+        if exit == Exit::Lost || interrupted() {
+            break;
+        }
+    }
+    if args.json {
+        println!("{}", json!({ "schema": 2, "results": results }));
+    }
+    Ok(exit)
+}
+
+/// Runs the quick ties, for `bisim` without a command.
+pub(super) fn quick_ties(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
+    let (theorems, shared) = (theorems(), Arc::clone(interrupt));
+    let (all, mut exit) = (theorems.len(), Exit::Holds);
+    let tie = move |theorem: Theorem| {
+        (theorem.target(), theorem.tie(&theorem.specification(), Preset::Quick, &shared))
+    };
+    for (target, report) in side_by_side(theorems, tie, interrupt) {
+        exit = exit.worst(report.verdict.into());
+        if verbose || Exit::from(report.verdict) != Exit::Holds {
+            println!("  {} {target} · tie · {report}", mark(report.verdict));
+        }
+    }
+    if exit == Exit::Holds && !interrupt.load(Ordering::Relaxed) {
+        println!(
+            "✓ {all} specifications tie to model and code; the solver was not run (bisim prove)"
+        );
+    }
+    exit
+}
+
+fn subjects(words: &[String]) -> Result<Vec<Subject>, String> {
+    let (theorems, all) = (theorems(), ["all".to_owned()]);
+    let mut subjects: Vec<Subject> = Vec::new();
+    for word in if words.is_empty() { &all } else { words } {
+        let targets = select(std::slice::from_ref(word), Folders::WhereNoTarget).ok();
+        if targets.is_none() && (word.contains(['.', '/']) || Path::new(word).is_file()) {
+            subjects.push(Subject { name: word.clone(), theorem: None });
+            continue;
+        }
+        let is_named = |t: &&Theorem| targets.iter().flatten().any(|of| of.name() == t.target());
+        if !theorems.iter().any(|theorem| is_named(&theorem)) {
+            let (word, names) =
+                (escaped(word), Vec::from_iter(theorems.iter().map(Theorem::target)));
+            let valid = format!("name a .pyv file, or one of all, {}", names.join(", "));
+            return Err(match targets {
+                Some(_) => format!("{word} has no theorem: {valid}"),
+                None => format!(
+                    "unknown target {word}: {}",
+                    did_you_mean(&word, names).unwrap_or(valid)
+                ),
+            });
+        }
+        for theorem in theorems.iter().filter(is_named) {
+            if subjects.iter().all(|subject| subject.name != theorem.target()) {
+                subjects.push(Subject { name: theorem.target().into(), theorem: Some(*theorem) });
+            }
+        }
+    }
+    Ok(subjects)
+}
+
+impl Subject {
+    fn read(&self) -> Result<Specification, String> {
+        let Self { name, theorem } = self;
+        let text = match theorem {
+            Some(theorem) => theorem.text().to_owned(),
+            None => read_text(Path::new(name)).map_err(|why| format!("{name}: {why}"))?,
+        };
+        Specification::read(&text).map_err(|why| format!("{name}:{why}"))
+    }
+}
+
+fn prove<'a>(
+    subject: &'a Subject,
+    spec: &Specification,
+    args: &ProveArgs,
+    interrupt: &Arc<AtomicBool>,
+) -> Result<Outcome<'a>, SolverError> {
+    let mut options = Options::default();
+    options.solver.clone_from(&args.solver);
+    options.timeout = Duration::from_secs(args.timeout.get());
+    options.workers =
+        args.workers.and_then(|n| NonZeroUsize::new(n.into())).unwrap_or(options.workers);
+    options.interrupt = Arc::clone(interrupt);
+    options.progress =
+        Some(Arc::new(|done, all, name| progress(&format!("  {done}/{all} {name}"))));
+    let prover = Prover::new(options)?;
+    let proof = prover.prove(spec)?;
+    let drops = args.drop_guards && proof.verdict == Verdict::Proved;
+    let guards = drops.then(|| prover.drop_guards(spec)).transpose()?;
+    let tie = subject.theorem.map(|theorem| {
+        progress(&format!("  tying {} to its model and its code", subject.name));
+        theorem.tie(spec, args.preset.into(), interrupt)
+    });
+    Ok(Outcome { name: &subject.name, proof, tie, guards })
+}
+
+/// Replaces the line of progress, on a terminal.
+fn progress(line: &str) {
+    if stderr().is_terminal() {
+        let _ = write!(stderr(), "\r{line:.78}\x1b[K");
+    }
+}
+
+impl Outcome<'_> {
+    fn exit(&self) -> Exit {
+        let proof = match self.proof.verdict {
+            Verdict::Proved => Exit::Holds,
+            Verdict::NotInductive => Exit::Violated,
+            Verdict::Vacuous => Exit::Vacuous,
+            _ => Exit::Truncated,
+        };
+        let guards = self.guards.iter().flatten().map(guard_exit);
+        guards.chain(self.tie.iter().map(|tie| tie.verdict.into())).fold(proof, Exit::worst)
+    }
+
+    fn print(&self, args: &ProveArgs) {
+        let Self { name, proof, tie, guards } = self;
+        let Report { verdict, solver, seconds, .. } = proof;
+        println!("{} {} · {verdict} · {solver} · {seconds:.1} s", sign(self.exit()), escaped(name));
+        proof.to_string().lines().for_each(|line| println!("{}", escaped(line)));
+        if *verdict == Verdict::Unknown && *seconds >= args.timeout.get() as f64 {
+            println!(
+                "  next        The time ran out: raise --timeout, or add an invariant as a lemma."
+            );
+        }
+        if let Some(tie) = tie {
+            println!("  bounded tie {} {tie}", mark(tie.verdict));
+            let steps = tie.divergence.iter().flat_map(|divergence| &divergence.steps);
+            (1..).zip(steps).for_each(|(number, step)| println!("{number:>13} {step}"));
+        }
+        for guard in guards.iter().flatten() {
+            println!("  guard       {} {guard}", sign(guard_exit(guard)));
+        }
+        println!();
+    }
+}
+
+fn guard_exit(guard: &GuardReport) -> Exit {
+    match guard.verdict {
+        _ if guard.is_as_stated() => Exit::Holds,
+        Verdict::Unknown => Exit::Truncated,
+        _ => Exit::Violated,
+    }
+}
+
+fn sign(exit: Exit) -> char {
+    match exit {
+        Exit::Holds => '✓',
+        Exit::Violated => '✗',
+        _ => '!',
+    }
+}
