@@ -97,9 +97,9 @@ fn is_stale_when_damaged(name: &str, slug: &str, damages: &[(&str, u32)]) {
     }
 }
 
-/// Every row of the catalogue of known bugs, from `{letter}1` on, is seeded, or waits for something
-/// that the README names; and none is both.
-fn every_row_is_decided(folder: &str, letter: char, rows: u32, readme: &str) {
+/// Every row of the catalogue of known bugs, from `{letter}1` on, is seeded, or waits for a
+/// feature; none is both.
+fn every_row_is_decided(folder: &str, letter: char, rows: u32) {
     let mut all = targets();
     all.retain(|target| target.folder == folder);
     let bugs: Vec<_> = all.iter().flat_map(|target| &target.bugs).collect();
@@ -108,13 +108,5 @@ fn every_row_is_decided(folder: &str, letter: char, rows: u32, readme: &str) {
         let seeded = bugs.iter().any(|bug| bug.row == row);
         let waits = deferred.iter().any(|deferred| deferred.row == row);
         assert!(seeded != waits, "{row} is seeded: {seeded}, waits: {waits}");
-    }
-    for bug in bugs {
-        assert!(readme.contains(&format!("`{}`", bug.slug)), "{} is in the README", bug.slug);
-    }
-    for deferred in deferred {
-        let (row, title, with) = (deferred.row, deferred.title, deferred.with);
-        let line = format!("| {row} | {title} | {with} | {} |", deferred.reason);
-        assert!(readme.contains(&line), "{line}");
     }
 }

@@ -29,8 +29,7 @@ fn random_schedules_conform_and_the_seed_decides_them() {
 
 #[test]
 fn every_row_of_the_catalogue_is_decided() {
-    let readme = include_str!("../../../impls/src/zab/README.md");
-    super::every_row_is_decided("zab", 'Z', 17, readme);
+    super::every_row_is_decided("zab", 'Z', 17);
 }
 
 fn any_message() -> impl Strategy<Value = Message<Add>> {

@@ -23,7 +23,6 @@ type Sampled = Wrong<Implementation<Faulty>>;
 #[test]
 fn the_shipped_nodes_refine_and_cover_the_model() {
     let (seen, pairs) = super::refines_and_covers::<Implementation<Published>>(SMALL);
-    // The figures of the implementation's README.
     assert_eq!(seen, [52_680, 202_956, 1_777]);
     assert_eq!(pairs, [122_485, 186_576]);
 }
@@ -176,6 +175,5 @@ fn a_trace_with_damaged_bounds_no_longer_applies() {
 
 #[test]
 fn every_row_of_the_catalogue_is_decided() {
-    let readme = include_str!("../../../../impls/src/paxos/README.md");
-    super::every_row_is_decided("paxos", 'X', 17, readme);
+    super::every_row_is_decided("paxos", 'X', 17);
 }

@@ -5,9 +5,8 @@ mod figures;
 
 use bisim_models::raft::{self as model, Action};
 use bisim_proofs::cluster::{NodeRefinement, Scope as _};
-use bisim_proofs::raft::raft::{Implementation, REFINED, RaftScope, RaftState, SMALL, servers};
+use bisim_proofs::raft::raft::{Implementation, REFINED, RaftState, SMALL, servers};
 use bisim_proofs::refinement::Failure;
-use bisim_proofs::report::count;
 use bisim_proofs::sampling::{Scheduled, sample};
 
 use super::wrong::Wrong;
@@ -15,31 +14,36 @@ use super::{failure, sampling};
 
 type Refined = Wrong<Implementation>;
 
-/// The shipped nodes refine and cover the model, with the figures that the README has for it.
-fn holds_as_in_the_readme(scope: RaftScope) {
-    let (seen, pairs) = super::refines_and_covers::<Implementation>(scope);
-    let [states, edges, image] = seen.map(count);
-    let [covered, all] = pairs.map(count);
-    let row = format!("| {scope} | {states} | {edges} | 0 | {image} | {covered} of {all} |");
-    let readme = include_str!("../../../../impls/src/raft/README.md");
-    assert!(readme.contains(&row), "the README should have\n{row}");
+/// For each scope of `REFINED`: states, edges and model states; covered pairs and all pairs.
+const COUNTS: [([u64; 3], [u64; 2]); REFINED.len()] = [
+    ([54_242, 484_430, 4_676], [340_174, 630_274]),
+    ([960_196, 9_222_741, 57_473], [5_784_489, 12_435_576]),
+    ([344_175, 3_077_264, 13_892], [1_702_940, 3_276_868]),
+    ([391_206, 2_638_038, 5_149], [1_439_558, 2_984_434]),
+    ([27_415, 160_400, 5_369], [107_446, 259_294]),
+    ([36_759, 318_870, 5_692], [225_842, 480_458]),
+    ([250_182, 2_397_546, 11_758], [1_735_496, 3_646_894]),
+    ([583_115, 5_493_129, 61_862], [3_511_410, 9_836_544]),
+];
+
+/// Checks the small scopes, or the large ones.
+fn refines_and_covers(large: bool) {
+    for (scope, counts) in REFINED.into_iter().zip(COUNTS) {
+        if large == (counts.0[0] > 100_000) {
+            assert_eq!(super::refines_and_covers::<Implementation>(scope), counts, "{scope}");
+        }
+    }
 }
 
 #[test]
 fn the_shipped_nodes_refine_and_cover_the_model() {
-    let (small, large): (Vec<_>, Vec<_>) =
-        REFINED.into_iter().partition(|scope| !LARGE.contains(scope));
-    assert_eq!((small.len(), large.len()), (3, LARGE.len()), "every scope is tested");
-    small.into_iter().for_each(holds_as_in_the_readme);
+    refines_and_covers(false);
 }
 
-/// The scopes that take a minute or more in a build for tests.
-const LARGE: [RaftScope; 5] = [REFINED[1], REFINED[2], REFINED[3], REFINED[6], REFINED[7]];
-
 #[test]
-#[ignore = "for a release build: minutes otherwise"]
-fn they_do_so_at_the_larger_bounds() {
-    LARGE.into_iter().for_each(holds_as_in_the_readme);
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_they_do_so_at_the_larger_bounds() {
+    refines_and_covers(true);
 }
 
 #[test]
@@ -106,6 +110,5 @@ fn a_trace_with_damaged_bounds_no_longer_applies() {
 
 #[test]
 fn every_row_of_the_catalogue_is_decided() {
-    let readme = include_str!("../../../../impls/src/raft/README.md");
-    super::every_row_is_decided("raft", 'T', 36, readme);
+    super::every_row_is_decided("raft", 'T', 36);
 }
