@@ -1,5 +1,7 @@
 //! What can be kept mechanically: sizes, names, walls between crates, tables that tell the truth.
 
+mod links;
+mod sans_io;
 mod tables;
 
 use std::collections::BTreeSet;
@@ -89,28 +91,6 @@ fn models_and_implementations_do_not_see_each_other() {
 }
 
 #[test]
-fn protocol_cores_touch_no_clock_randomness_or_io() {
-    let mut cores = files("impls/src/paxos", ".rs");
-    let others = ["raft", "counter/gossip", "counter/replicated_counter", "session"];
-    cores.extend(others.iter().flat_map(|core| files(&format!("impls/src/{core}"), ".rs")));
-    cores.extend(["protocol", "session", "state_machine"].map(|m| format!("impls/src/{m}.rs")));
-    let is_test = |path: &str| path.ends_with("tests.rs") || path.contains("/tests/");
-    for path in cores.iter().filter(|path| !is_test(path)) {
-        for line in text(path).lines().take_while(|line| *line != "#[cfg(test)]") {
-            let code = line.split("//").next().unwrap_or_default();
-            for word in ["std::", "Instant", "SystemTime", "rand", "HashMap", "HashSet", "println"]
-            {
-                // This map is read in the order of the clients.
-                if word == "HashMap" && path == "impls/src/session/clients.rs" {
-                    continue;
-                }
-                assert!(!code.contains(word), "{path} uses {word}: {line}");
-            }
-        }
-    }
-}
-
-#[test]
 fn states_hold_no_hash_sets() {
     for path in files("models/src", ".rs") {
         let text = text(&path);
@@ -140,7 +120,7 @@ fn unsafe_code_is_where_shared_memory_is() {
 /// The cells of the tables below a heading, row by row.
 fn table(text: &str, heading: &str) -> Vec<Vec<String>> {
     let below = text.lines().skip_while(|line| !line.starts_with(heading)).skip(1);
-    let section = below.take_while(|line| !line.starts_with('#'));
+    let section = below.take_while(|line| !line.starts_with('#') || line.starts_with(heading));
     let rows = section.filter(|line| line.starts_with('|') && !line.starts_with("|-"));
     let cells = |row: &str| row.trim_matches('|').split('|').map(|c| c.trim().to_owned()).collect();
     rows.map(cells).collect()
@@ -257,17 +237,16 @@ fn every_target_has_its_baseline() {
 }
 
 #[test]
-fn every_link_leads_somewhere() {
-    let mut pages = files(".", ".md");
-    pages.retain(|path| !path.starts_with("target/"));
-    for page in pages {
-        let folder = root().join(&page).parent().expect("a file has a folder").to_owned();
-        for link in text(&page).split("](").skip(1) {
-            let link = link.split(')').next().unwrap_or_default();
-            let file = link.split('#').next().unwrap_or_default();
-            if !file.is_empty() && !link.starts_with("http") {
-                assert!(folder.join(file).exists(), "{page}: {link} leads nowhere");
-            }
+fn a_script_runs_every_ignored_test() {
+    for path in sources() {
+        let text = text(&path);
+        let mut lines = text.lines();
+        while lines.any(|line| line.trim_start().starts_with("#[ignore")) {
+            let name = lines.find_map(|line| line.split("fn ").nth(1)).unwrap_or_default();
+            // Another test runs `one_client` as its child process.
+            let runs =
+                ["long_", "deep_", "one_client("].iter().any(|start| name.starts_with(start));
+            assert!(runs, "{path}: name {name} long_* for .ci/run, or deep_* for .ci/deep");
         }
     }
 }

@@ -1,140 +1,78 @@
-//! The tables of the READMEs, as the list of targets has them.
+//! The generated parts of the manual. With `BLESS=1` the tests rewrite them.
 
-use std::collections::BTreeSet;
+use std::{env, fs};
 
 use bisim_models::common::Preset;
 use bisim_proofs::cli::Baseline;
-use bisim_proofs::evidence::Target;
+use bisim_proofs::evidence::{Bug, Deferred, Target};
 use bisim_proofs::report::count;
 use bisim_proofs::targets::targets;
 
-use super::text;
+use super::{root, text};
 
-/// The folders of algorithms, in the order of the README. Those without a target are not there yet.
-const ALGORITHMS: [&str; 10] = [
-    "lock",
-    "counter",
-    "channel",
-    "scheduler",
-    "rpc",
-    "raft",
-    "paxos",
-    "zab",
-    "hash_ring",
-    "classics",
-];
+const COMMAND: &str = "BLESS=1 cargo test -p bisim-proofs tidy::tables";
 
-/// The distinct states of a target at the standard preset.
-fn states(target: &Target) -> String {
-    let baseline = Baseline::read(target.name()).ok().flatten().expect("checked elsewhere");
-    count(baseline.known(Preset::Standard).expect("checked elsewhere").distinct)
-}
-
-fn file(target: &Target, prefix: &str) -> Option<&'static str> {
-    target.files.iter().find(|file| file.starts_with(prefix)).copied()
-}
-
-/// The number of bugs that are seeded, and of all.
-fn bugs(targets: &[&Target]) -> String {
-    let all: Vec<_> = targets.iter().flat_map(|target| &target.bugs).collect();
-    let seeded = all.iter().filter(|bug| !bug.mutants.is_empty()).count();
-    if all.is_empty() { "–".to_owned() } else { format!("{seeded} of {}", all.len()) }
-}
-
-/// The kinds of evidence for some targets.
-fn evidence(targets: &[&Target]) -> String {
-    let all: BTreeSet<_> = targets.iter().flat_map(|target| target.evidence()).collect();
-    all.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
-}
-
-fn bench(file: Option<&str>, root: &str) -> String {
-    let link = |file: &str| format!("[{}]({root}{file})", file.trim_start_matches("benches/"));
-    file.map_or_else(|| "–".to_owned(), link)
-}
-
-/// The page of a target's implementation.
-fn page(target: &Target) -> Option<&'static str> {
-    let mut files = target.files.iter().filter(|file| file.starts_with("impls/"));
-    files.find(|file| file.ends_with("/README.md")).copied()
-}
-
-/// The table of the README: a row for each algorithm, and one for its distributed forms, which have
-/// pages of their own.
-fn algorithms() -> String {
-    let mut lines = vec![
-        "| algorithm | models and their states | implementation | evidence | bugs killed | bench |"
-            .to_owned(),
-        "|---|---|---|---|---|---|".to_owned(),
-    ];
-    let targets = targets();
-    for folder in ALGORITHMS {
-        let common = format!("impls/src/{folder}/README.md");
-        let (distributed, local): (Vec<_>, Vec<_>) = targets
-            .iter()
-            .filter(|target| target.folder == folder)
-            .partition(|target| page(target).is_some_and(|page| page != common));
-        if distributed.is_empty() && local.is_empty() {
-            lines.push(format!("| {folder} | not yet | | | | |"));
-        }
-        for (name, targets) in [(folder, local), (&format!("{folder}, distributed"), distributed)] {
-            if !targets.is_empty() {
-                lines.push(algorithm(name, &common, &targets));
-            }
-        }
+/// Compares the end of a page, from its marker on, with the generated lines.
+fn is_current(page: &str, lines: &[String]) {
+    let marker = format!("<!-- The rest is generated: {COMMAND} -->\n");
+    let found = text(page);
+    let (head, _) = found.split_once(&marker).expect("the page has the marker");
+    let expected = format!("{head}{marker}\n{}\n", lines.join("\n").trim());
+    if env::var("BLESS").is_ok_and(|value| value == "1") {
+        fs::write(root().join(page), expected).expect("the page can be written");
+    } else {
+        assert!(found == expected, "{page} is out of date: run `{COMMAND}`");
     }
-    lines.join("\n")
 }
 
-fn algorithm(name: &str, common: &str, targets: &[&Target]) -> String {
-    let model = |target: &&Target| {
-        let file = file(target, "models/").expect("every target has a model");
-        format!("[{}]({file}) {}", target.name(), states(target))
-    };
-    let models: Vec<_> = targets.iter().map(model).collect();
-    let implemented = targets.iter().filter(|target| file(target, "impls/").is_some());
-    let pages: BTreeSet<_> = implemented.map(|target| page(target).unwrap_or(common)).collect();
-    let link = |page: &&str| {
-        let module = page.trim_start_matches("impls/src/").trim_end_matches("/README.md");
-        format!("[bisim::{}]({page})", module.replace('/', "::"))
-    };
-    let pages: Vec<_> = pages.iter().map(link).collect();
+fn target_row(target: &Target) -> String {
+    let file = |prefix| target.files.iter().find(|file| file.starts_with(prefix));
+    let baseline = Baseline::read(target.name()).ok().flatten().expect("checked elsewhere");
+    let evidence: Vec<_> = target.evidence().iter().map(ToString::to_string).collect();
     format!(
-        "| {name} | {} | {} | {} | {} | {} |",
-        models.join(", "),
-        if pages.is_empty() { "–".to_owned() } else { pages.join(", ") },
-        evidence(targets),
-        bugs(targets),
-        bench(targets.iter().find_map(|target| file(target, "benches/")), ""),
+        "| [{}](../{}) | {} | {} | {} |",
+        target.name(),
+        file("models/").expect("every target has a model"),
+        count(baseline.known(Preset::Standard).expect("checked elsewhere").distinct),
+        file("impls/").map_or_else(|| "–".to_owned(), |file| format!("[code](../{file})")),
+        evidence.join(", "),
     )
 }
 
-/// The table of `proofs/README.md`: a row for each target.
-fn by_target() -> String {
-    let mut lines = vec![
-        "| target | model (states) | implementation | evidence | bugs killed | bench |".to_owned(),
-        "|---|---|---|---|---|---|".to_owned(),
-    ];
-    for target in &targets() {
-        let model = file(target, "models/").expect("every target has a model");
-        let implementation = match file(target, "impls/") {
-            Some(file) => format!("[{}](../{file})", target.name()),
-            None => "–".to_owned(),
-        };
-        lines.push(format!(
-            "| {} | [{}](../{model}) | {implementation} | {} | {} | {} |",
-            target.name(),
-            states(target),
-            evidence(&[target]),
-            bugs(&[target]),
-            bench(file(target, "benches/"), "../"),
-        ));
-    }
-    lines.join("\n")
+#[test]
+fn the_page_of_algorithms_lists_the_targets() {
+    let head = "| model | states | implementation | evidence |\n|---|---|---|---|";
+    let mut lines = vec![head.to_owned()];
+    lines.extend(targets().iter().map(target_row));
+    is_current("docs/algorithms.md", &lines);
+}
+
+fn bug_line(bug: &Bug) -> String {
+    let Bug { slug, row, title, source, record, mutants, note } = bug;
+    let code = if *row == "own" { String::new() } else { format!("**{row}** ") };
+    let reason = if mutants.is_empty() { format!(" *No mutant:* {note}") } else { String::new() };
+    format!("- {code}[{slug}](../{}): {title} ({source}).{reason}", record.file())
+}
+
+fn deferred_line(Deferred { row, title, source, with, reason }: &Deferred) -> String {
+    format!("- **{row}** {title} ({source}). *Needs {with}:* {reason}")
 }
 
 #[test]
-fn the_tables_of_the_readmes_are_those_of_the_targets() {
-    for (page, expected) in [("README.md", algorithms()), ("proofs/README.md", by_target())] {
-        assert!(text(page).contains(&expected), "the table in {page} should be\n{expected}");
+fn the_page_of_known_bugs_lists_the_records() {
+    let targets = targets();
+    let bugs = targets.iter().flat_map(|target| &target.bugs);
+    let (absent, seeded): (Vec<_>, Vec<_>) = bugs.partition(|bug| bug.mutants.is_empty());
+    let deferred = targets.iter().flat_map(|target| target.deferred).count();
+    let mut lines = vec![format!(
+        "{} bugs have mutants, {} cannot show here, and {deferred} need a missing feature.",
+        seeded.len(),
+        absent.len(),
+    )];
+    for target in targets.iter().filter(|target| target.bugs.len() + target.deferred.len() > 0) {
+        lines.push(format!("\n## {}\n", target.name()));
+        lines.extend(target.bugs.iter().map(bug_line));
+        lines.extend(target.deferred.iter().map(deferred_line));
     }
+    is_current("docs/known-bugs.md", &lines);
 }
