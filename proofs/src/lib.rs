@@ -17,6 +17,7 @@ pub mod cluster;
 pub mod evidence;
 pub mod simulation;
 pub mod targets;
+pub mod theorems;
 
 pub mod channel;
 pub mod classics;

@@ -10,5 +10,6 @@ mod refinement;
 mod released;
 mod stored;
 mod targets;
+mod theorems;
 mod threads;
 mod tidy;

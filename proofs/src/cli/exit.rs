@@ -7,9 +7,9 @@ use crate::checker::Verdict;
 /// The exit codes, as `bisim --help` lists them.
 pub(super) const CODES: &str = "\
 Exit codes: 0 no violation within the bounds, 1 usage, 2 violated or diverged, 3 vacuous,
-4 truncated, 5 baseline changed, 6 trace no longer applies, 69 another process of the search is
-lost, 70 internal, 74 the output cannot be written, 130 ended by SIGINT, SIGTERM or SIGHUP with a
-partial verdict, 141 the reader of the output went away.";
+4 truncated, 5 baseline changed, 6 trace no longer applies, 69 z3 is missing or another process of
+the search is lost, 70 internal, 74 the output cannot be written, 130 ended by SIGINT, SIGTERM or
+SIGHUP with a partial verdict, 141 the reader of the output went away.";
 
 /// The end of a command. The discriminant is the exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,7 +29,7 @@ pub enum Exit {
     BaselineChanged = 5,
     /// A trace no longer applies.
     Stale = 6,
-    /// Another process of a search has ended, or is silent.
+    /// Another process of a search has ended or is silent, or the solver is missing.
     Lost = crate::checker::LOST as u8,
     /// A panic inside the program.
     Internal = 70,

@@ -16,6 +16,7 @@ mod log;
 mod nearest;
 mod overview;
 mod pages;
+mod prove;
 mod quick;
 mod replay;
 mod select;
@@ -66,6 +67,7 @@ fn run(args: Args, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
         Some(Command::List(list)) => list::run(&list),
         Some(Command::Check(check)) => check::run(&check, interrupt),
         Some(Command::Conform(conform)) => conform::run(&conform, interrupt),
+        Some(Command::Prove(prove)) => prove::run(&prove, interrupt),
         Some(Command::Bugs(bugs)) => bugs::run(&bugs, interrupt),
         Some(Command::Simulate(simulate)) => simulate::run(&simulate, interrupt),
         Some(Command::History(history)) => history::run(&history, interrupt),

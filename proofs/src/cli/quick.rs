@@ -163,6 +163,7 @@ fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
         let caveats = held.flat_map(|entry| &entry.lines).filter(|line| line.starts_with(CAVEAT));
         caveats.for_each(|line| println!("{line}"));
     }
+    let exit = exit.worst(super::prove::quick_ties(verbose, interrupt));
     println!("\na known bug, seeded and killed:");
     let options = BugOptions { preset: Preset::Quick, interrupt: Arc::clone(interrupt) };
     let shown = targets.iter().flat_map(|target| &target.bugs).find(|bug| bug.slug == SHOWN);

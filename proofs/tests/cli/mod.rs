@@ -8,6 +8,7 @@ mod history;
 mod hosts;
 mod output;
 mod pages;
+mod prove;
 mod scopes;
 mod signals;
 

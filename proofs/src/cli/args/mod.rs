@@ -3,6 +3,7 @@
 mod check;
 mod conform;
 mod history;
+mod prove;
 mod simulate;
 
 use std::path::PathBuf;
@@ -14,6 +15,7 @@ use crate::checker::Engine;
 pub(super) use check::CheckArgs;
 pub(super) use conform::ConformArgs;
 pub(super) use history::HistoryArgs;
+pub(super) use prove::ProveArgs;
 pub(super) use simulate::SimulateArgs;
 
 /// Reference algorithms for concurrent and distributed systems: each a Stateright model and a Rust
@@ -36,6 +38,8 @@ pub(super) enum Command {
     Check(CheckArgs),
     /// Check implementations against their models.
     Conform(ConformArgs),
+    /// Prove specifications safe for any number of nodes and steps, with z3.
+    Prove(ProveArgs),
     /// Seed each known bug, and run the checks that must kill it.
     Bugs(BugsArgs),
     /// Run an implementation in virtual time, with clients and with faults of all kinds.

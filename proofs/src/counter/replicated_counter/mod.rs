@@ -2,6 +2,7 @@
 
 mod bugs;
 mod mapping;
+pub(crate) mod tie;
 
 use crate::cluster::Nodes;
 use crate::counter::simulation::Counting;

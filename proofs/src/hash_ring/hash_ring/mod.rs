@@ -3,6 +3,7 @@
 mod bugs;
 mod mapping;
 mod scenarios;
+pub(crate) mod tie;
 
 use bisim_models::hash_ring::ring::HashRing;
 

@@ -4,6 +4,7 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
+pub(crate) mod tie;
 
 use bisim_models::paxos::paxos::Paxos;
 

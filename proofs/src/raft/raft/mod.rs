@@ -3,6 +3,7 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
+pub(crate) mod tie;
 
 use bisim_models::raft::Raft;
 
