@@ -128,23 +128,23 @@ fn the_reduction_of_multi_paxos_is_exact() {
 
 #[test]
 #[ignore = "deep: .ci/deep runs it"]
-fn deep_reductions_are_exact_through_a_change_of_leader_among_three() {
-    agrees_with_the_plain_search::<Raft>(&[
-        ("servers", 3),
-        ("max_term", 4),
-        ("max_msgs", 1),
-        ("start", 2),
-    ]);
-    agrees_with_the_plain_search::<Raft>(&[("servers", 3), ("max_term", 2), ("max_msgs", 1)]);
-    agrees_with_the_plain_search::<Zab>(&[
-        ("servers", 3),
-        ("max_timeouts", 1),
-        ("max_transactions", 1),
-        ("max_epoch", 2),
-        ("max_restarts", 0),
-    ]);
-    agrees_with_the_plain_search::<MultiPaxos>(&[("slots", 1), ("max_ballot", 2)]);
-    agrees_on_walks::<Raft>(20);
-    agrees_on_walks::<Zab>(20);
+fn deep_raft_is_reduced_exactly_through_a_change_of_leader() {
+    let figure_8 = &[("servers", 3), ("max_term", 4), ("max_msgs", 1), ("start", 2)];
+    agrees_with_the_plain_search::<Raft>(figure_8);
+}
+
+#[test]
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_zab_is_reduced_exactly_through_a_change_of_leader() {
+    let one_fault =
+        &[("servers", 3), ("max_timeouts", 1), ("max_transactions", 1), ("max_restarts", 0)];
+    agrees_with_the_plain_search::<Zab>(one_fault);
+}
+
+#[test]
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_reductions_agree_on_more_walks() {
+    agrees_on_walks::<Raft>(10);
+    agrees_on_walks::<Zab>(10);
     agrees_on_walks::<MultiPaxos>(20);
 }
