@@ -13,7 +13,7 @@ use super::exit::Exit;
 use super::select::select_bugs;
 use super::{pages, write};
 use crate::evidence::{Bug, BugOptions, Deferred, Fate, Mutant, Target};
-use crate::report::{Picture, Trace, render};
+use crate::report::{Picture, Trace, fold, render};
 
 /// Runs every mutant of the targets. The command ends as violated if a mutant survives that should
 /// be killed, or if another check kills it than the one that is meant for it.
@@ -179,7 +179,7 @@ pub(super) fn show(bug: &Bug, options: &BugOptions) -> Option<Exit> {
     let mutant = bug.mutants.first()?;
     let fate = mutant.run(bug.slug, options);
     let trace = fate.trace.as_ref()?;
-    println!("  {} ({}): {}", bug.slug, bug.source, bug.title);
+    println!("{}", fold(&format!("  {} ({}): {}", bug.slug, bug.source, bug.title), 4));
     println!("  {}: violated: {} · {}", mutant.evidence, fate.by, trace.extent());
     print!("{}", render(trace, "✗"));
     Some(if mutant.is_killed(&fate) { Exit::Holds } else { Exit::Violated })
