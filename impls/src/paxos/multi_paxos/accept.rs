@@ -215,7 +215,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     }
 
     pub(super) fn accepted(&mut self, place: usize, ballot: Ballot, last: LogIndex) {
-        if last > self.server.log().last_index() {
+        // A vote of an earlier ballot may be for a slot that the node has lost since.
+        let is_current = self.server.role == Role::Leader && ballot == self.server.promised();
+        if is_current && last > self.server.log().last_index() {
             return self.out.ignore(Ignored::Impossible);
         }
         if self.leads(place, ballot) {
