@@ -61,15 +61,13 @@ where
     fn carry_out_next<O: Out<Self>>(&mut self, leads: bool, out: &mut O) {
         let Some(Logged::Command(command)) = self.core.command(self.last_applied) else { return };
         let Command { client, sequence, .. } = *command;
-        let is_own = match leads {
-            true => self.core.is_own(self.last_applied),
-            false => self.proposed.seen(client, sequence) == Seen::Answered(&()),
-        };
+        let is_own = leads && self.core.is_own(self.last_applied);
         if is_own {
             self.undecided = self.undecided.saturating_sub(command.size());
         }
         let output = self.replicated.apply(command);
-        if !is_own {
+        // The client may have repeated here a command that an earlier leader had proposed.
+        if !is_own && self.proposed.seen(client, sequence) != Seen::Answered(&()) {
             return;
         }
         if let Some(output) = output {
