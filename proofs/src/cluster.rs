@@ -8,5 +8,7 @@ pub use bisim_conformance::cluster::*;
 pub use bisim_conformance::nodes::*;
 pub use bisim_conformance::sampling::{Schedules, schedules};
 pub(crate) use bisim_conformance::scope;
+pub(crate) use clients::replies_hold;
 pub use clients::{Bounds, Leaseholder, client_or_store, small, store_of, txn_in};
+pub(crate) use noted::can_arrive;
 pub use noted::{Note, NotedBag};

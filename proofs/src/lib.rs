@@ -14,6 +14,7 @@ pub use bisim_conformance::{refinement, sampling, sequences, threads};
 pub mod check_your_own {}
 pub mod cli;
 pub mod cluster;
+mod consensus;
 pub mod evidence;
 pub mod simulation;
 pub mod targets;

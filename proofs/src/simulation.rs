@@ -3,5 +3,6 @@
 
 mod replicas;
 
+pub use crate::consensus::ReplicaSettings;
 pub use bisim_conformance::simulation::*;
 pub use replicas::{Algorithm, Replicas};

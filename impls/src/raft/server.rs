@@ -182,6 +182,11 @@ impl<C> Server<C> {
         self.commit_index
     }
 
+    /// Returns the part of a snapshot that the server has received so far.
+    pub fn partial_snapshot(&self) -> Option<&Snapshot<C>> {
+        self.partial.as_ref()
+    }
+
     /// Returns whether the server asks the others if it could win an election.
     pub fn is_polling(&self) -> bool {
         self.polling

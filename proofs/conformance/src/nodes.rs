@@ -6,11 +6,11 @@ use proptest::strategy::Strategy;
 
 use crate::cluster::{
     Checked, Cluster, ClusterAction, ClusterState, Move, Network, NodeMutation, NodeRefinement,
-    Scope, Site, Transition,
+    Output, Scope, Shared, Site, Situation, Transition,
 };
 use crate::evidence::{ConformOptions, Mutant};
-use crate::refinement::{Edges, Exception, Failure, LabelledEnd, Refinement};
-use crate::sampling::{Scheduled, Schedules};
+use crate::refinement::{Edges, Exception, Failure, LabelledEnd, Mismatch, Refinement};
+use crate::sampling::{LONGEST, Scheduled, Schedules};
 use crate::target::Target;
 
 /// The map from clusters of shipped nodes to their model, and what is explored.
@@ -34,6 +34,8 @@ pub trait NodeMapping: Sized + Send + Sync + 'static {
     const DONE: &'static str;
     /// The name of the last node, if the others are its clients.
     const SERVER: Option<&'static str> = None;
+    /// See [`Scheduled::LONGEST`].
+    const LONGEST: usize = LONGEST;
 
     /// The cluster within these bounds.
     fn cluster(scope: &Self::Scope) -> NodesOf<Self>;
@@ -61,6 +63,25 @@ pub trait NodeMapping: Sized + Send + Sync + 'static {
 
     /// The model's actions when the link between two nodes breaks. None by default: there is none.
     fn link_breaks(_one: NodeId, _other: NodeId) -> Vec<ActionOf<Self>> {
+        Vec::new()
+    }
+
+    /// Checks the output of a node in the step from `before` to `after`: see
+    /// [`Refinement::observe`].
+    ///
+    /// # Errors
+    /// The output that the model does not explain.
+    fn observe(
+        _nodes: &Nodes<Self>,
+        _before: &StateOf<Self>,
+        _output: &Output<Self::Node>,
+        _after: &StateOf<Self>,
+    ) -> Result<(), Mismatch> {
+        Ok(())
+    }
+
+    /// See [`Scheduled::situations`].
+    fn situations() -> Vec<Situation<Self::Node>> {
         Vec::new()
     }
 
@@ -170,6 +191,16 @@ impl<M: NodeMapping> Refinement for Nodes<M> {
         (state != *before || !steps.is_empty()).then_some((state, label))
     }
 
+    fn observe(
+        &self,
+        before: &StateOf<M>,
+        action: &ClusterAction<M::Node>,
+        after: &StateOf<M>,
+    ) -> Result<(), Mismatch> {
+        let output = self.cluster.output(before, action);
+        output.map_or(Ok(()), |output| M::observe(self, before, &output, after))
+    }
+
     fn exceptions(&self) -> Vec<Exception<Self>> {
         M::exceptions(&self.scope)
     }
@@ -220,6 +251,7 @@ impl<M: NodeMapping> Scheduled for Nodes<M> {
     const SAMPLED: &'static str = M::SAMPLED;
     const DONE: &'static str = M::DONE;
     const KINDS: &'static [(&'static str, u32)] = &kinds(M::Network::ARE_LINKS);
+    const LONGEST: usize = M::LONGEST;
 
     fn kind_of(action: &ClusterAction<M::Node>) -> usize {
         kind_of(action)
@@ -231,6 +263,18 @@ impl<M: NodeMapping> Scheduled for Nodes<M> {
 
     fn done(&self, state: &StateOf<M>) -> bool {
         M::done(state)
+    }
+
+    fn situations() -> Vec<Situation<M::Node>> {
+        M::situations()
+    }
+
+    fn sites(state: &StateOf<M>) -> &[Shared<Site<M::Node>>] {
+        &state.sites
+    }
+
+    fn cluster_action(action: &ClusterAction<M::Node>) -> Option<&ClusterAction<M::Node>> {
+        Some(action)
     }
 }
 

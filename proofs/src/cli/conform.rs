@@ -13,6 +13,7 @@ use super::select::{Folders, select};
 use super::side_by_side::side_by_side;
 use super::{pages, say, write};
 use crate::checker::Verdict;
+use crate::cluster::SITUATION;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, Target};
 use crate::report::{count, fold, render};
 
@@ -102,7 +103,8 @@ fn applies(args: &ConformArgs, chosen: &[Target]) -> Result<(), String> {
 
 /// The counts of a report in one line.
 pub(super) fn figures(report: &ConformReport) -> String {
-    let figures = report.figures.iter().map(|figure| match &figure.value {
+    let figures = report.figures.iter().filter(|figure| !figure.name.starts_with(SITUATION));
+    let figures = figures.map(|figure| match &figure.value {
         Value::Number(number) if number.is_u64() => {
             format!("{} {}", count(number.as_u64().expect("it is a u64")), figure.name)
         }
@@ -110,6 +112,16 @@ pub(super) fn figures(report: &ConformReport) -> String {
         other => format!("{}: {other}", figure.name),
     });
     figures.collect::<Vec<_>>().join(" · ")
+}
+
+/// Prints each named situation with the number of runs that reached it.
+pub(super) fn print_situations<'a>(runs: &str, situations: impl Iterator<Item = (&'a str, u64)>) {
+    for (row, (name, reached)) in situations.enumerate() {
+        if row == 0 {
+            println!("  {runs:>7}  situation");
+        }
+        println!("  {:>7}  {name}", count(reached));
+    }
 }
 
 /// The mark of a verdict.
@@ -124,6 +136,11 @@ pub(super) fn mark(verdict: Verdict) -> &'static str {
 fn print(report: &ConformReport, file: Option<&Path>) {
     println!("{} · {} · {}", report.target, report.evidence, report.scope);
     println!("  {}", figures(report));
+    let situations = report
+        .figures
+        .iter()
+        .filter_map(|figure| Some((figure.name.strip_prefix(SITUATION)?, figure.value.as_u64()?)));
+    print_situations("cases", situations);
     for note in &report.notes {
         println!("  {note}");
     }

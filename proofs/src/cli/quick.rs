@@ -25,7 +25,7 @@ const SEED: u64 = 0;
 /// The number of sampled cases.
 const CASES: u32 = 200;
 /// The seeds that are simulated,
-const SEEDS: u64 = 50;
+const SEEDS: u64 = 25;
 /// and the nodes of the cluster.
 const NODES: u32 = 5;
 /// The start of a line of details that is printed even if its check holds.

@@ -7,11 +7,17 @@ use clap::ValueEnum as _;
 use serde_json::json;
 
 use super::args::SimulateArgs;
+use super::conform::print_situations;
 use super::exit::Exit;
 use super::pages;
 use super::select::{self, Folders};
+use crate::cluster::SITUATION;
 use crate::report::count;
 use crate::simulation::{SECOND, Simulation, Summary};
+
+/// The seeds and the nodes of a default run, which must reach every named situation.
+const SEEDS: u64 = 500;
+pub(super) const NODES: u32 = 5;
 
 /// Runs the seeds one after the other. A violation is a violation, in whatever seed.
 pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, String> {
@@ -27,7 +33,7 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
             names.join(", ")
         ));
     };
-    let seeds = args.seeds.unwrap_or(if args.seed.is_some() { 1 } else { 100 });
+    let seeds = args.seeds.unwrap_or(if args.seed.is_some() { 1 } else { SEEDS });
     let first = args.seed.unwrap_or(0);
     if first.checked_add(seeds - 1).is_none() {
         let most = u64::MAX - first + 1;
@@ -58,8 +64,15 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
     Ok(match (&summary.failed, summary.interrupted) {
         (Some(_), _) => Exit::Violated,
         (None, true) => Exit::Interrupted,
+        (None, false) if is_vacuous(&simulation, &summary) => Exit::Vacuous,
         (None, false) => Exit::Holds,
     })
+}
+
+/// Returns whether a run that includes the default one has missed a situation.
+fn is_vacuous(simulation: &Simulation, summary: &Summary) -> bool {
+    let is_full = (simulation.first, simulation.nodes) == (0, NODES) && summary.runs >= SEEDS;
+    is_full && summary.situations().any(|(_, runs)| runs == 0)
 }
 
 /// Virtual seconds for each second.
@@ -72,11 +85,13 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
     let last = first + summary.runs.saturating_sub(1);
     println!("{} · simulated · {nodes} nodes · seeds {first}..{last}", args.protocol);
     let counts: Vec<_> = (summary.counts.iter())
+        .filter(|(name, _)| !name.starts_with(SITUATION))
         .map(|(name, number)| format!("{} {name}", count(*number)))
         .collect();
     for line in counts.chunks(4) {
         println!("  {}", line.join(" · "));
     }
+    print_situations("seeds", summary.situations());
     let healed = summary.slowest_recovery as f64 / SECOND as f64;
     if summary.slowest_recovery > 0 {
         println!("  all users served at most {healed:.2} s after the cluster was healed");
@@ -109,6 +124,9 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
                 args.protocol, summary.runs
             );
         }
+        None if is_vacuous(simulation, summary) => {
+            println!("! {}: vacuous: a situation is never reached; try more seeds", args.protocol);
+        }
         None => println!("✓ {}: no violation in {} seeds", args.protocol, summary.runs),
     }
 }
@@ -129,6 +147,7 @@ fn print_json(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, t
         "verdict": match (&summary.failed, summary.interrupted) {
             (Some(_), _) => "violated",
             (None, true) => "truncated",
+            (None, false) if is_vacuous(simulation, summary) => "vacuous",
             (None, false) => "holds",
         },
         "counts": summary.counts,

@@ -7,7 +7,8 @@ use bisim::protocol::{NodeId, Protocol};
 use bisim::store::{Calls, Message, Operation, Request, Server, Store, Timer, Txn};
 use proptest::strategy::Strategy;
 
-use super::{Checked, Cluster, ClusterAction, Network, Role, Site, scope};
+use super::{Checked, Cluster, ClusterAction, ClusterState, Network, Output, Role, Site, scope};
+use crate::refinement::Mismatch;
 
 scope! {
     /// The bounds of a cluster whose nodes have users.
@@ -40,6 +41,12 @@ impl Bounds {
             crashes: 20,
             faulty: true,
         })
+    }
+
+    /// Returns whether a client with a lease may take an answer to its earlier life for a new one.
+    /// A cluster restarts it with the same call ids, which a real driver and the simulator avoid.
+    pub(crate) fn reuses_call_ids<P: Checked, N>(self, state: &ClusterState<P, N>) -> bool {
+        state.crashes_left < self.crashes
     }
 
     /// Bounds a cluster: the timers that `repeat`, and the sites. The nodes ignore some messages
@@ -103,6 +110,18 @@ impl Bounds {
 pub trait Leaseholder: Checked + Protocol<Message = Message, Timer = Timer> {
     /// Its requests to the store.
     fn calls(&self) -> &Calls;
+}
+
+/// Checks that the model explains each reply of a step.
+pub(crate) fn replies_hold<P: Checked>(
+    output: &Output<P>,
+    holds: impl Fn(&P::Reply) -> bool,
+) -> Result<(), Mismatch> {
+    output.replies.iter().try_for_each(|reply| {
+        Mismatch::unless(holds(reply), "a reply agrees with the model", || {
+            format!("{} replies {reply:?} with the steps {:?}", output.node, output.steps)
+        })
+    })
 }
 
 /// The node `id` of so many clients and their store, which is the last node.

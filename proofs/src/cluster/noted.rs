@@ -3,7 +3,7 @@
 use bisim_models::common::{SortedSet, Value};
 use serde::{Deserialize, Serialize};
 
-use super::{Bag, Envelope, Move, Network, NoSuchMessage};
+use super::{Bag, Checked, ClusterState, Envelope, Move, Network, NoSuchMessage};
 
 /// A note of a message that was sent, for maps: a message of the model, or a part of it.
 pub trait Note<M>: Value + Ord {
@@ -76,4 +76,13 @@ impl<M: Value + Ord, T: Note<M>> Network<M> for NotedBag<M, T> {
     fn retain(&mut self, keeps: impl Fn(&Envelope<M>) -> bool) {
         self.under_way.keep_only(keeps);
     }
+}
+
+/// Returns whether a message with such a note is in flight to a node that runs.
+pub(crate) fn can_arrive<P: Checked, T: Note<P::Message>>(
+    state: &ClusterState<P, NotedBag<P::Message, T>>,
+    is_such: impl Fn(T) -> bool,
+) -> bool {
+    let runs = |envelope: &&Envelope<_>| state.sites[envelope.to.0 as usize].node.is_some();
+    state.network.under_way().iter().filter(runs).flat_map(T::of).any(is_such)
 }

@@ -12,11 +12,11 @@ use proptest::strategy::Strategy;
 
 use super::simulation::{COUNTED, Counting, Counts};
 use crate::cluster::{
-    Bounds, Cluster, ClusterAction, Envelope, NodeMapping, Nodes, NodesOf, Note, NotedBag, StateOf,
-    small,
+    Bounds, Cluster, ClusterAction, Envelope, NodeMapping, Nodes, NodesOf, Note, NotedBag, Output,
+    StateOf, replies_hold, small,
 };
 use crate::evidence::Target;
-use crate::refinement::Exception;
+use crate::refinement::{Exception, Mismatch};
 use crate::simulation::shipped;
 
 /// A shipped counter with its model.
@@ -131,11 +131,27 @@ impl<C: Modelled> NodeMapping for GossipNodes<C> {
         }]
     }
 
+    fn observe(
+        _: &Nodes<Self>,
+        _: &StateOf<Self>,
+        output: &Output<Self::Node>,
+        after: &StateOf<Self>,
+    ) -> Result<(), Mismatch> {
+        let copy = &after.sites[output.node.0 as usize].disk;
+        replies_hold(output, |reply| reply.iter().all(|value| *value == copy.value()))
+    }
+
     fn exceptions(_: &Bounds) -> Vec<Exception<Nodes<Self>>> {
         vec![Exception {
             name: "lost",
             reason: "a message to a node that is down does not come again",
-            applies: |_, _, action| matches!(action, Action::Receive { .. }),
+            applies: |_, state: &StateOf<Self>, action| {
+                let Action::Receive { to, message } = action else { return false };
+                !state.network.under_way().iter().any(|envelope| {
+                    envelope.to == NodeId((*to).into())
+                        && envelope.message.payload(state.sites.len()) == *message
+                })
+            },
         }]
     }
 

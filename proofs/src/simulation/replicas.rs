@@ -8,26 +8,40 @@ use bisim::protocol::{NodeId, Protocol};
 use bisim::replica::{Replica, Reply};
 use bisim::state_machine::{Command, LoggedOf};
 
-use super::{Agreement, Clients, Micros, Operation, Outcome, Rng, Simulated, Store};
-use crate::cluster::Checked;
+use super::{
+    Agreement, Clients, Micros, Observer, Operation, Outcome, ReplicaSettings, Rng, Simulated,
+    Store,
+};
+use crate::cluster::{Checked, Situation};
 
 /// An algorithm whose nodes need to know nothing but their members.
 pub trait Algorithm: Consensus<Command = LoggedOf<Store>> {
     /// See [`Simulated::LINKS`].
     const LINKS: bool;
+    /// See [`Simulated::ASYNCHRONOUS`].
+    const ASYNCHRONOUS: bool = false;
 
     /// A node.
     fn node(id: NodeId, members: Arc<Members>) -> Self;
 
     /// Between which bounds a timer runs.
     fn timer(timer: &Self::Timer) -> RangeInclusive<Micros>;
+
+    /// See [`Simulated::observer`].
+    fn observer(_settings: ReplicaSettings) -> Option<Box<dyn Observer<Replica<Self, Store>>>> {
+        None
+    }
+
+    /// See [`Simulated::situations`].
+    fn situations() -> Vec<Situation<Replica<Self, Store>>> {
+        Vec::new()
+    }
 }
 
 /// A cluster of replicas.
 pub struct Replicas<A> {
     members: Arc<Members>,
-    /// See [`Replica::with_snapshots`].
-    snapshots: (u64, u64),
+    settings: ReplicaSettings,
     algorithm: std::marker::PhantomData<A>,
 }
 
@@ -41,22 +55,19 @@ where
     type Invariants = Agreement;
 
     const LINKS: bool = A::LINKS;
+    const ASYNCHRONOUS: bool = A::ASYNCHRONOUS;
 
     fn draw(rng: &mut Rng, nodes: u32) -> Self {
-        let every = rng.pick(&[1, 4, 30, Self::Node::SNAPSHOT_EVERY]).copied().unwrap_or(1);
-        let kept = if rng.permille(500) { every } else { 0 };
-        let members = Arc::new(Members::first(nodes));
-        Self { members, snapshots: (every, kept), algorithm: std::marker::PhantomData }
+        let (members, settings) = (Arc::new(Members::first(nodes)), ReplicaSettings::draw(rng));
+        Self { members, settings, algorithm: std::marker::PhantomData }
     }
 
     fn describe(&self) -> String {
-        let (every, kept) = self.snapshots;
-        format!("snapshots after {every}, {kept} kept")
+        self.settings.to_string()
     }
 
     fn node(&self, id: NodeId, _life: u64) -> Self::Node {
-        let (every, kept) = self.snapshots;
-        Replica::new(A::node(id, Arc::clone(&self.members))).with_snapshots(every, kept)
+        self.settings.replica(A::node(id, Arc::clone(&self.members)))
     }
 
     fn timer(timer: &A::Timer) -> RangeInclusive<Micros> {
@@ -64,10 +75,18 @@ where
     }
 
     fn workload(&self, _nodes: u32) -> Clients {
-        Clients::default()
+        Clients::varied()
     }
 
     fn invariants(&self) -> Agreement {
         Agreement::default()
+    }
+
+    fn observer(&self) -> Option<Box<dyn Observer<Self::Node>>> {
+        A::observer(self.settings)
+    }
+
+    fn situations() -> Vec<Situation<Self::Node>> {
+        A::situations()
     }
 }

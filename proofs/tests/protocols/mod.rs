@@ -2,6 +2,7 @@
 //! checks can fail.
 
 mod any;
+mod outputs;
 mod paxos;
 mod raft;
 mod replica;

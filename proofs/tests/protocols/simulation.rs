@@ -61,6 +61,10 @@ fn correct_nodes_pass_and_everything_happens() {
         "messages doubled",
         "messages much delayed",
         "messages cut off",
+        "messages held back",
+        "aimed faults",
+        "early timeouts",
+        "situation: a follower overwrites an entry",
         "retries",
         "operations acknowledged",
         "terms with a leader",
@@ -89,7 +93,7 @@ fn a_vote_that_is_not_written_is_found() {
         Raft::apply(durable, record);
         durable.hard = HardState { voted_for: None, ..durable.hard };
     }
-    caught(NodeMutation::on_write(forget), &["Election Safety", "Log Matching"]);
+    caught(NodeMutation::on_write(forget), &["its disk lacks what RequestVote"]);
 }
 
 #[test]
@@ -101,9 +105,7 @@ fn messages_that_do_not_wait_for_their_writes_are_found() {
             }
         }
     });
-    // A leader never sends again what a follower has lost after its answer.
-    let by = &["Safety", "Leader Completeness", "not linearizable", "not agree", "no progress"];
-    caught(hurry, by);
+    caught(hurry, &["its disk lacks"]);
 }
 
 #[test]
@@ -113,13 +115,15 @@ fn a_log_that_is_not_written_is_found() {
             durable.hard = hard;
         }
     }
-    let by = &["Safety", "Leader Completeness", "not linearizable", "not agree"];
-    caught(NodeMutation::on_write(forget), by);
+    caught(NodeMutation::on_write(forget), &["Durability"]);
 }
 
 #[test]
 fn nodes_that_never_elect_are_found() {
-    let mute = NodeMutation::on_event(|_, _| Vec::new());
+    let mute = NodeMutation::on_event(|_, event| match event {
+        Event::Fired(_) => Vec::new(),
+        _ => vec![event],
+    });
     let summary = run(0, 1, 3, Some(mute));
     let why = summary.failed.expect("nobody is served").why;
     assert!(why.contains("no progress"), "{why}");

@@ -1,6 +1,6 @@
 //! An implementation whose map, labels or exceptions are wrong.
 
-use bisim_proofs::cluster::{NodeMutation, NodeRefinement};
+use bisim_proofs::cluster::{NodeMutation, NodeRefinement, Situation};
 use bisim_proofs::evidence::ConformOptions;
 use bisim_proofs::refinement::{
     AbstractAction, AbstractState, ConcreteAction, ConcreteState, Exception, Refinement,
@@ -112,6 +112,10 @@ impl<I: Scheduled> Scheduled for Wrong<I> {
 
     fn scopes() -> impl Strategy<Value = I::Scope> {
         I::scopes()
+    }
+
+    fn situations() -> Vec<Situation<I::Node>> {
+        vec![Situation::new("never", |_| false)]
     }
 
     fn done(&self, state: &ConcreteState<I>) -> bool {

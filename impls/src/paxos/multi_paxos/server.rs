@@ -45,6 +45,13 @@ pub struct Peer<C> {
     pub(super) active: bool,
 }
 
+impl<C> Peer<C> {
+    /// Returns the slot up to which a leader knows that the member has voted in its ballot.
+    pub fn accepted(&self) -> LogIndex {
+        self.accepted
+    }
+}
+
 impl<C> Default for Peer<C> {
     fn default() -> Self {
         let (promise, accepted, accepted_before, next) = Default::default();
@@ -99,6 +106,16 @@ impl<C> Server<C> {
     /// The last slot that is decided, as far as the node knows. All before it are, too.
     pub fn decided(&self) -> LogIndex {
         self.decided
+    }
+
+    /// Returns the highest ballot that the node has heard of.
+    pub fn highest(&self) -> Ballot {
+        self.highest
+    }
+
+    /// Returns the node's knowledge of each member, in their order.
+    pub fn peers(&self) -> &[Peer<C>] {
+        &self.peers
     }
 
     /// The role.

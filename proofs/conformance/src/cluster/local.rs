@@ -5,7 +5,10 @@ use std::sync::Arc;
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Taken, WriteId};
 
-use super::{Before, Checked, Cluster, Envelope, Network, Pending, Shared, Site, handle, write};
+use super::{
+    Before, Checked, Cluster, ClusterAction, Envelope, Move, Network, Pending, Shared, Site,
+    handle, write,
+};
 use crate::checker::fingerprint;
 
 /// An event at a site.
@@ -32,6 +35,24 @@ pub(super) enum Local<'a, P: Checked> {
     Restarts,
 }
 
+impl<'a, P: Checked> Local<'a, P> {
+    /// Returns the event of an action, or `None` if only the network takes part in it.
+    pub(super) fn of(action: &'a ClusterAction<P>) -> Option<Self> {
+        Some(match action {
+            ClusterAction::Network(Move::Deliver(envelope) | Move::Duplicate(envelope)) => {
+                Self::Arrives { from: envelope.from, message: &envelope.message }
+            }
+            ClusterAction::Network(Move::Tell { peer, .. }) => Self::Disconnected(*peer),
+            ClusterAction::Network(_) => return None,
+            ClusterAction::Durable { .. } => Self::Durable,
+            ClusterAction::Fire { timer, .. } => Self::Fires(timer),
+            ClusterAction::Request { request, .. } => Self::Asked(request),
+            ClusterAction::Crash { .. } => Self::Crashes,
+            ClusterAction::Restart { .. } => Self::Restarts,
+        })
+    }
+}
+
 /// The result of an event at a site.
 pub(super) struct Outcome<P: Checked> {
     /// The site after the event, if the event has changed it.
@@ -46,18 +67,22 @@ pub(super) struct Outcome<P: Checked> {
     pub(super) steps: Vec<P::Step>,
     /// The messages that the node has ignored, or forgets in a crash.
     pub(super) lost: Vec<Envelope<P::Message>>,
+    /// The replies that leave in this event and that the state does not keep.
+    pub(super) forgotten: Vec<P::Reply>,
+    /// The reasons for which the node has ignored the event.
+    pub(super) ignored: Vec<P::Ignored>,
 }
 
 impl<P: Checked> Outcome<P> {
     /// No effect at all.
     fn nothing() -> Self {
-        let (messages, lost, ended) = (Vec::new(), Vec::new(), Vec::new());
-        Self { site: None, messages, ended, replies: Vec::new(), steps: Vec::new(), lost }
+        let (messages, ended, replies, steps, lost, forgotten, ignored) = Default::default();
+        Self { site: None, messages, ended, replies, steps, lost, forgotten, ignored }
     }
 
     /// Returns whether the event has no effect, apart from a message that is ignored.
     pub(super) fn is_nothing(&self) -> bool {
-        let Self { site, messages, ended, replies, steps, lost: _ } = self;
+        let Self { site, messages, ended, replies, steps, .. } = self;
         let is_silent = messages.is_empty() && ended.is_empty();
         site.is_none() && is_silent && replies.is_empty() && steps.is_empty()
     }
@@ -181,7 +206,11 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         for effect in effects {
             match &effect {
                 Effect::Send { message, .. } if (self.lost)(message) => {}
-                Effect::Reply { reply, .. } if (self.forgets)(reply) => {}
+                Effect::Reply { reply, after } if (self.forgets)(reply) => {
+                    if self.writes_at_once || at.waiting(*after).is_none() {
+                        at.outcome.forgotten.push(reply.clone());
+                    }
+                }
                 _ => at.carry_out(effect),
             }
         }
@@ -269,7 +298,7 @@ impl<P: Checked> InEvent<'_, P> {
                 }
             }
             Effect::Cancel(timer) => self.site.armed.retain(|other| *other != timer),
-            Effect::Ignore(_) => {}
+            Effect::Ignore(why) => self.outcome.ignored.push(why),
         }
     }
 

@@ -11,11 +11,13 @@ mod local;
 mod memo;
 mod mutation;
 mod network;
+mod output;
 mod refinement;
 mod role;
 mod run;
 mod scope;
 mod shared;
+mod situation;
 mod state;
 
 use bisim::protocol::{NodeId, Protocol};
@@ -28,11 +30,14 @@ pub use links::{Links, OnLink};
 pub use mutation::{ChangeEffects, NodeMutation};
 pub(crate) use mutation::{Reaction, handle, write};
 pub use network::{Bag, Envelope, Move, Network, NoSuchMessage, RememberedBag, Remembers, SentSet};
+pub use output::Output;
 pub use refinement::NodeRefinement;
 pub use role::Role;
 pub use run::Transition;
 pub use scope::Scope;
 pub use shared::Shared;
+pub(crate) use situation::Machines;
+pub use situation::{SITUATION, Scene, Situation};
 pub use state::{Before, ClusterAction, ClusterState, Pending, Site};
 
 /// A protocol whose states, messages and steps can be explored and written to a trace.

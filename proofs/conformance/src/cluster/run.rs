@@ -114,26 +114,22 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         action: &ClusterAction<P>,
     ) -> Option<Transition<P, N>> {
         let counted = state.counted + u32::from((self.counted)(action));
-        let (node, what) = match action {
-            ClusterAction::Network(of) => return self.network_moves(state, of, counted),
-            ClusterAction::Durable { node } => (node, Local::Durable),
-            ClusterAction::Fire { node, timer } => (node, Local::Fires(timer)),
-            ClusterAction::Request { node, request } => (node, Local::Asked(request)),
-            ClusterAction::Crash { node } => (node, Local::Crashes),
-            ClusterAction::Restart { node } => (node, Local::Restarts),
-        };
+        if let ClusterAction::Network(of) = action {
+            return self.network_moves(state, of, counted);
+        }
+        let (node, what) = (action.node()?, Local::of(action)?);
         let crashes = u32::from(matches!(what, Local::Crashes));
         let crashes_left = state.crashes_left.checked_sub(crashes)?;
-        let outcome = self.at_site(*node, state.sites.get(node.0 as usize)?, &what)?;
+        let outcome = self.at_site(node, state.sites.get(node.0 as usize)?, &what)?;
         if outcome.is_nothing() {
             return None;
         }
         let mut state = ClusterState { crashes_left, counted, ..state.clone() };
         if crashes > 0 {
-            let peers = self.ids().filter(|peer| peer != node);
-            peers.for_each(|peer| state.network.end_link(*node, peer));
+            let peers = self.ids().filter(|peer| *peer != node);
+            peers.for_each(|peer| state.network.end_link(node, peer));
         }
-        Some(self.after(state, *node, &outcome))
+        Some(self.after(state, node, &outcome))
     }
 
     fn ids(&self) -> impl Iterator<Item = NodeId> + use<P, N> {
@@ -179,7 +175,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         node: NodeId,
         outcome: &Outcome<P>,
     ) -> Transition<P, N> {
-        let Outcome { site, messages, ended, replies, steps, lost } = outcome;
+        let Outcome { site, messages, ended, replies, steps, lost, .. } = outcome;
         if let Some(site) = site {
             state.sites[node.0 as usize] = site.clone();
         }

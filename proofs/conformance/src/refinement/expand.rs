@@ -8,7 +8,7 @@ use std::thread;
 use stateright::{Model, Property};
 
 use super::edge::end_of;
-use super::{AbstractAction, AbstractState, ConcreteAction, ConcreteState, Refinement};
+use super::{AbstractAction, AbstractState, ConcreteAction, ConcreteState, Mismatch, Refinement};
 use crate::checker::fingerprint;
 use crate::explorer::{Explorer, Id};
 
@@ -29,6 +29,8 @@ pub(super) struct Edge<R: Refinement> {
     /// The fingerprint of the abstract state where the steps of the label lead, if the model
     /// allows them.
     pub(super) end: Option<u64>,
+    /// The output that the model does not explain, if there is one.
+    pub(super) mismatch: Option<Mismatch>,
     /// The end of the edge.
     pub(super) target: Target<R>,
 }
@@ -67,13 +69,14 @@ fn expand<R: Refinement>(
         }
         let end = end_of(refinement.specification(), &image, &label);
         let end = end.map(|end| fingerprint(&end));
+        let mismatch = refinement.observe(state, &action, &after).err();
         let place = fingerprint(&after);
         let target = match known.id(place) {
             Some(id) => Target::Known(id),
             None if concrete.within_boundary(&after) => Target::Unknown(place, after),
             None => Target::Outside(after),
         };
-        edges.push(Edge { action, label, end, target });
+        edges.push(Edge { action, label, end, mismatch, target });
     }
     let holds = properties.iter().map(|property| (property.condition)(concrete, state)).collect();
     let fingerprint = fingerprint(&image);

@@ -6,7 +6,9 @@ use stateright::Expectation;
 use super::coverage::Pair;
 use super::edge::{check_edge, names};
 use super::search::Search;
-use super::{ConcreteAction, ConcreteState, Divergence, Failure, RefinedPath, Refinement};
+use super::{
+    ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, RefinedPath, Refinement,
+};
 use crate::checker::fingerprint;
 use crate::explorer::{Id, step_to};
 
@@ -46,6 +48,23 @@ impl<R: Refinement> Search<'_, R> {
         let (failure, why) = check_edge(refinement, &images.0, &label, &images.1)
             .expect_err("images with different fingerprints differ");
         self.diverge(id, Some((action.clone(), after)), failure, why);
+    }
+
+    /// Counts an edge whose output the model does not explain, and keeps the first.
+    pub(super) fn mismatch_at(
+        &mut self,
+        id: Id,
+        state: &ConcreteState<R>,
+        action: &ConcreteAction<R>,
+        mismatch: Mismatch,
+    ) {
+        self.answer.divergences += 1;
+        if self.mismatch.is_none() {
+            let (after, _) = self.refinement.edge(state, action).expect("the edge was just taken");
+            let path = Some(self.path(id, Some((action.clone(), after))));
+            let (failure, explanation) = mismatch.into_failure();
+            self.mismatch = Some(Divergence { failure, explanation, path, cycle: Vec::new() });
+        }
     }
 
     /// Notes which properties of the concrete system hold in a state.

@@ -4,6 +4,8 @@ use bisim_models::common::{Plain, Spec};
 use serde::Serialize;
 use stateright::Model;
 
+use super::Failure;
+
 /// The states of the system that is checked.
 pub type ConcreteState<R> = <<R as Refinement>::Concrete as Model>::State;
 /// The actions of the system that is checked.
@@ -66,6 +68,20 @@ pub trait Refinement: Sized + Send + Sync + 'static {
         Some((after, label))
     }
 
+    /// Checks the output of an edge against the model: replies, decisions and whatever else a user
+    /// observes and the map leaves out. Checks nothing by default.
+    ///
+    /// # Errors
+    /// The output that the model does not explain.
+    fn observe(
+        &self,
+        _before: &ConcreteState<Self>,
+        _action: &ConcreteAction<Self>,
+        _after: &ConcreteState<Self>,
+    ) -> Result<(), Mismatch> {
+        Ok(())
+    }
+
     /// The classes of abstract actions that the concrete system does not offer although the
     /// model allows them. None by default.
     fn exceptions(&self) -> Vec<Exception<Self>> {
@@ -80,6 +96,37 @@ pub trait Refinement: Sized + Send + Sync + 'static {
     /// The lane of a concrete action: an index into [`lanes`](Refinement::lanes).
     fn lane_of(&self, _action: &ConcreteAction<Self>) -> Option<usize> {
         None
+    }
+}
+
+/// An output that the model does not explain. It is reported as a [`Failure::Property`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Mismatch {
+    /// The name of the check.
+    pub check: &'static str,
+    /// The output, and what the model has instead.
+    pub why: String,
+}
+
+impl Mismatch {
+    /// Precedes the name of the check in a trace file.
+    pub(super) const PREFIX: &str = "output: ";
+
+    /// Requires a condition.
+    ///
+    /// # Errors
+    /// A mismatch of this check, unless the condition holds.
+    pub fn unless(
+        holds: bool,
+        check: &'static str,
+        why: impl FnOnce() -> String,
+    ) -> Result<(), Self> {
+        if holds { Ok(()) } else { Err(Self { check, why: why() }) }
+    }
+
+    pub(crate) fn into_failure(self) -> (Failure, String) {
+        (Failure::Property(self.check), self.why)
     }
 }
 

@@ -18,7 +18,7 @@ pub(crate) use evidence::replayed;
 pub use evidence::{BoundedRefinement, Edges, concrete};
 pub use mapping::{
     AbstractAction, AbstractState, ConcreteAction, ConcreteState, Exception, LabelledEnd,
-    MOST_EXCEPTIONS, Refinement,
+    MOST_EXCEPTIONS, Mismatch, Refinement,
 };
 pub use outcome::{Coverage, Divergence, ExceptionCount, Failure, Refined, RefinedOf, RefinedPath};
 pub use replay::replay_refinement;

@@ -6,7 +6,7 @@ use stateright::Model;
 
 use super::edge::{allowed, check_edge, names};
 use super::report::property;
-use super::{AbstractAction, ConcreteState, Failure, RefinedPath, Refinement};
+use super::{AbstractAction, ConcreteState, Failure, Mismatch, RefinedPath, Refinement};
 use crate::checker::Verdict;
 use crate::evidence::{replay_path, verdict_of};
 use crate::report::{Replayed, Trace, TraceError, TraceFile, taken, to_value};
@@ -21,7 +21,7 @@ pub fn replay_refinement<R: Refinement>(
     file: &TraceFile,
 ) -> Result<Replayed, TraceError> {
     let path = replay_path(refinement.concrete(), file)?;
-    let named = |failure: &Failure| property(refinement.name(), *failure) == file.property;
+    let named = |failure: &Failure| property(refinement, *failure) == file.property;
     let why = match Failure::OF_A_TRACE.iter().copied().find(named) {
         Some(Failure::Missing) => missing(refinement, path.last(), |classes| classes == 0)
             .map(|named| format!("the model allows {named}; the system offers none of it")),
@@ -32,6 +32,9 @@ pub fn replay_refinement<R: Refinement>(
         Some(failure) => first_failure(refinement, &path)
             .filter(|found| (found.0, found.1) == (path.steps.len(), failure))
             .map(|(_, _, why)| why),
+        None if file.property.starts_with(Mismatch::PREFIX) => last_mismatch(refinement, &path)
+            .filter(|mismatch| file.property.strip_prefix(Mismatch::PREFIX) == Some(mismatch.check))
+            .map(|mismatch| mismatch.why),
         None => {
             let found = verdict_of(refinement.concrete(), &file.property, path.last())?;
             (found == Verdict::Violated).then(|| "the system's own property".to_owned())
@@ -41,6 +44,13 @@ pub fn replay_refinement<R: Refinement>(
     let steps = taken(&path.steps, |action| refinement.lane_of(action));
     let trace = Trace::new(refinement.lanes(), to_value(&path.initial), steps);
     Ok(Replayed { why, ..Replayed::new(verdict, trace) })
+}
+
+/// Returns the output of the last step that the model does not explain.
+fn last_mismatch<R: Refinement>(refinement: &R, path: &RefinedPath<R>) -> Option<Mismatch> {
+    let ((action, after), earlier) = path.steps.split_last()?;
+    let before = earlier.last().map_or(&path.initial, |(_, state)| state);
+    refinement.observe(before, action, after).err()
 }
 
 /// The first step, counted from 1, that fails, how, and why; 0 is the initial state.

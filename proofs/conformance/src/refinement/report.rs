@@ -4,10 +4,11 @@
 use std::collections::BTreeMap;
 
 use bisim_models::common::Params;
+use stateright::Model;
 
 use super::{
-    BoundedRefinement, ConcreteAction, ConcreteState, Divergence, Failure, RefinedOf, Refinement,
-    refine,
+    BoundedRefinement, ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, RefinedOf,
+    Refinement, refine,
 };
 use crate::checker::{Cut, Options, Verdict};
 use crate::evidence::{ConformReport, Evidence, Fate};
@@ -136,7 +137,7 @@ impl<R: Refinement> Claim<'_, R> {
             system: self.system.to_owned(),
             params: self.params.clone(),
             bug: self.bug.map(str::to_owned),
-            property: property(self.refinement.name(), failed.failure),
+            property: property(self.refinement, failed.failure),
             verdict: Verdict::Violated,
             initial: to_value(&path.initial),
             last: to_value(steps.clone().last().map_or(&path.initial, |(_, state)| state)),
@@ -153,9 +154,11 @@ fn on_all_cores(options: &Options) -> Options {
 }
 
 /// The property of a trace file that ends in a failure.
-pub(super) fn property(refinement: &str, failure: Failure) -> String {
+pub(super) fn property<R: Refinement>(refinement: &R, failure: Failure) -> String {
+    let is_declared = |name| refinement.concrete().properties().iter().any(|p| p.name == name);
     match failure {
-        Failure::Property(name) => name.to_owned(),
-        _ => format!("{refinement}: {failure}"),
+        Failure::Property(name) if is_declared(name) => name.to_owned(),
+        Failure::Property(check) => format!("{}{check}", Mismatch::PREFIX),
+        _ => format!("{}: {failure}", refinement.name()),
     }
 }

@@ -9,7 +9,10 @@ use stateright::{Model, Property};
 use super::coverage::{Images, Pairs};
 use super::expand::{Edge, Expansion, Target, expand_all};
 use super::stutters::Stutters;
-use super::{AbstractAction, ConcreteState, Failure, Refined, RefinedOf, Refinement};
+use super::{
+    AbstractAction, ConcreteAction, ConcreteState, Divergence, Failure, Refined, RefinedOf,
+    Refinement,
+};
 use crate::checker::{Cut, Options, fingerprint};
 use crate::explorer::{Explorer, Id, Visit};
 
@@ -34,6 +37,7 @@ pub fn refine<R: Refinement>(refinement: &R, options: &Options) -> RefinedOf<R> 
         search.judge_coverage();
         search.judge_vacuity();
     }
+    search.answer.violation = search.answer.violation.or(search.mismatch);
     search.answer.states = search.states.count() as u64;
     search.answer.image = search.images.len() as u64;
     search.answer.elapsed = started.elapsed();
@@ -53,6 +57,8 @@ pub(super) struct Search<'r, R: Refinement> {
     pub(super) properties: Vec<Property<R::Concrete>>,
     /// For each `sometimes` among them, true if it was reached.
     pub(super) reached: Vec<bool>,
+    /// The first output that the model does not explain.
+    pub(super) mismatch: Option<Divergence<ConcreteState<R>, ConcreteAction<R>>>,
     pub(super) answer: RefinedOf<R>,
 }
 
@@ -73,6 +79,7 @@ impl<'r, R: Refinement> Search<'r, R> {
             stutters: Stutters::default(),
             reached: vec![false; properties.len()],
             properties,
+            mismatch: None,
             answer: Refined::new(R::Abstract::ACTIONS.iter().map(|class| class.name)),
         }
     }
@@ -126,7 +133,7 @@ impl<'r, R: Refinement> Search<'r, R> {
         self.judge_properties(id, &found.holds);
         let image = self.images.intern(self.refinement.specification(), &found.image);
         let mut offered = vec![false; self.images.allowed(image).len()];
-        for Edge { action, label, end, target } in found.edges {
+        for Edge { action, label, end, mismatch, target } in found.edges {
             let (target, after) = match target {
                 Target::Known(id) => (Some(id), self.mapped[id as usize]),
                 Target::Unknown(place, after) => {
@@ -141,6 +148,9 @@ impl<'r, R: Refinement> Search<'r, R> {
                 self.offer(image, &label, &mut offered);
             } else {
                 self.diverge_at(id, state, &action);
+            }
+            if let Some(mismatch) = mismatch {
+                self.mismatch_at(id, state, &action, mismatch);
             }
             if let (Some(target), []) = (target, &*label) {
                 self.stutters.push(id, target);

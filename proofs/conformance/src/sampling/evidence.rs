@@ -5,23 +5,27 @@ use std::sync::Arc;
 
 use bisim_models::common::Spec;
 
-use super::{Failed, Sampled, Sampling, Scheduled, sample};
+use super::run::sample_for;
+use super::{Failed, LONGEST, Sampled, Sampling, Scheduled, sample};
 use crate::checker::Verdict;
-use crate::cluster::{NodeMutation, Scope};
+use crate::cluster::{NodeMutation, SITUATION, Scope};
 use crate::evidence::{
     BugOptions, ConformOptions, ConformReport, Conformance, Evidence, Fate, Mutant, Seeded,
 };
 use crate::refinement::{Claim, Failure, replayed};
 use crate::report::{Replayed, TraceError, TraceFile};
 
-/// The length of the longest schedule, in choices.
-const LONGEST: usize = 500;
+/// The number of schedules from which a sample must reach every situation.
+pub(super) const FULL: u64 = 1_000;
 
 /// The number of schedules within which a bug must show.
 const CASES: u32 = 20_000;
 
 /// The shipped nodes, or nodes with a bug, on random schedules.
-pub struct Schedules<I: Scheduled>(Option<NodeMutation<I::Node>>, PhantomData<fn() -> I>);
+pub struct Schedules<I: Scheduled>(
+    Option<(NodeMutation<I::Node>, Failure)>,
+    PhantomData<fn() -> I>,
+);
 
 impl<I: Scheduled> Schedules<I> {
     const NAME: &'static str = "nodes on schedules";
@@ -33,7 +37,7 @@ impl<I: Scheduled> Schedules<I> {
 
     /// Nodes with a bug, which must fail this check.
     pub fn mutant(bug: NodeMutation<I::Node>, check: Failure) -> Mutant {
-        Mutant::new(Evidence::Sampled, check.name(), Self(Some(bug), PhantomData))
+        Mutant::new(Evidence::Sampled, check.name(), Self(Some((bug, check)), PhantomData))
     }
 
     fn claim<'a>(failed: &'a Failed<I::Scope, I>, bug: Option<&'static str>) -> Claim<'a, I> {
@@ -65,11 +69,14 @@ impl<I: Scheduled> Conformance for Schedules<I> {
         }
         let (seed, cases) = (options.seed, options.cases);
         let interrupt = Arc::clone(&options.interrupt);
-        let sampling = Sampling { seed, cases, longest: LONGEST, interrupt };
-        let outcome = schedules::<I>(&sampling, None);
-        let scope = format!("{}, schedules of up to {LONGEST} choices, seed {seed}", I::SAMPLED);
+        let longest = if options.quick { I::LONGEST.min(LONGEST) } else { I::LONGEST };
+        let sampling = Sampling { seed, cases, longest, interrupt };
+        let (outcome, reached) =
+            sample_for(None, &sampling, I::scopes(), |scope| I::new(*scope, None));
+        let scope = format!("{}, schedules of up to {longest} choices, seed {seed}", I::SAMPLED);
         let mut report = ConformReport::new(I::Abstract::NAME, Evidence::Sampled, scope);
         figures(&mut report, &outcome);
+        situations::<I>(&mut report, &reached, outcome.cases, options.quick);
         if let Some(failed) = &outcome.failed {
             report.verdict = Verdict::Violated;
             Self::claim(failed, None).add(&mut report, Some(&failed.divergence));
@@ -89,8 +96,9 @@ impl<I: Scheduled> Seeded for Schedules<I> {
 
     fn run(&self, slug: &'static str, options: &BugOptions) -> Fate {
         let interrupt = Arc::clone(&options.interrupt);
-        let sampling = Sampling { seed: 1, cases: CASES, longest: LONGEST, interrupt };
-        let outcome = schedules::<I>(&sampling, self.0);
+        let sampling = Sampling { seed: 1, cases: CASES, longest: I::LONGEST, interrupt };
+        let (bug, check) = self.0.unzip();
+        let (outcome, _) = sample_for(check, &sampling, I::scopes(), |scope| I::new(*scope, bug));
         match &outcome.failed {
             None => Fate::survived(format!("{} schedules", outcome.cases)),
             Some(failed) => Self::claim(failed, Some(slug)).killed(&failed.divergence),
@@ -98,7 +106,7 @@ impl<I: Scheduled> Seeded for Schedules<I> {
     }
 
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
-        replayed::<I>(self.0, file)
+        replayed::<I>(self.0.map(|(bug, _)| bug), file)
     }
 }
 
@@ -121,4 +129,23 @@ fn figures<I: Scheduled>(report: &mut ConformReport, outcome: &Sampled<I::Scope,
         (false, false) => Verdict::Vacuous,
     };
     report.notes.extend(dead.iter().map(|action| format!("{} is never taken", action.name)));
+}
+
+/// Adds the number of cases that reach each situation. A full sample that misses one is vacuous.
+fn situations<I: Scheduled>(report: &mut ConformReport, reached: &[u64], cases: u64, quick: bool) {
+    if reached.is_empty() {
+        return;
+    }
+    let some = reached.iter().filter(|count| **count > 0).count();
+    report.figure("situations reached", format!("{some} of {}", reached.len()));
+    if quick {
+        return;
+    }
+    for (situation, count) in I::situations().iter().zip(reached) {
+        report.figure(format!("{SITUATION}{}", situation.name), *count);
+    }
+    if some < reached.len() && cases >= FULL && report.verdict == Verdict::Holds {
+        report.verdict = Verdict::Vacuous;
+        report.notes.push("a situation is never reached: sample more cases".to_owned());
+    }
 }

@@ -1,4 +1,4 @@
-//! Many runs, with the choices of proptest as the schedule.
+//! Many runs, each with a configuration and a seed from proptest.
 
 use std::cell::RefCell;
 use std::fmt::Debug;
@@ -6,15 +6,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bisim_models::common::Spec;
+use proptest::num;
 use proptest::strategy::Strategy;
-use proptest::{collection, num, strategy};
-use stateright::Model;
 
+use super::Scheduled;
+use super::case::Case;
+use super::corpus::Corpus;
 use super::walk::{divergence, shortest};
-use super::{Scheduled, Walk};
 use crate::cases::Cases;
 use crate::checker::ActionCount;
+use crate::cluster::Situation;
 use crate::refinement::{ConcreteAction, ConcreteState, Divergence, Failure};
+use crate::simulation::Rng;
 
 /// The choice of the next action: its kind, and its number among the possible actions of that kind,
 /// counted modulo their number. A choice of a kind without a possible action is passed over.
@@ -77,6 +80,9 @@ pub struct Failed<C, R: Scheduled> {
 /// cluster; [`shortest`] then leaves out most of a long schedule.
 const SHRINKS: u32 = 512;
 
+/// The number of cases that then look for a shorter way to the failure.
+const SHORTER: u64 = 100;
+
 /// Runs random schedules of random configurations. `make` gives the implementation with its
 /// model for a configuration.
 pub fn sample<C, R>(
@@ -88,89 +94,116 @@ where
     C: Clone + Debug,
     R: Scheduled,
 {
+    sample_for(None, sampling, configs, make).0
+}
+
+/// Runs [`sample`], and also returns the number of cases that reach each situation. With a `wanted`
+/// check, a case that fails another one does not end the sample; it is reported if none is found.
+pub(super) fn sample_for<C: Clone + Debug, R: Scheduled>(
+    wanted: Option<Failure>,
+    sampling: &Sampling,
+    configs: impl Strategy<Value = C>,
+    make: impl Fn(&C) -> R,
+) -> (Sampled<C, R>, Vec<u64>) {
     let (seed, number, interrupt) = (sampling.seed, sampling.cases, &*sampling.interrupt);
     let cases = Cases { seed, number, shrinks: SHRINKS, interrupt };
-    let sampled = RefCell::new(Sampled::new());
-    let schedules = collection::vec(choices::<R>(), 1..=sampling.longest);
-    let failing = cases.failing(&(configs, schedules), |(config, choices), is_sampled| {
-        let refinement = make(&config);
-        let run = Run::of(&refinement, &choices);
-        if is_sampled {
-            sampled.borrow_mut().add(&run, refinement.specification());
+    let (situations, longest) = (R::situations(), sampling.longest);
+    let corpus = Corpus::new(situations.len(), longest / 2);
+    let sampler = RefCell::new(Sampler { situations, longest, corpus, sampled: Sampled::new() });
+    let smallest = RefCell::new(None);
+    cases.failing(&(configs, num::u64::ANY.no_shrink()), |(config, seed), is_sampled| {
+        let Err(failing) = sampler.borrow_mut().run(config, &make, seed, is_sampled) else {
+            return Ok(());
+        };
+        let check = failing.check;
+        if wanted.is_some_and(|wanted| wanted != check) {
+            smallest.borrow_mut().get_or_insert(failing);
+            return Ok(());
         }
-        run.failed.map_or(Ok(()), |(failure, _)| Err(failure.to_string()))
+        smallest.replace(Some(failing));
+        Err(check.to_string())
     });
-    let mut sampled = sampled.into_inner();
+    let mut sampler = sampler.into_inner();
+    let smallest = smallest.into_inner().map(|failing| sampler.shorter(failing, &make, interrupt));
+    let Sampler { mut sampled, corpus, .. } = sampler;
     sampled.interrupted = interrupt.load(Ordering::Relaxed);
     let mut weights = R::KINDS.iter().map(|(_, weight)| *weight);
     sampled.kinds.retain(|_| weights.next() > Some(0));
-    if let Some((config, choices)) = failing {
+    if let Some(Failing { config, actions, check }) = smallest {
         let refinement = make(&config);
-        let actions = shortest(&refinement, Run::of(&refinement, &choices).actions);
+        let actions = shortest(&refinement, actions, check);
         let divergence = divergence(&refinement, &actions)
             .expect("a schedule that fails does so again: nothing in it is random");
         sampled.failed = Some(Failed { config, refinement, actions, divergence });
     }
-    sampled
+    (sampled, corpus.cases)
 }
 
-fn choices<R: Scheduled>() -> impl Strategy<Value = Choice> {
-    let kinds = R::KINDS.iter().enumerate().filter(|(_, (_, weight))| *weight > 0);
-    let kinds = kinds.map(|(kind, (_, weight))| (*weight, strategy::Just(kind))).collect();
-    (strategy::Union::new_weighted(kinds), num::u16::ANY)
-        .prop_map(|(kind, which)| Choice { kind, which })
-}
-
-/// One schedule, run to its first failure or to its end.
-struct Run<R: Scheduled> {
+/// A case that fails, before its actions are shrunk.
+struct Failing<C, R: Scheduled> {
+    config: C,
     actions: Vec<ConcreteAction<R>>,
-    kinds: Vec<u64>,
-    steps: u64,
-    taken: Vec<u64>,
-    done: bool,
-    failed: Option<(Failure, String)>,
+    check: Failure,
 }
 
-impl<R: Scheduled> Run<R> {
-    fn of(refinement: &R, choices: &[Choice]) -> Self {
-        let mut run = Self {
-            actions: Vec::new(),
-            kinds: vec![0; R::KINDS.len()],
-            steps: 0,
-            taken: Vec::new(),
-            done: false,
-            failed: None,
-        };
-        match Walk::begin(refinement) {
-            Err(failed) => run.failed = Some(failed),
-            Ok(mut walk) => {
-                run.failed = run.go(refinement, &mut walk, choices).err();
-                run.done = R::done(refinement, walk.state());
-                (run.steps, run.taken) = (walk.steps, std::mem::take(&mut walk.taken));
-                run.actions = walk.into_actions();
+/// The state of a sample between two cases.
+struct Sampler<C, R: Scheduled> {
+    situations: Vec<Situation<R::Node>>,
+    longest: usize,
+    corpus: Corpus<C, R>,
+    sampled: Sampled<C, R>,
+}
+
+impl<C: Clone, R: Scheduled> Sampler<C, R> {
+    /// Looks for a shorter case that fails the same check. Leaving actions out cannot do that where
+    /// later messages name the terms that earlier ones began.
+    fn shorter(
+        &mut self,
+        mut best: Failing<C, R>,
+        make: impl Fn(&C) -> R,
+        interrupt: &AtomicBool,
+    ) -> Failing<C, R> {
+        for seed in (0..SHORTER).take_while(|_| !interrupt.load(Ordering::Relaxed)) {
+            // Most choices of a case are passed over.
+            self.longest = self.longest.min(3 * best.actions.len());
+            if let Err(other) = self.run(best.config.clone(), &make, seed, false)
+                && other.check == best.check
+                && other.actions.len() < best.actions.len()
+            {
+                best = other;
             }
         }
-        run
+        best
     }
 
-    fn go(
+    /// Runs one case. A case that is not sampled tries a smaller configuration after a failure.
+    fn run(
         &mut self,
-        refinement: &R,
-        walk: &mut Walk<'_, R>,
-        choices: &[Choice],
-    ) -> Result<(), (Failure, String)> {
-        let mut offered = Vec::new();
-        for choice in choices {
-            offered.clear();
-            refinement.concrete().actions(walk.state(), &mut offered);
-            offered.retain(|action| R::kind_of(action) == choice.kind);
-            if let Some(which) = usize::from(choice.which).checked_rem(offered.len())
-                && walk.take(offered.swap_remove(which))?
-            {
-                self.kinds[choice.kind] += 1;
-            }
+        config: C,
+        make: impl Fn(&C) -> R,
+        seed: u64,
+        is_sampled: bool,
+    ) -> Result<(), Failing<C, R>> {
+        let mut rng = Rng::new(seed);
+        let (config, prefix) = match self.corpus.draw(&mut rng).filter(|_| is_sampled) {
+            Some((config, prefix)) => (config.clone(), Some(prefix)),
+            None => (config, None),
+        };
+        let left = (self.longest - prefix.map_or(0, |prefix| prefix.actions.len())) as u64;
+        let choices = 1 + rng.below(left);
+        let refinement = make(&config);
+        self.sampled.cases += u64::from(is_sampled);
+        let mut case = match Case::begin(&refinement, &self.situations, prefix, rng) {
+            Ok(case) => case,
+            Err((check, _)) => return Err(Failing { config, actions: Vec::new(), check }),
+        };
+        let ended = case.run(if is_sampled { choices } else { left });
+        if is_sampled {
+            self.sampled.add(&case, &refinement);
+            self.sampled.edges += u64::from(ended.is_err());
+            self.corpus.add(&config, case.reached);
         }
-        Ok(())
+        ended.map_err(|(check, _)| Failing { config, actions: case.walk.into_actions(), check })
     }
 }
 
@@ -190,14 +223,14 @@ impl<C, R: Scheduled> Sampled<C, R> {
         }
     }
 
-    fn add(&mut self, run: &Run<R>, specification: &R::Abstract) {
-        self.cases += 1;
-        self.edges += run.actions.len() as u64;
-        self.steps += run.steps;
-        self.done += u64::from(run.done);
-        self.actions.iter_mut().zip(&run.taken).for_each(|(total, taken)| total.taken += taken);
+    fn add(&mut self, case: &Case<'_, R>, refinement: &R) {
+        let (walk, specification) = (&case.walk, refinement.specification());
+        self.edges += case.kinds.iter().sum::<u64>();
+        self.steps += walk.steps;
+        self.done += u64::from(refinement.done(walk.state()));
+        self.actions.iter_mut().zip(&walk.taken).for_each(|(total, taken)| total.taken += taken);
         let has = self.has.iter_mut().zip(R::Abstract::ACTIONS);
         has.for_each(|(has, class)| *has |= specification.has(class.name));
-        self.kinds.iter_mut().zip(&run.kinds).for_each(|((_, total), count)| *total += count);
+        self.kinds.iter_mut().zip(&case.kinds).for_each(|((_, total), count)| *total += count);
     }
 }

@@ -6,7 +6,8 @@ use stateright::{Model, Property};
 use crate::cases::minimize;
 use crate::checker::Path;
 use crate::refinement::{
-    AbstractState, ConcreteAction, ConcreteState, Divergence, Failure, Refinement, check_edge,
+    AbstractState, ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, Refinement,
+    check_edge,
 };
 
 /// An implementation and its model during a run.
@@ -50,6 +51,16 @@ impl<'r, R: Refinement> Walk<'r, R> {
         &self.state
     }
 
+    /// Continues from a state that an earlier walk has reached by these actions.
+    pub(super) fn resume(&mut self, state: ConcreteState<R>, actions: Vec<ConcreteAction<R>>) {
+        self.image = self.refinement.map(&state);
+        (self.state, self.actions) = (state, actions);
+    }
+
+    pub(super) fn actions(&self) -> &[ConcreteAction<R>] {
+        &self.actions
+    }
+
     /// The actions so far that changed the state.
     pub fn into_actions(self) -> Vec<ConcreteAction<R>> {
         self.actions
@@ -66,6 +77,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
             return Ok(false);
         };
         let image = refinement.map(&next);
+        let observed = refinement.observe(&self.state, &action, &next);
         self.actions.push(action);
         check_edge(refinement, &self.image, &label, &image)?;
         self.steps += label.len() as u64;
@@ -78,7 +90,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
                 && !(property.condition)(refinement.concrete(), &self.state)
         });
         match violated {
-            None => Ok(true),
+            None => observed.map(|()| true).map_err(Mismatch::into_failure),
             Some(property) => {
                 let why = format!("the system's own property \"{}\" is violated", property.name);
                 Err((Failure::Property(property.name), why))
@@ -109,16 +121,18 @@ pub(super) fn divergence<R: Refinement>(
 pub(super) fn shortest<R: Refinement>(
     refinement: &R,
     actions: Vec<ConcreteAction<R>>,
+    check: Failure,
 ) -> Vec<ConcreteAction<R>> {
-    minimize(actions, |fewer| failing(refinement, fewer))
+    minimize(actions, |fewer| failing(refinement, fewer, check))
 }
 
-/// Takes the possible ones of these actions. Returns them if the path fails in the end.
+/// Takes the possible ones of these actions. Returns them if the path fails this check in the end.
 fn failing<R: Refinement>(
     refinement: &R,
     actions: Vec<ConcreteAction<R>>,
+    check: Failure,
 ) -> Option<Vec<ConcreteAction<R>>> {
     let mut walk = Walk::begin(refinement).ok()?;
-    let fails = actions.into_iter().any(|action| walk.take(action).is_err());
-    fails.then(|| walk.into_actions())
+    let (failure, _) = actions.into_iter().find_map(|action| walk.take(action).err())?;
+    (failure == check).then(|| walk.into_actions())
 }

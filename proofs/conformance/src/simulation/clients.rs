@@ -23,6 +23,8 @@ struct Client {
     waiting: Option<Command<Operation>>,
     /// The number of its last command.
     sequence: u64,
+    /// The number of its session. A later session has a greater number.
+    session: u64,
 }
 
 /// The clients of a replicated key-value store, and the answers that they saw.
@@ -32,6 +34,8 @@ pub struct Clients {
     history: History,
     /// The operations so far.
     operations: u64,
+    /// See [`varied`](Self::varied).
+    varied: bool,
 }
 
 impl Clients {
@@ -41,8 +45,28 @@ impl Clients {
     /// A client compares with a value of one of the last operations.
     const RECENT: u64 = 24;
 
+    /// Creates clients that also send batches, and now and then begin a new session.
+    pub fn varied() -> Self {
+        Self { varied: true, ..Self::default() }
+    }
+
+    /// Gives a user a client id that is greater than all before.
+    fn begin_session(&mut self, user: usize) {
+        let latest = self.all.iter().map(|client| client.session).max().unwrap_or_default();
+        self.all[user] = Client { session: latest + 1, ..Client::default() };
+    }
+
+    /// Returns the user who waits for the answer to a command.
+    fn waiting_for(&self, client: ClientId, sequence: SequenceNumber) -> Option<usize> {
+        let is_it = |of: Command<Operation>| (of.client, of.sequence) == (client, sequence);
+        self.all.iter().position(|user| user.waiting.is_some_and(is_it))
+    }
+
     /// A new command of a client.
     fn command(&mut self, client: usize, rng: &mut Rng) -> Command<Operation> {
+        if self.varied && rng.permille(10) {
+            self.begin_session(client);
+        }
         self.operations += 1;
         let key = rng.below(Self::KEYS) as u32;
         let value = self.operations;
@@ -57,7 +81,7 @@ impl Clients {
             }
         };
         self.all[client].sequence += 1;
-        let id = client as u64;
+        let id = self.all[client].session * self.all.len() as u64 + client as u64;
         self.history.invoke(id, operation);
         Command {
             client: ClientId(id),
@@ -86,21 +110,26 @@ where
     ) -> Option<P::Request> {
         let command = self.all[user].waiting.unwrap_or_else(|| self.command(user, rng));
         self.all[user].waiting = Some(command);
+        if self.varied && rng.permille(100) {
+            let waiting = self.all.iter().filter_map(|client| client.waiting);
+            return Some(Request::ProposeAll(waiting.collect()));
+        }
         Some(Request::Propose(command))
     }
 
     fn refusal(&self, reply: &Reply<Outcome>) -> Option<(usize, Option<NodeId>)> {
         let Reply::NotLeader { client, sequence, leader } = *reply else { return None };
-        let user = client.0 as usize;
-        let waits = self.all.get(user)?.waiting.is_some_and(|of| of.sequence == sequence);
-        waits.then_some((user, leader))
+        Some((self.waiting_for(client, sequence)?, leader))
     }
 
     fn reply(&mut self, _from: NodeId, reply: Reply<Outcome>) -> Option<usize> {
+        if let Reply::Expired { client, sequence, .. } = reply {
+            // The outcome stays unknown. The user goes on at its next retry.
+            self.begin_session(self.waiting_for(client, sequence)?);
+        }
         let Reply::Applied(Applied { client, sequence, output }) = reply else { return None };
-        let user = client.0 as usize;
-        let waiting = &mut self.all.get_mut(user)?.waiting;
-        waiting.take_if(|command| command.sequence == sequence)?;
+        let user = self.waiting_for(client, sequence)?;
+        self.all[user].waiting = None;
         self.history.complete(client.0, output);
         Some(user)
     }

@@ -3,7 +3,7 @@
 use bisim::protocol::{Effect, Event, NodeId};
 
 use super::event::{What, short};
-use super::host::{Alarm, Pending};
+use super::host::{Alarm, Pending, scene};
 use super::world::World;
 use super::{Invariants, Micros, Moment, Simulated, View, Workload};
 use crate::checker::fingerprint;
@@ -19,6 +19,8 @@ impl<S: Simulated> World<S> {
         let id = NodeId(node as u32);
         let told = fingerprint(&(self.hash, self.now, id, &event));
         let line = (self.lines > 0).then(|| (to_value(&event), received(id, &event)));
+        self.note(node, Some(&event));
+        let observed = self.observer.is_some().then(|| event.clone());
         let (effects, steps) = self.hosts[node].react(event, self.mutation.as_ref());
         self.hash = fingerprint(&(told, &steps, effects.len()));
         if let Some((event, received)) = line {
@@ -30,8 +32,19 @@ impl<S: Simulated> World<S> {
             let sent = sent.collect();
             self.write_down(Moment { at: self.now, node: id, event, steps, sent, received });
         }
+        let scene = scene(&self.hosts, node, observed.as_ref());
+        let observer = self.observer.as_mut().zip(scene);
+        let observed =
+            observer.map_or(Ok(()), |(observer, scene)| observer.handled(&scene, &effects));
         effects.into_iter().try_for_each(|effect| self.carry_out(node, effect))?;
-        self.look(node)
+        self.look(node)?;
+        observed.or_else(|why| self.violates(why))
+    }
+
+    /// Ends the run with the observer's violation if that is wanted, or else drops the observer.
+    fn violates(&mut self, why: String) -> Result<(), String> {
+        self.observer = None;
+        if why.contains(self.wanted) { Err(why) } else { Ok(()) }
     }
 
     /// Shows a node to the invariants.
@@ -59,12 +72,19 @@ impl<S: Simulated> World<S> {
         match effect {
             Effect::Write { id, record, behind } => {
                 let begins = host.disk_free_at.max(self.now);
-                host.disk_free_at = begins + self.rng.within(Self::WRITE);
+                host.disk_free_at =
+                    begins + self.rng.within(Self::WRITE) * self.swarm.slowness[node];
                 host.pending.push_back(Pending { id, record, behind, waiting: Vec::new() });
                 let (life, later) = (host.life, host.disk_free_at - self.now);
                 self.schedule(later, What::Written { node, life, id });
             }
-            Effect::Send { to, message, .. } => self.send(node, to, message),
+            Effect::Send { to, message, .. } => {
+                if let Some((observer, sender)) = self.observer.as_ref().zip(host.node.as_ref()) {
+                    let checked = observer.sent(sender, &host.disk, &message);
+                    checked.or_else(|why| self.violates(format!("n{node}: {why}")))?;
+                }
+                self.send(node, to, message);
+            }
             Effect::Reply { reply, .. } if S::Workload::LOCAL => return self.answers(node, reply),
             Effect::Reply { reply, .. } => {
                 let from = NodeId(node as u32);
@@ -76,7 +96,7 @@ impl<S: Simulated> World<S> {
             Effect::Arm(timer) => {
                 let usual = self.rng.within(S::timer(&timer));
                 let lasts = self.mutation.map_or(usual, |bug| (bug.lasting)(&timer, usual));
-                let runs = lasts * host.clock / 1000;
+                let runs = lasts * host.clock / 1000 / self.swarm.haste[node];
                 let (life, due) = (host.life, self.now + runs);
                 match host.timers.get_mut(&timer) {
                     Some(alarm) if alarm.looked_at <= due => alarm.due = Some(due),
@@ -107,6 +127,7 @@ impl<S: Simulated> World<S> {
         if S::LINKS {
             return self.send_on_link(from, to, message);
         }
+        self.hold(from, to, &message);
         if !self.network.reaches(from, to) {
             self.count("messages cut off");
             return;

@@ -27,6 +27,8 @@ pub(super) enum What<P: Protocol> {
     Restarts { node: usize, life: u64 },
     /// Something goes wrong.
     Fault,
+    /// A fault strikes a node that was in a critical situation.
+    Strikes { node: usize },
     /// The network is whole again.
     Heals,
     /// The network is calm again.

@@ -1,13 +1,13 @@
 //! The faults in the first phase of a simulation, and the beginning of its second phase.
 
-use bisim::protocol::NodeId;
+use bisim::protocol::{Event, NodeId};
 
 use super::event::What;
 use super::world::World;
 use super::{Healed, Micros, Simulated, Workload};
 
 /// The faults that can begin at a time.
-const FAULTS: [Fault; 8] = [
+pub(super) const FAULTS: [Fault; 8] = [
     Fault::Crash,
     Fault::CrashAll,
     Fault::Partition,
@@ -19,7 +19,7 @@ const FAULTS: [Fault; 8] = [
 ];
 
 #[derive(Clone, Copy)]
-enum Fault {
+pub(super) enum Fault {
     /// A node crashes, and restarts later.
     Crash,
     /// All nodes crash at once: the power fails.
@@ -36,19 +36,22 @@ enum Fault {
     SlowDisk,
     /// A disk is full. Its writes wait until there is room.
     FullDisk,
+    /// A timer fires early.
+    Timeout,
 }
 
 impl<S: Simulated> World<S> {
     /// Something goes wrong, and soon something else will.
     pub(super) fn fault(&mut self) -> Result<(), String> {
-        let next = self.rng.within(20_000..=600_000);
+        let next = self.rng.within(20_000..=self.swarm.interval);
         self.schedule(next, What::Fault);
         let all = (1_u64 << self.hosts.len()) - 1;
         let node = self.rng.below(self.hosts.len() as u64) as usize;
         // Some of the nodes, and not all of them. (One node alone cannot be cut off.)
         let half = self.rng.within(1..=all.saturating_sub(1).max(1));
-        let lasts = self.rng.within(50_000..=2_000_000);
-        let fault = self.rng.pick(&FAULTS).copied().unwrap_or(Fault::Crash);
+        let lasts = self.rng.within(50_000..=self.swarm.duration);
+        let fault = self.rng.pick(&self.swarm.faults).copied().unwrap_or(Fault::Crash);
+        self.release(node);
         match fault {
             Fault::Crash => self.crash(node, Some(lasts))?,
             // Rarely: it stops the whole cluster.
@@ -60,13 +63,7 @@ impl<S: Simulated> World<S> {
             }
             Fault::CrashAll => {}
             Fault::Partition | Fault::OneWay if all == 1 => {}
-            Fault::Partition => {
-                self.network.cut(half, all & !half);
-                self.network.cut(all & !half, half);
-                self.break_cut_links();
-                self.count("partitions");
-                self.schedule(lasts, What::Heals);
-            }
+            Fault::Partition => self.partition(half, lasts),
             Fault::OneWay => {
                 self.network.cut(half, all & !half);
                 self.break_cut_links();
@@ -91,6 +88,7 @@ impl<S: Simulated> World<S> {
                 self.hosts[node].disk_free_at = self.now + lasts / 8;
                 self.count("slow disks");
             }
+            Fault::Timeout => self.fire_early(node)?,
             Fault::FullDisk => {
                 self.hosts[node].disk_free_at = self.now + lasts;
                 self.count("full disks");
@@ -99,8 +97,30 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
+    /// Cuts some nodes off from the others for a while.
+    pub(super) fn partition(&mut self, some: u64, lasts: Micros) {
+        self.network.cut(some, !some);
+        self.network.cut(!some, some);
+        self.break_cut_links();
+        self.count("partitions");
+        self.schedule(lasts, What::Heals);
+    }
+
+    /// Fires one of a node's armed timers now.
+    fn fire_early(&mut self, node: usize) -> Result<(), String> {
+        let timers = self.hosts[node].timers.iter().filter(|(_, alarm)| alarm.due.is_some());
+        let armed: Vec<_> = timers.map(|(timer, _)| timer.clone()).collect();
+        let Some(timer) = self.rng.pick(&armed).filter(|_| !self.defers(node)) else {
+            return Ok(());
+        };
+        self.hosts[node].timers.remove(timer);
+        self.count("early timeouts");
+        self.give(node, Event::Fired(timer.clone()))
+    }
+
     /// A node crashes, and restarts after a while, or never.
-    fn crash(&mut self, node: usize, lasts: Option<Micros>) -> Result<(), String> {
+    pub(super) fn crash(&mut self, node: usize, lasts: Option<Micros>) -> Result<(), String> {
+        self.note(node, None);
         let host = &mut self.hosts[node];
         if host.node.is_none() {
             return Ok(());
@@ -138,6 +158,8 @@ impl<S: Simulated> World<S> {
         };
         let healed = whole.iter().fold(0_u64, |set, node| set | 1 << node);
         let all = (1_u64 << count) - 1;
+        self.swarm.slowness.fill(1);
+        self.swarm.haste.fill(1);
         self.network.calm();
         self.network.heal();
         for node in 0..self.hosts.len() {

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use bisim::protocol::{Effect, Effects, Event, NodeId, Taken, WriteId};
 
 use super::Micros;
-use crate::cluster::{Checked, NodeMutation, Reaction, handle, write};
+use crate::cluster::{Checked, Machines, NodeMutation, Reaction, Scene, handle, write};
 
 /// A write that is not durable yet, with all that waits for it.
 pub(super) struct Pending<P: Checked> {
@@ -41,6 +41,8 @@ pub(super) struct Host<P: Checked> {
     pub(super) disk_free_at: u64,
     /// The speed of its clock, in thousandths.
     pub(super) clock: u64,
+    /// The messages to it that the network holds back, each with its sender.
+    pub(super) held: BTreeMap<u64, (NodeId, P::Message)>,
     buffer: Effects<P, Vec<Taken<P::Step>>>,
 }
 
@@ -55,6 +57,7 @@ impl<P: Checked> Host<P> {
             paused_until: 0,
             disk_free_at: 0,
             clock,
+            held: BTreeMap::new(),
             buffer: Effects::new(),
         }
     }
@@ -128,4 +131,21 @@ impl<P: Checked> Host<P> {
         let pending = self.pending.iter_mut().find(|pending| pending.id == after);
         pending.map(|pending| &mut pending.waiting)
     }
+}
+
+impl<P: Checked> Machines<P> for Vec<Host<P>> {
+    fn machine(&self, index: usize) -> Option<(Option<&P>, &P::Durable)> {
+        self.get(index).map(|host| (host.node.as_ref(), &host.disk))
+    }
+}
+
+/// Returns the scene of an event or a crash at a node, if the node runs.
+pub(super) fn scene<'a, P: Checked>(
+    hosts: &'a Vec<Host<P>>,
+    node: usize,
+    event: Option<&'a Event<P>>,
+) -> Option<Scene<'a, P>> {
+    let (id, host) = (NodeId(node as u32), &hosts[node]);
+    let (node, unsynced) = (host.node.as_ref()?, host.pending.len());
+    Some(Scene { id, node, event, unsynced, machines: hosts })
 }

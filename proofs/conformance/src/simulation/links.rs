@@ -57,7 +57,8 @@ impl<S: Simulated> World<S> {
         self.links.links.break_link(one, other);
         self.count("links broken");
         for (from, to) in [(one, other), (other, one)] {
-            let noticed = self.rng.within(Self::NOTICED);
+            let slowness = self.swarm.slowness[to.0 as usize].min(3);
+            let noticed = self.rng.within(Self::NOTICED) * slowness;
             self.schedule_on_link(from, to, noticed);
         }
     }

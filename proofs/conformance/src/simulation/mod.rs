@@ -10,6 +10,9 @@
 //! the [`Workload`] judges the answers that the users have seen: those of a replicated store must
 //! be linearizable.
 //!
+//! Each seed draws its own kinds and rates of faults. The network delivers some messages seconds
+//! late, and faults follow the critical [`Situation`]s that the protocol names.
+//!
 //! The users of some protocols sit at client nodes ([`Workload::LOCAL`]). There all servers and
 //! some of the clients are healed.
 //!
@@ -29,8 +32,10 @@ mod links;
 mod local;
 mod mutant;
 mod network;
+mod observer;
 mod rng;
 mod summary;
+mod swarm;
 mod users;
 mod world;
 
@@ -39,7 +44,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use bisim::protocol::{NodeId, Protocol};
 
-use crate::cluster::{Checked, NodeMutation};
+use crate::cluster::{Checked, NodeMutation, Situation};
 
 pub use agreement::{Agreement, Store};
 pub use clients::{Clients, Operation, Outcome};
@@ -47,6 +52,7 @@ pub use event::Moment;
 pub use healed::Healed;
 pub use local::{Answers, FROM_SLEEPERS, Follows, Local, Turn, lease_timer};
 pub use mutant::simulated;
+pub use observer::Observer;
 pub use rng::Rng;
 pub(crate) use summary::Run;
 pub use summary::{Failed, Summary};
@@ -78,6 +84,10 @@ pub trait Simulated {
     /// True if messages go over links, which keep their order until they break.
     const LINKS: bool = false;
 
+    /// True if safety depends on no clock, as in consensus and unlike with leases. The first phase
+    /// then also fires timers early.
+    const ASYNCHRONOUS: bool = false;
+
     /// A cluster of so many nodes; the rng decide which features are on.
     fn draw(rng: &mut Rng, nodes: u32) -> Self;
 
@@ -97,6 +107,16 @@ pub trait Simulated {
 
     /// The invariants, before anything happens.
     fn invariants(&self) -> Self::Invariants;
+
+    /// A check of the nodes' output, before anything happens; none by default.
+    fn observer(&self) -> Option<Box<dyn Observer<Self::Node>>> {
+        None
+    }
+
+    /// The situations that a simulation must reach; none by default.
+    fn situations() -> Vec<Situation<Self::Node>> {
+        Vec::new()
+    }
 }
 
 /// The users of a cluster. Each asks for one thing at a time, and after each answer for the next.
@@ -217,6 +237,23 @@ pub fn simulate<S: Simulated>(
     mutation: Option<NodeMutation<S::Node>>,
     interrupt: &AtomicBool,
 ) -> Summary {
+    simulate_for::<S>("", simulation, mutation, interrupt)
+}
+
+/// Runs [`simulate`]. A run goes on without its observer if that reports another violation than the
+/// `wanted` one: an observer often sees the cause of a failure long before the harm.
+fn simulate_for<S: Simulated>(
+    wanted: &'static str,
+    simulation: &Simulation,
+    mutation: Option<NodeMutation<S::Node>>,
+    interrupt: &AtomicBool,
+) -> Summary {
+    let run = |seed, lines| {
+        let mut world = World::<S>::new(seed, simulation, mutation, lines);
+        world.wanted = wanted;
+        let ended = world.run(interrupt);
+        world.end(ended)
+    };
     let mut summary = Summary::default();
     let seeds = usize::try_from(simulation.seeds).unwrap_or(usize::MAX);
     for seed in (simulation.first..=u64::MAX).take(seeds) {
@@ -226,7 +263,7 @@ pub fn simulate<S: Simulated>(
         }
         let shown = simulation.shown && seed == simulation.first;
         let lines = if shown { simulation.lines } else { 0 };
-        let ran = run::<S>(seed, simulation, mutation, lines, interrupt);
+        let ran = run(seed, lines);
         if ran.interrupted {
             summary.interrupted = true;
             break;
@@ -241,22 +278,10 @@ pub fn simulate<S: Simulated>(
         }
         if ran.failed.is_some() {
             // The same again, event for event, and this time written down.
-            let again = run::<S>(seed, simulation, mutation, simulation.lines, interrupt);
+            let again = run(seed, simulation.lines);
             summary.failed = again.failed.or(ran.failed);
             break;
         }
     }
     summary
-}
-
-fn run<S: Simulated>(
-    seed: u64,
-    simulation: &Simulation,
-    mutation: Option<NodeMutation<S::Node>>,
-    lines: usize,
-    interrupt: &AtomicBool,
-) -> Run {
-    let mut world = World::<S>::new(seed, simulation, mutation, lines);
-    let ended = world.run(interrupt);
-    world.end(ended)
 }

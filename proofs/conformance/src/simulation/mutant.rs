@@ -1,9 +1,8 @@
 //! Mutants that the simulator must kill.
 
 use std::marker::PhantomData;
-use std::sync::Arc;
 
-use super::{Failed, Simulated, Simulation, simulate};
+use super::{Failed, Simulated, Simulation, simulate_for};
 use crate::cluster::NodeMutation;
 use crate::evidence::{BugOptions, Evidence, Fate, Mutant, Seeded, stale};
 use crate::report::{Replayed, TraceError, TraceFile};
@@ -11,14 +10,14 @@ use crate::report::{Replayed, TraceError, TraceFile};
 /// The seeds within which a bug must show, and the nodes of each cluster.
 const SEEDS: Simulation = Simulation::of(0, 2_000, 5);
 
-struct Broken<S: Simulated>(NodeMutation<S::Node>, PhantomData<fn() -> S>);
+struct Broken<S: Simulated>(NodeMutation<S::Node>, &'static str, PhantomData<fn() -> S>);
 
 /// A simulated system whose nodes have a bug, which must end with this failure.
 pub fn simulated<S: Simulated + 'static>(
     bug: NodeMutation<S::Node>,
     check: &'static str,
 ) -> Mutant {
-    Mutant::new(Evidence::Simulated, check, Broken::<S>(bug, PhantomData))
+    Mutant::new(Evidence::Simulated, check, Broken::<S>(bug, check, PhantomData))
 }
 
 impl<S: Simulated + 'static> Seeded for Broken<S> {
@@ -27,8 +26,13 @@ impl<S: Simulated + 'static> Seeded for Broken<S> {
     }
 
     fn run(&self, _slug: &'static str, options: &BugOptions) -> Fate {
-        let interrupt = Arc::clone(&options.interrupt);
-        match simulate::<S>(&SEEDS, Some(self.0), &interrupt).failed {
+        // A seed that fails another check first says nothing about this one.
+        let from = |first| {
+            let rest = Simulation { first, seeds: SEEDS.seeds - first, lines: 0, ..SEEDS };
+            simulate_for::<S>(self.1, &rest, Some(self.0), &options.interrupt).failed
+        };
+        let next = |last: &Failed| (!last.why.contains(self.1)).then(|| from(last.seed + 1))?;
+        match std::iter::successors(from(SEEDS.first), next).last() {
             None => Fate::survived(format!("{} seeds", SEEDS.seeds)),
             Some(Failed { seed, why, .. }) => {
                 Fate::killed(format!("{why}, seed {seed}"), None, None)

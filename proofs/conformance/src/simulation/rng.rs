@@ -39,6 +39,12 @@ impl Rng {
         (count > 0).then(|| &things[self.below(count) as usize])
     }
 
+    /// Returns one of some values.
+    pub fn one_of<T: Copy, const N: usize>(&mut self, values: [T; N]) -> T {
+        const { assert!(N > 0, "there is a value to return") };
+        values[self.below(N as u64) as usize]
+    }
+
     /// So many different numbers below `count`, in order.
     pub fn choose(&mut self, some: u64, count: u64) -> Vec<u64> {
         let mut left: Vec<u64> = (0..count).collect();

@@ -1,8 +1,10 @@
 //! The results of a simulation.
 
 use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 
 use super::{Micros, Moment};
+use crate::cluster::SITUATION;
 
 /// The result of a simulation.
 #[derive(Clone, Debug, Default)]
@@ -23,6 +25,20 @@ pub struct Summary {
     pub transcript: Vec<Moment>,
     /// The first run that went wrong.
     pub failed: Option<Failed>,
+}
+
+impl Summary {
+    /// Returns each named situation with the number of runs that reached it.
+    pub fn situations(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        self.counts.iter().filter_map(|(name, runs)| Some((name.strip_prefix(SITUATION)?, *runs)))
+    }
+}
+
+/// Returns the key of a situation in [`Summary::counts`]. Each key is allocated once.
+pub(super) fn count_of(situation: &'static str) -> &'static str {
+    static KEYS: Mutex<BTreeMap<&str, &str>> = Mutex::new(BTreeMap::new());
+    let mut keys = KEYS.lock().unwrap_or_else(PoisonError::into_inner);
+    keys.entry(situation).or_insert_with(|| format!("{SITUATION}{situation}").leak())
 }
 
 /// A run that went wrong.

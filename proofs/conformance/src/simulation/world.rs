@@ -10,12 +10,28 @@ use super::event::{Scheduled, What};
 use super::host::Host;
 use super::links::Timetable;
 use super::network::Network;
+use super::summary::count_of;
+use super::swarm::Swarm;
 use super::users::User;
 use super::{
-    FAULTY, Failed, Healed, Invariants, Micros, Moment, Rng, Run, SECOND, Simulated, Simulation,
-    Workload,
+    FAULTY, Failed, Healed, Invariants, Micros, Moment, Observer, PATIENCE, Rng, Run, SECOND,
+    Simulated, Simulation, Workload,
 };
-use crate::cluster::NodeMutation;
+use crate::cluster::{NodeMutation, Situation};
+
+/// The counts that every run reports, even if its seed leaves that kind of fault out.
+const FAULT_COUNTS: [&str; 8] = [
+    "crashes",
+    "writes lost",
+    "partitions",
+    "one-way partitions",
+    "pauses",
+    "storms",
+    "slow disks",
+    "full disks",
+];
+const MESSAGE_COUNTS: [&str; 4] =
+    ["messages cut off", "messages lost", "messages doubled", "messages much delayed"];
 
 /// Everything there is.
 pub(super) struct World<S: Simulated> {
@@ -33,6 +49,15 @@ pub(super) struct World<S: Simulated> {
     pub(super) users: Vec<User>,
     pub(super) workload: S::Workload,
     pub(super) invariants: S::Invariants,
+    pub(super) observer: Option<Box<dyn Observer<S::Node>>>,
+    /// The text that a violation of the observer must contain to end the run.
+    pub(super) wanted: &'static str,
+    /// The last time at which the observer found the healed cluster unstable.
+    unstable: Micros,
+    pub(super) swarm: Swarm,
+    pub(super) situations: Vec<Situation<S::Node>>,
+    /// For each situation, true if the run has reached it.
+    pub(super) reached: Vec<bool>,
     pub(super) mutation: Option<NodeMutation<S::Node>>,
     counts: BTreeMap<&'static str, u64>,
     pub(super) hash: u64,
@@ -64,7 +89,14 @@ impl<S: Simulated> World<S> {
             User::at(if S::Workload::LOCAL { user } else { rng.below(nodes.into()) as usize })
         };
         let users = (0..workload.users()).map(user).collect();
+        let situations = S::situations();
         let mut world = Self {
+            observer: subject.observer(),
+            wanted: "",
+            unstable: 0,
+            swarm: Swarm::draw(&mut rng, nodes, situations.len(), S::ASYNCHRONOUS),
+            reached: vec![false; situations.len()],
+            situations,
             seed,
             patience: simulation.patience,
             second_phase: simulation.healed,
@@ -137,11 +169,21 @@ impl<S: Simulated> World<S> {
         if self.second_phase != Healed::Majority {
             return Ok(true);
         }
-        if self.now < served + SECOND {
-            return Ok(false);
-        }
         let nodes: Vec<_> =
             healed.iter().filter_map(|&node| self.hosts[node].node.as_ref()).collect();
+        if let Some(observer) = &self.observer {
+            let others = (0..self.hosts.len()).filter(|node| !healed.contains(node));
+            let others: Vec<_> = others.filter_map(|node| self.hosts[node].node.as_ref()).collect();
+            match observer.stable(&nodes, &others) {
+                Err(_) if self.now < served + self.patience.max(PATIENCE) => {
+                    self.unstable = self.now
+                }
+                stable => stable?,
+            }
+        }
+        if self.now < served.max(self.unstable) + SECOND {
+            return Ok(false);
+        }
         match self.invariants.settled(&nodes) {
             // An election may have come in between, or a follower may be far behind.
             Err(_) if self.now < served + self.patience => return Ok(false),
@@ -156,6 +198,11 @@ impl<S: Simulated> World<S> {
         for (name, count) in self.invariants.counts() {
             self.add(name, count);
         }
+        for (situation, reached) in self.situations.iter().zip(&self.reached) {
+            self.counts.insert(count_of(situation.name), u64::from(*reached));
+        }
+        let of_network = if S::LINKS { &["links broken"][..] } else { &MESSAGE_COUNTS };
+        FAULT_COUNTS.iter().chain(of_network).for_each(|name| self.add(name, 0));
         let acknowledged = self.users.iter().map(|user| user.served).sum();
         self.add("operations acknowledged", acknowledged);
         let since = self.healed.as_ref().map_or(self.now, |(since, _)| *since);
@@ -239,11 +286,12 @@ impl<S: Simulated> World<S> {
                 }
             }
             What::Fault if self.healed.is_none() => return self.fault(),
+            What::Strikes { node } if self.healed.is_none() => return self.strike(node),
             What::Heals if self.healed.is_none() => self.network.heal(),
-            What::Calms if self.healed.is_none() => self.network.calm(),
+            What::Calms if self.healed.is_none() && !self.swarm.stormy => self.network.calm(),
             // The nodes may arm no timer any more. The run still ends when patience does.
             What::Fault => self.schedule(SECOND, What::Fault),
-            What::Heals | What::Calms => {}
+            What::Strikes { .. } | What::Heals | What::Calms => {}
         }
         Ok(())
     }

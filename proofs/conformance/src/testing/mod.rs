@@ -116,6 +116,7 @@ impl Test {
     pub fn simulate<S: Simulated>(&self, nodes: u32) -> Report {
         assert!(nodes > 0, "a simulation needs at least one node");
         let mut report = Report::new("simulated", "operations acknowledged");
+        let mut missed: Vec<_> = S::situations().iter().map(|situation| situation.name).collect();
         for seed in self.seeds() {
             let simulation = Simulation::of(seed, 1, nodes);
             let summary = panics::caught(|| Ok(shipped::<S>(&simulation, &AtomicBool::new(false))));
@@ -124,12 +125,14 @@ impl Test {
                 Err(why) => return report.ended(Verdict::Violated, why).with_seed(seed),
             };
             report.steps += summary.counts.get(report.unit).copied().unwrap_or_default();
+            missed.retain(|name| summary.situations().any(|count| count == (*name, 0)));
             if let Some(failed) = summary.failed {
                 report.transcript = failed.transcript;
                 return report.ended(Verdict::Violated, failed.why).with_seed(seed);
             }
         }
-        report.unless_vacuous(Vec::new())
+        report
+            .unless_vacuous(missed.iter().map(|name| format!("{name:?} is not reached")).collect())
     }
 
     fn seeds(&self) -> impl Iterator<Item = u64> {

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args as ClapArgs;
 
+use crate::cli::simulate::NODES;
 use crate::simulation::{Healed, LINES, PATIENCE, SECOND};
 
 #[derive(Debug, ClapArgs)]
@@ -13,11 +14,11 @@ pub(crate) struct SimulateArgs {
     /// The first seed [default: 0].
     #[arg(long, value_name = "S")]
     pub(crate) seed: Option<u64>,
-    /// The number of seeds, counted upwards [default: 1 with --seed, else 100].
+    /// The number of seeds, counted upwards [default: 1 with --seed, else 500].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) seeds: Option<u64>,
     /// The nodes of the cluster.
-    #[arg(long, default_value_t = 5, value_name = "N",
+    #[arg(long, default_value_t = NODES, value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=15))]
     pub(crate) nodes: u32,
     /// The virtual seconds within which every user must be served after the cluster is healed.

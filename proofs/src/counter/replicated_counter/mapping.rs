@@ -12,11 +12,11 @@ use bisim_models::counter::replicated_counter::{self as model, Action, Replicate
 use proptest::strategy::Strategy;
 
 use crate::cluster::{
-    Bounds, Cluster, ClusterAction, Envelope, NodeMapping, Nodes, NodesOf, Note, NotedBag, Role,
-    Site, StateOf, small,
+    Bounds, Cluster, ClusterAction, Envelope, NodeMapping, Nodes, NodesOf, Note, NotedBag, Output,
+    Role, Site, StateOf, can_arrive, replies_hold, small,
 };
 use crate::counter::simulation::{COUNTED, Counts};
-use crate::refinement::Exception;
+use crate::refinement::{Exception, Mismatch};
 
 /// The name of the counter.
 const NAME: &str = "counter";
@@ -101,17 +101,39 @@ impl NodeMapping for CounterNodes {
         is_client.then_some(Action::Crash { client: small(node.0) })
     }
 
+    fn observe(
+        _: &Nodes<Self>,
+        _: &StateOf<Self>,
+        output: &Output<Self::Node>,
+        after: &StateOf<Self>,
+    ) -> Result<(), Mismatch> {
+        let client = after.clients().nth(output.node.0 as usize).flatten();
+        let last = client.filter(|client| client.adding().is_none()).and_then(|of| of.seen().last);
+        replies_hold(output, |reply| Some(*reply) == last.map(Role::Client))
+    }
+
     fn exceptions(_: &Bounds) -> Vec<Exception<Nodes<Self>>> {
         vec![
             Exception {
                 name: "no crash is left",
                 reason: "a scope bounds the crashes",
-                applies: |_, _, action| matches!(action, Action::Crash { .. }),
+                applies: |_, state, action| {
+                    matches!(action, Action::Crash { .. }) && state.crashes_left == 0
+                },
             },
             Exception {
                 name: "arrived",
                 reason: "a message does not come again, unless a client repeats its request",
-                applies: |_, _, of| matches!(of, Action::Execute { .. } | Action::Learn { .. }),
+                applies: |_, state, action| {
+                    let message = match *action {
+                        Action::Execute { client, revision, added } => {
+                            model::Message::Add { client, revision, added }
+                        }
+                        Action::Learn { client, seen } => model::Message::Answer { client, seen },
+                        _ => return false,
+                    };
+                    !can_arrive(state, |note| note == message)
+                },
             },
         ]
     }

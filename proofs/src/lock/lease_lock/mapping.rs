@@ -3,7 +3,7 @@
 //! The store's first revision is 1, and the model's is 0. Client `i` uses lease `i + 1`.
 
 use bisim::lock::lease_lock::{
-    Client, Outcome, Phase, Request as Asked, Step, Token, outcome, token_in,
+    Client, Outcome, Phase, Reply, Request as Asked, Step, Token, outcome, token_in,
 };
 use bisim::protocol::NodeId;
 use bisim::store::{
@@ -14,10 +14,10 @@ use bisim_models::lock::lease_lock::{self as model, Action, Key, LeaseLock, Stat
 
 use super::scenarios::{FENCE, NAME, SMALL};
 use crate::cluster::{
-    Bounds, Envelope, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag, Role, Site,
-    StateOf, small,
+    Bounds, Envelope, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag, Output,
+    Role, Site, StateOf, can_arrive, replies_hold, small,
 };
-use crate::refinement::Exception;
+use crate::refinement::{Exception, Mismatch};
 
 /// The clients of the lock with their store.
 pub struct LeaseLockNodes;
@@ -89,6 +89,28 @@ impl NodeMapping for LeaseLockNodes {
         held(client).map(|_| Action::Stop { client: small(node.0) })
     }
 
+    fn observe(
+        nodes: &Nodes<Self>,
+        _: &StateOf<Self>,
+        output: &Output<Self::Node>,
+        after: &StateOf<Self>,
+    ) -> Result<(), Mismatch> {
+        let holding = || after.clients().nth(output.node.0 as usize).flatten().and_then(held);
+        let fence = || after.server().disk.1.get(FENCE).and_then(|kv| token_in(&kv.value));
+        replies_hold(output, |reply| match *reply {
+            Role::Client(Reply::Acquired(token)) => {
+                output.steps.contains(&Role::Client(Step::Hold(token)))
+            }
+            Role::Client(Reply::Written(token)) => {
+                holding() == Some(token)
+                    && (fence() >= Some(token) || nodes.scope().reuses_call_ids(after))
+            }
+            Role::Client(Reply::Refused(_)) => holding().is_some(),
+            Role::Client(Reply::Lost | Reply::Released) => holding().is_none(),
+            Role::Server(()) => false,
+        })
+    }
+
     fn exceptions(scope: &Bounds) -> Vec<Exception<Nodes<Self>>> {
         if scope.faulty {
             return Vec::new();
@@ -109,8 +131,12 @@ impl NodeMapping for LeaseLockNodes {
             Exception {
                 name: "the message has arrived",
                 reason: "the model's messages may arrive again; here each arrives once",
-                applies: |_, state, action| {
-                    matches!(action, Action::Hold { .. }) || has_key(state, action) == Some(true)
+                applies: |nodes, state, action| match *action {
+                    Action::Hold { client, token } => {
+                        !can_arrive(state, |note| note == model::Message::Granted { client, token })
+                            || nodes.scope().reuses_call_ids(state)
+                    }
+                    _ => has_key(state, action) == Some(true),
                 },
             },
             Exception {

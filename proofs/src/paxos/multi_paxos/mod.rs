@@ -14,9 +14,11 @@ use crate::simulation::shipped;
 
 pub use mapping::{FaultyMultiPaxos, MultiPaxosNodes, SlotRefinesPaxos};
 pub use scenarios::SimulatedMultiPaxos;
+pub use scenarios::prepared::leader_changes;
 
 /// The target.
 pub fn target() -> Target {
+    let [in_flight, again] = leader_changes();
     Target {
         title: "one decision after the other, by a leader that stays",
         papers: &[
@@ -33,6 +35,8 @@ pub fn target() -> Target {
             Schedules::<Nodes<FaultyMultiPaxos>>::boxed(),
             Edges::<Nodes<MultiPaxosNodes>>::boxed(),
             Edges::<SlotRefinesPaxos>::boxed(),
+            Box::new(in_flight),
+            Box::new(again),
         ],
         simulation: Some(shipped::<SimulatedMultiPaxos>),
         bugs: bugs::bugs(),

@@ -15,11 +15,12 @@ use crate::simulation::shipped;
 pub use mapping::{Implementation, SentEntry};
 pub use scenarios::{
     Add, Figure3, REFINED, RaftCluster, RaftNetwork, RaftNode, RaftScope, RaftState, SMALL,
-    SimulatedRaft, servers,
+    SimulatedRaft, leader_changes, servers,
 };
 
 /// The target.
 pub fn target() -> Target {
+    let [in_flight, figure_8, stale_entry] = leader_changes();
     Target {
         title: "a replicated log by one leader at a time",
         papers: &[
@@ -27,7 +28,13 @@ pub fn target() -> Target {
             "ongardie/raft.tla",
         ],
         files: &["models/src/raft/mod.rs", "impls/src/raft/README.md", "benches/raft.rs"],
-        systems: vec![Schedules::<Implementation>::boxed(), Edges::<Implementation>::boxed()],
+        systems: vec![
+            Schedules::<Implementation>::boxed(),
+            Edges::<Implementation>::boxed(),
+            Box::new(in_flight),
+            Box::new(figure_8),
+            Box::new(stale_entry),
+        ],
         simulation: Some(shipped::<SimulatedRaft>),
         bugs: bugs::bugs(),
         deferred: bugs::DEFERRED,

@@ -4,7 +4,7 @@
 //! cluster sees a node as it was before its oldest write that is not durable. So does the model.
 
 use bisim::protocol::NodeId;
-use bisim::rpc::{CallId, Client, ClientStep, Message, Server, ServerStep};
+use bisim::rpc::{CallId, Client, ClientStep, Message, Reply, Server, ServerStep};
 use bisim::state_machine::Counter;
 use bisim_models::rpc::rpc::{self as model, Action, Caller, Rpc, Semantics, Waiting};
 use proptest::strategy::Strategy;
@@ -12,9 +12,9 @@ use proptest::strategy::Strategy;
 use super::scenarios::{PROMISES, RpcScope};
 use crate::cluster::{
     ActionOf, Cluster, Envelope, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag,
-    Role, Site, StateOf, small,
+    Output, Role, Site, StateOf, replies_hold, small,
 };
-use crate::refinement::Exception;
+use crate::refinement::{Exception, Mismatch};
 
 /// A client or the server.
 pub(super) type Node = Role<Client<Counter>, Server<Counter>>;
@@ -118,6 +118,22 @@ impl NodeMapping for RpcNodes {
             }
             Role::Server(server) => (server.state().epoch.0 > 0).then_some(Action::CrashServer),
         }
+    }
+
+    fn observe(
+        _: &Nodes<Self>,
+        _: &StateOf<Self>,
+        output: &Output<Self::Node>,
+        _: &StateOf<Self>,
+    ) -> Result<(), Mismatch> {
+        let takes = |step| output.steps.contains(&Role::Client(step));
+        replies_hold(output, |reply| match *reply {
+            Role::Client(Reply::Returned { id, output }) => takes(ClientStep::Return(id, output)),
+            Role::Client(Reply::Unknown { id }) => output.steps.iter().any(
+                |step| matches!(step, Role::Client(ClientStep::GiveUp(call, _)) if *call == id),
+            ),
+            Role::Server(()) => false,
+        })
     }
 
     fn exceptions(scope: &RpcScope) -> Vec<Exception<Nodes<Self>>> {

@@ -14,9 +14,10 @@ use serde::{Deserialize, Serialize};
 
 use super::scenarios::{ATTEMPTS, NAME, QueueNode, cluster};
 use crate::cluster::{
-    Bounds, Envelope, NodeMapping, Nodes, NodesOf, Note, NotedBag, Role, Site, StateOf, small,
+    Bounds, Envelope, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag, Output,
+    Role, Site, StateOf, can_arrive, replies_hold, small,
 };
-use crate::refinement::{Exception, Refinement as _};
+use crate::refinement::{Exception, Mismatch, Refinement as _};
 
 /// The clients of the queue with their store.
 pub struct LeaseQueueNodes;
@@ -77,6 +78,36 @@ impl NodeMapping for LeaseQueueNodes {
         running(client).map(|_| Action::Stop(small(node.0)))
     }
 
+    fn observe(
+        nodes: &Nodes<Self>,
+        _: &StateOf<Self>,
+        output: &Output<Self::Node>,
+        after: &StateOf<Self>,
+    ) -> Result<(), Mismatch> {
+        let run = || after.clients().nth(output.node.0 as usize).flatten().and_then(running);
+        let tasks =
+            || (0..nodes.specification().tasks).map(|id| task(&after.server().disk.1, id).0);
+        replies_hold(output, |reply| match reply {
+            Role::Client(Reply::Claimed(task)) => {
+                output.steps.contains(&Role::Client(Step::Begin(task.clone())))
+            }
+            Role::Client(Reply::Status(_) | Reply::Refused(_))
+                if nodes.scope().reuses_call_ids(after) =>
+            {
+                true
+            }
+            // A status does not name its task.
+            Role::Client(Reply::Status(status)) => tasks().any(|task| match status {
+                Status::Waiting => task != model::Task::Unknown,
+                Status::Done(_) => task == model::Task::Done,
+                Status::Dead(_) => task == model::Task::Dead,
+            }),
+            Role::Client(Reply::Lost | Reply::Stopped) => run().is_none(),
+            // The store of the model refuses nothing.
+            Role::Client(Reply::Refused(_)) | Role::Server(()) => false,
+        })
+    }
+
     fn exceptions(scope: &Bounds) -> Vec<Exception<Nodes<Self>>> {
         if scope.faulty {
             return Vec::new();
@@ -85,7 +116,11 @@ impl NodeMapping for LeaseQueueNodes {
             Exception {
                 name: "the message has arrived",
                 reason: "the model's messages may arrive again; here each arrives once",
-                applies: |_, _, action| matches!(action, Action::Begin { .. }),
+                applies: |_, state, action| {
+                    let Action::Begin { worker, run } = *action else { return false };
+                    let claimed = model::Message::Claimed { worker, run };
+                    !can_arrive(state, |note| note.message(state) == claimed)
+                },
             },
             Exception {
                 name: "the client has a task",

@@ -11,9 +11,12 @@ use crate::simulation::shipped;
 
 pub use mapping::ZabNodes;
 pub use scenarios::SimulatedZab;
+pub use scenarios::prepared::leader_changes;
 
 /// The target.
 pub fn target() -> Target {
+    let mut nodes = Nodes::<ZabNodes>::target("zab");
+    leader_changes().into_iter().for_each(|search| nodes.systems.push(Box::new(search)));
     Target {
         title: "a leader broadcasts transactions in one order",
         papers: &[
@@ -23,6 +26,6 @@ pub fn target() -> Target {
         files: &["models/src/zab/mod.rs", "impls/src/zab/README.md", "benches/raft.rs"],
         simulation: Some(shipped::<SimulatedZab>),
         bugs: bugs::bugs(),
-        ..Nodes::<ZabNodes>::target("zab")
+        ..nodes
     }
 }

@@ -3,8 +3,9 @@
 //! An acceptor of the model is the content of a node's disk. The model's messages are the steps
 //! that the nodes have taken: a promise is told with all votes, although the shipped one leaves out
 //! what the candidate knows, and each slot has messages of its own. What leaders and learners know
-//! is no part of the image.
+//! is no part of the image: each decision is checked against the values that the model has chosen.
 
+mod output;
 mod paxos;
 
 use std::marker::PhantomData;
@@ -17,12 +18,12 @@ use bisim_models::paxos::multi_paxos::{self as model, Action, MultiPaxos, State,
 use bisim_models::paxos::{Constants, ValueId};
 use proptest::strategy::Strategy;
 
-use super::scenarios::EXPLORED;
+use super::scenarios::{EXPLORED, exceptions, situations};
 use crate::cluster::{
-    Bag, Bounds, Cluster, ClusterAction, Network, NodeMapping, Nodes, NodesOf, SentSet, Site,
-    StateOf, small,
+    Bag, Bounds, Cluster, ClusterAction, Network, NodeMapping, Nodes, NodesOf, Output, SentSet,
+    Site, Situation, StateOf, small,
 };
-use crate::refinement::{Exception, Refinement as _};
+use crate::refinement::{Exception, Mismatch, Refinement as _};
 
 pub use paxos::SlotRefinesPaxos;
 
@@ -52,6 +53,7 @@ impl<N: Network<Message<u64>> + Sync> NodeMapping for MultiPaxosNodes<N> {
     const EXPLORED: &'static [Bounds] = EXPLORED;
     const SAMPLED: &'static str = "2 to 5 nodes";
     const DONE: &'static str = "a follower knows a decision";
+    const LONGEST: usize = 1_200;
 
     fn cluster(scope: &Bounds) -> NodesOf<Self> {
         let members = Arc::new(Members::first(scope.nodes));
@@ -66,7 +68,9 @@ impl<N: Network<Message<u64>> + Sync> NodeMapping for MultiPaxosNodes<N> {
             .without_write_names()
             .keeping_steps()
             .bounded_by(move |node| {
-                node.server().is_none_or(|server| server.log().last_index() <= slots)
+                node.server().is_none_or(|server| {
+                    server.log().last_index() <= slots && server.promised().0 <= u8::MAX.into()
+                })
             });
         // Nothing depends on heartbeats but the time that the rest takes.
         let heartbeats = |message: &Message<u64>| match message {
@@ -135,25 +139,21 @@ impl<N: Network<Message<u64>> + Sync> NodeMapping for MultiPaxosNodes<N> {
         }]
     }
 
+    fn observe(
+        _: &Nodes<Self>,
+        before: &StateOf<Self>,
+        output: &Output<Self::Node>,
+        after: &StateOf<Self>,
+    ) -> Result<(), Mismatch> {
+        output::observe(before, output, after)
+    }
+
     fn exceptions(_: &Bounds) -> Vec<Exception<Nodes<Self>>> {
-        vec![
-            Exception {
-                name: "a node begins its own ballots, in order",
-                reason: "a leader of the model may begin any ballot at any time",
-                applies: |_, _, action| matches!(action, Action::Phase1a { .. }),
-            },
-            Exception {
-                name: "a leader proposes what it is asked, slot by slot",
-                reason: "a leader of the model may propose any value in any slot",
-                applies: |_, _, action| matches!(action, Action::Phase2a { .. }),
-            },
-            Exception {
-                name: "an acceptor votes slot by slot",
-                reason: "its first vote in a ballot is for all slots that phase 1 has found, and \
-                         it skips none",
-                applies: |_, _, action| matches!(action, Action::Phase2b { .. }),
-            },
-        ]
+        exceptions::exceptions()
+    }
+
+    fn situations() -> Vec<Situation<Self::Node>> {
+        situations::sampled()
     }
 
     fn scopes() -> impl Strategy<Value = Bounds> {

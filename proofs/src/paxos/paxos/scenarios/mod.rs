@@ -7,7 +7,7 @@ use bisim::paxos::{Message, Node};
 use proptest::prelude::Strategy;
 
 use super::Implementation;
-use crate::cluster::{ClusterAction, RememberedBag, SentSet, kind_of, kinds};
+use crate::cluster::{ClusterAction, RememberedBag, SentSet, Shared, Site, kind_of, kinds};
 use crate::sampling::Scheduled;
 
 pub use scope::{PaxosCluster, PaxosScope, PaxosState, Proposal, chosen};
@@ -57,6 +57,14 @@ impl Scheduled for Implementation<Faulty> {
             values: 3,
             progress: true,
         })
+    }
+
+    fn sites(state: &PaxosState<Faulty>) -> &[Shared<Site<Self::Node>>] {
+        &state.sites
+    }
+
+    fn cluster_action(action: &ClusterAction<Self::Node>) -> Option<&ClusterAction<Self::Node>> {
+        Some(action)
     }
 
     fn done(&self, state: &PaxosState<Faulty>) -> bool {

@@ -16,6 +16,7 @@
 mod archive;
 mod memory;
 mod message;
+mod output;
 
 use bisim::raft::{self as shipped, Received, Step};
 use bisim::state_machine::Logged;
@@ -31,7 +32,7 @@ use crate::cluster::{
     ClusterAction, Envelope, Move, NodeMutation, NodeRefinement, Site, Transition,
 };
 use crate::evidence::ConformOptions;
-use crate::refinement::{Exception, LabelledEnd, Refinement};
+use crate::refinement::{Exception, LabelledEnd, Mismatch, Refinement};
 pub use archive::SentEntry;
 use archive::entries_up_to;
 use memory::{index, number, server, term, volatile};
@@ -249,6 +250,15 @@ impl Refinement for Implementation {
         let label = self.named(action, &transition);
         let changes = transition.state != *before || !transition.steps.is_empty();
         changes.then_some((transition.state, label))
+    }
+
+    fn observe(
+        &self,
+        before: &RaftState,
+        action: &ClusterAction<RaftNode>,
+        after: &RaftState,
+    ) -> Result<(), Mismatch> {
+        self.cluster.output(before, action).map_or(Ok(()), |output| output::observe(&output, after))
     }
 
     fn exceptions(&self) -> Vec<Exception<Self>> {

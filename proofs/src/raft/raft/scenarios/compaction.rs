@@ -3,6 +3,7 @@
 use bisim::raft::{LogIndex, Peer, Server};
 use bisim_models::raft::Action;
 
+use super::withheld::first_follower;
 use super::{Add, RaftState};
 use crate::raft::raft::Implementation;
 
@@ -10,7 +11,17 @@ impl Implementation {
     /// The model takes or sends a snapshot, or the leader has discarded the entries to be sent.
     pub(super) fn is_no_snapshot_due(&self, state: &RaftState, action: &Action) -> bool {
         let not_due = match *action {
-            Action::TakeSnapshot { .. } | Action::InstallSnapshot { .. } => true,
+            Action::TakeSnapshot { i, last } => {
+                let taken = self.running(state, i).and_then(|server| server.log().snapshot());
+                taken == self.site(state, i).disk.log.snapshot()
+                    || taken.is_none_or(|taken| taken.last_included_index.0 != u64::from(last))
+            }
+            // A heartbeat asks how much the follower has. Chunks follow the answers.
+            Action::InstallSnapshot { i, j, last } => {
+                let asks =
+                    |leader: &Server<Add>| needs_snapshot(leader, &leader.peers()[usize::from(j)]);
+                last > 0 || j != first_follower(i) || !self.running(state, i).is_some_and(asks)
+            }
             Action::AppendEntries { i, j, .. } => self.running(state, i).is_some_and(|leader| {
                 leader.peers().get(usize::from(j)).is_some_and(|peer| needs_snapshot(leader, peer))
             }),

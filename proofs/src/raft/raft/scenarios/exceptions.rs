@@ -77,9 +77,7 @@ impl Implementation {
             classes.push(class(
                 "a term begins when a majority would vote",
                 "with pre-vote, a server that cannot win does not time out",
-                |this, state, action| {
-                    matches!(action, Action::Timeout { .. }) && !this.is_busy(state, action)
-                },
+                Self::lacks_promises,
             ));
         }
         classes
@@ -154,6 +152,28 @@ impl Implementation {
         let before = pending.iter().filter_map(|pending| pending.before.as_ref());
         let mut arrived = before.flat_map(|before| &before.arrived);
         arrived.any(|envelope| self.message(state, envelope).as_ref() == Some(m))
+    }
+
+    fn lacks_promises(&self, state: &RaftState, action: &Action) -> bool {
+        matches!(*action, Action::Timeout { i } if !self.wins_poll(state, i))
+            && !self.is_busy(state, action)
+    }
+
+    /// Returns whether the last promise that a server's poll needs can arrive within the bounds.
+    fn wins_poll(&self, state: &RaftState, i: ServerId) -> bool {
+        let Some(server) = self.running(state, i).filter(|server| server.is_polling()) else {
+            return false;
+        };
+        let promises = server.peers().iter().filter(|peer| peer.pre_vote()).count();
+        let completes = |envelope: &Envelope<shipped::Message<Add>>| {
+            let shipped::Message::PreVoteResponse { term } = envelope.message else { return false };
+            let arrives = ClusterAction::Network(Move::Deliver(envelope.clone()));
+            (envelope.to, Some(term)) == (NodeId(i.into()), server.current_term().next())
+                && !server.peers()[envelope.from.0 as usize].pre_vote()
+                && (self.cluster().run(state, &arrives))
+                    .is_some_and(|after| self.cluster().within_boundary(&after.state))
+        };
+        promises == server.peers().len() / 2 && state.network.under_way().iter().any(completes)
     }
 
     fn no_crash_is_left(&self, state: &RaftState, action: &Action) -> bool {

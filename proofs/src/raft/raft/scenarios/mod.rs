@@ -2,18 +2,21 @@
 
 mod compaction;
 mod exceptions;
+mod prepared;
 mod property;
 mod scope;
 mod simulation;
+mod situations;
 mod withheld;
 
 use bisim::raft::Timer;
 use proptest::prelude::*;
 
 use super::Implementation;
-use crate::cluster::{ClusterAction, Move};
+use crate::cluster::{ClusterAction, Move, Shared, Site, Situation};
 use crate::sampling::Scheduled;
 
+pub use prepared::leader_changes;
 pub(super) use property::TERMS_BEGIN_BY_PROMISES;
 pub use property::servers;
 pub use scope::{Add, RaftCluster, RaftNetwork, RaftNode, RaftScope, RaftState};
@@ -83,6 +86,7 @@ pub const REFINED: [RaftScope; 8] =
 impl Scheduled for Implementation {
     const SAMPLED: &'static str = "3 to 7 nodes";
     const DONE: &'static str = "a client was answered";
+    const LONGEST: usize = 4_000;
     const KINDS: &'static [(&'static str, u32)] = &[
         ("delivered", 48),
         ("duplicated", 3),
@@ -90,7 +94,7 @@ impl Scheduled for Implementation {
         ("made durable", 30),
         ("election timeouts", 2),
         ("heartbeats", 4),
-        ("leases ended", 1),
+        ("leases ended", 2),
         ("requests", 6),
         ("crashes", 1),
         ("restarts", 3),
@@ -114,7 +118,9 @@ impl Scheduled for Implementation {
     /// Three clients with four commands each, up to 20 crashes, and each switch on or off.
     fn scopes() -> impl Strategy<Value = RaftScope> {
         let switches = (any::<bool>(), any::<bool>(), any::<bool>(), any::<bool>(), any::<bool>());
-        (3..=7_u32, 1..=4_u32, 1..=3_u32, 0..=3_u32, switches).prop_map(
+        // Three nodes get through the most terms in a schedule.
+        let nodes = prop_oneof![3 => Just(3), 1 => 4..=7_u32];
+        (nodes, 1..=4_u32, 1..=3_u32, 0..=3_u32, switches).prop_map(
             |(nodes, max_entries, window, snapshots, switches)| {
                 let (no_op, fast_backtracking, eager_commit, pre_vote, check_quorum) = switches;
                 RaftScope {
@@ -133,6 +139,18 @@ impl Scheduled for Implementation {
                 }
             },
         )
+    }
+
+    fn situations() -> Vec<Situation<RaftNode>> {
+        situations::sampled()
+    }
+
+    fn sites(state: &RaftState) -> &[Shared<Site<Self::Node>>] {
+        &state.sites
+    }
+
+    fn cluster_action(action: &ClusterAction<Self::Node>) -> Option<&ClusterAction<Self::Node>> {
+        Some(action)
     }
 
     fn done(&self, state: &RaftState) -> bool {

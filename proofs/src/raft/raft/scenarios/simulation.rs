@@ -9,7 +9,11 @@ use bisim::raft::{self as shipped, Config, HardState, LogIndex, Members, Node, R
 use bisim::replica::Replica;
 use bisim::state_machine::{KeyValue, LoggedOf};
 
-use crate::simulation::{Clients, Invariants, Micros, Rng, Simulated, View};
+use super::situations;
+use crate::cluster::Situation;
+use crate::consensus::situations::of_replicas;
+use crate::consensus::{ReplicaSettings, observer};
+use crate::simulation::{Clients, Invariants, Micros, Observer, Rng, Simulated, View};
 
 type Store = KeyValue<u32, u64>;
 type StoreNode = Replica<Node<LoggedOf<Store>>, Store>;
@@ -20,14 +24,15 @@ type Entry = shipped::Entry<LoggedOf<Store>>;
 pub struct SimulatedRaft {
     /// The configuration of each node.
     configs: Vec<Arc<Config>>,
-    /// See [`Replica::with_snapshots`].
-    snapshots: (u64, u64),
+    settings: ReplicaSettings,
 }
 
 impl Simulated for SimulatedRaft {
     type Node = StoreNode;
     type Workload = Clients;
     type Invariants = Figure3;
+
+    const ASYNCHRONOUS: bool = true;
 
     /// Most clusters have the same features everywhere; in some, each node has its own, as while
     /// the features of a running cluster are being changed.
@@ -36,22 +41,18 @@ impl Simulated for SimulatedRaft {
         let one = Arc::new(features(rng, nodes));
         let own = |_| if mixed { Arc::new(features(rng, nodes)) } else { Arc::clone(&one) };
         let configs = (0..nodes).map(own).collect();
-        let every = rng.pick(&[1, 4, 30, StoreNode::SNAPSHOT_EVERY]).copied().unwrap_or(1);
-        let kept = if rng.permille(500) { every } else { 0 };
-        Self { configs, snapshots: (every, kept) }
+        Self { configs, settings: ReplicaSettings::draw(rng) }
     }
 
     fn describe(&self) -> String {
         let mut each: Vec<_> = self.configs.iter().map(|config| describe(config)).collect();
         each.dedup();
-        let (every, kept) = self.snapshots;
-        format!("{}; snapshots after {every}, {kept} kept", each.join("; "))
+        format!("{}; {}", each.join("; "), self.settings)
     }
 
     fn node(&self, id: NodeId, _life: u64) -> StoreNode {
         let node = Node::new(id, Arc::clone(&self.configs[id.0 as usize]));
-        let (every, kept) = self.snapshots;
-        Replica::new(node).with_snapshots(every, kept)
+        self.settings.replica(node)
     }
 
     /// Section 9.3: elections after 150 to 300 ms.
@@ -64,7 +65,15 @@ impl Simulated for SimulatedRaft {
     }
 
     fn workload(&self, _nodes: u32) -> Clients {
-        Clients::default()
+        Clients::varied()
+    }
+
+    fn observer(&self) -> Option<Box<dyn Observer<StoreNode>>> {
+        Some(observer(self.settings))
+    }
+
+    fn situations() -> Vec<Situation<StoreNode>> {
+        [situations::sampled(), situations::rare(), of_replicas()].into_iter().flatten().collect()
     }
 
     fn invariants(&self) -> Figure3 {
@@ -76,8 +85,10 @@ impl Simulated for SimulatedRaft {
 /// The configuration of a node, by chance.
 fn features(rng: &mut Rng, nodes: u32) -> Config {
     Config {
-        no_op: rng.permille(700),
+        no_op: rng.permille(500),
         max_entries: rng.pick(&[1, 3, 1024]).copied().unwrap_or(1),
+        // With the smaller limit a snapshot takes several chunks.
+        max_bytes: rng.one_of([128, 1 << 20]),
         window: rng.pick(&[1, 2, 256]).copied().unwrap_or(1),
         fast_backtracking: rng.permille(500),
         eager_commit: rng.permille(500),
@@ -88,7 +99,7 @@ fn features(rng: &mut Rng, nodes: u32) -> Config {
 }
 
 fn describe(config: &Config) -> String {
-    let Config { max_entries, window, .. } = *config;
+    let Config { max_entries, max_bytes, window, .. } = *config;
     let features = [
         ("no-op", config.no_op),
         ("fast backtracking", config.fast_backtracking),
@@ -97,7 +108,8 @@ fn describe(config: &Config) -> String {
         ("check-quorum", config.check_quorum),
     ];
     let on = features.iter().filter(|(_, on)| *on).map(|(name, _)| format!(", {name}"));
-    format!("max_entries {max_entries}, window {window}{}", on.collect::<String>())
+    let on: String = on.collect();
+    format!("max_entries {max_entries}, max_bytes {max_bytes}, window {window}{on}")
 }
 
 /// The properties of Figure 3, over all nodes and all time, as far as they can be seen in passing:
@@ -144,6 +156,13 @@ impl Invariants<StoreNode> for Figure3 {
                 if !pending {
                     self.matches(id, server)?;
                     self.commits(id, server)?;
+                }
+                let opens = node.is_some_and(|node| node.core().config().no_op);
+                if opens
+                    && server.role() == Role::Leader
+                    && server.log().last_term() < server.current_term()
+                {
+                    return Err(format!("no progress: {id} leads without its no-op"));
                 }
                 self.leads(id, server)
             }

@@ -105,6 +105,6 @@ fn promises(
 }
 
 /// The follower that a heartbeat of this leader goes to first.
-fn first_follower(i: ServerId) -> ServerId {
+pub(super) fn first_follower(i: ServerId) -> ServerId {
     u8::from(i == 0)
 }

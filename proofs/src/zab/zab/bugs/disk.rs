@@ -19,7 +19,7 @@ pub(super) fn acknowledges_before_the_disk() -> Bug {
     known("zab/acknowledges-before-the-disk", "Z4")
         .title("a follower acknowledges a history that is not on its disk yet")
         .source("ZOOKEEPER-3911, 4646, 3023")
-        .killed_by([simulated::<SimulatedZab>(code, OTHER_DECISION)])
+        .killed_by([simulated::<SimulatedZab>(code, "Durability")])
 }
 
 pub(super) fn epoch_before_history() -> Bug {

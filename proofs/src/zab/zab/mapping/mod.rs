@@ -6,24 +6,27 @@
 //! - The model keeps the acknowledgments of each transaction. A leader keeps, for each follower,
 //!   the last one that it has acknowledged.
 
+mod output;
 mod servers;
 
-use servers::{channel, server, value};
+use servers::{channel, running, server, value};
 
 use std::sync::Arc;
 
 use bisim::consensus::Request;
 use bisim::protocol::NodeId;
-use bisim::zab::{LogIndex, Members, Message, Node, Role, Step};
+use bisim::zab::{LogIndex, Members, Message, Node, Role, Server, Step};
 use bisim_models::zab::{self as model, Action, Constants, State, Zab};
+use proptest::prop_oneof;
 use proptest::strategy::Strategy;
 
-use super::scenarios::EXPLORED;
+use super::scenarios::{EXPLORED, situations};
 use crate::cluster::{
-    Bounds, Cluster, ClusterAction, Links, Move, NodeMapping, Nodes, NodesOf, OnLink, Site,
-    StateOf, small,
+    Bounds, Cluster, ClusterAction, Links, Move, NodeMapping, Nodes, NodesOf, OnLink, Output, Site,
+    Situation, StateOf, small,
 };
-use crate::refinement::Exception;
+use crate::consensus;
+use crate::refinement::{Exception, Mismatch};
 
 /// The nodes of a Zab cluster.
 pub struct ZabNodes;
@@ -38,6 +41,7 @@ impl NodeMapping for ZabNodes {
     const EXPLORED: &'static [Bounds] = EXPLORED;
     const SAMPLED: &'static str = "2 to 5 nodes";
     const DONE: &'static str = "a follower has delivered a transaction";
+    const LONGEST: usize = 3_000;
 
     fn cluster(scope: &Bounds) -> NodesOf<Self> {
         let members = Arc::new(Members::first(scope.nodes));
@@ -48,6 +52,7 @@ impl NodeMapping for ZabNodes {
         });
         let cluster = Cluster::new(nodes.collect(), Links::default())
             .with_requests(requests.collect())
+            .bounded_by(|node| node.server().is_none_or(fits_model))
             .writing_at_once();
         let counted = |action: &ClusterAction<_>| {
             matches!(action, ClusterAction::Fire { .. } | ClusterAction::Network(Move::Break(..)))
@@ -123,26 +128,42 @@ impl NodeMapping for ZabNodes {
         vec![Action::Timeout { i: small(one.0), j: small(other.0) }]
     }
 
+    /// The deliveries are part of the image: the history up to `last_committed`.
+    fn observe(
+        _: &Nodes<Self>,
+        _: &StateOf<Self>,
+        output: &Output<Self::Node>,
+        _: &StateOf<Self>,
+    ) -> Result<(), Mismatch> {
+        output.ignored.iter().try_for_each(consensus::trusts_peer::<Self::Node>)
+    }
+
     fn exceptions(_: &Bounds) -> Vec<Exception<Nodes<Self>>> {
         vec![
             Exception {
                 name: "no crash is left",
                 reason: "a scope bounds the crashes",
-                applies: |_, _, action| matches!(action, Action::Restart { .. }),
+                applies: |_, state, action| {
+                    matches!(action, Action::Restart { .. }) && state.crashes_left == 0
+                },
             },
             Exception {
                 name: "invited",
                 reason: "a server follows the one that invites it, if that one has no earlier \
                          history; in the model it may follow any other one",
-                applies: |_, _, action| {
-                    matches!(action, Action::ConnectAndFollowerSendCEPOCH { .. })
+                applies: |_, state, action| {
+                    matches!(*action, Action::ConnectAndFollowerSendCEPOCH { i, j }
+                        if !is_invited(state, NodeId(j.into()), NodeId(i.into())))
                 },
             },
             Exception {
                 name: "no reason to give up",
                 reason: "a leader gives up when it finds no quorum in time, or a better leader; in \
                          the model it may at any time",
-                applies: |_, _, action| matches!(action, Action::GiveUp { .. }),
+                applies: |_, state, action| {
+                    matches!(*action, Action::GiveUp { i }
+                        if running(state, NodeId(i.into())).is_some_and(Server::is_established))
+                },
             },
             Exception {
                 name: "an invitation comes first",
@@ -159,8 +180,13 @@ impl NodeMapping for ZabNodes {
         ]
     }
 
+    fn situations() -> Vec<Situation<Self::Node>> {
+        situations::sampled()
+    }
+
     fn scopes() -> impl Strategy<Value = Bounds> {
-        Bounds::sampled(2..=5, 60..=60)
+        // Two servers never have two leaders.
+        prop_oneof![Bounds::sampled(2..=5, 60..=60), Bounds::sampled(3..=3, 8..=8)]
     }
 
     fn done(state: &StateOf<Self>) -> bool {
@@ -169,4 +195,18 @@ impl NodeMapping for ZabNodes {
             matches!(server.role(), Role::Following(_)) && server.committed() > LogIndex(0)
         })
     }
+}
+
+/// Returns whether the map can express the epoch and the history of a server.
+fn fits_model(server: &Server<u64>) -> bool {
+    server.epochs().accepted.0.max(server.history().last_index().0) <= u8::MAX.into()
+}
+
+/// Returns whether a server's next message from a leader is an invitation that it must follow.
+fn is_invited(state: &StateOf<ZabNodes>, id: NodeId, leader: NodeId) -> bool {
+    let [OnLink::Message(Message::Invite(epoch, last)), ..] = state.network.queue(leader, id)
+    else {
+        return false;
+    };
+    running(state, id).is_some_and(|of| (*epoch, *last) >= (of.epochs().current, of.last_zxid()))
 }

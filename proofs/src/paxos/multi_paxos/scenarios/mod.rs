@@ -1,14 +1,21 @@
 //! Multi-Paxos as it is explored, and under the fault simulator.
 
+pub(super) mod exceptions;
+pub(super) mod prepared;
+pub(super) mod situations;
+
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use bisim::paxos::multi_paxos::{Members, Node, Timer};
 use bisim::protocol::NodeId;
+use bisim::replica::Replica;
 use bisim::state_machine::LoggedOf;
 
-use crate::cluster::Bounds;
-use crate::simulation::{Algorithm, Micros, Replicas, Store};
+use crate::cluster::{Bounds, Situation};
+use crate::consensus::situations::of_replicas;
+use crate::consensus::{ReplicaSettings, observer};
+use crate::simulation::{Algorithm, Micros, Observer, Replicas, Store};
 
 /// Two nodes, each of which may lead.
 const SMALL: Bounds = Bounds { timeouts: 2, crashes: 1, ..Bounds::SMALL };
@@ -24,9 +31,21 @@ pub type SimulatedMultiPaxos = Replicas<Node<LoggedOf<Store>>>;
 
 impl Algorithm for Node<LoggedOf<Store>> {
     const LINKS: bool = false;
+    const ASYNCHRONOUS: bool = true;
 
     fn node(id: NodeId, members: Arc<Members>) -> Self {
         Self::new(id, members)
+    }
+
+    fn observer(settings: ReplicaSettings) -> Option<Box<dyn Observer<Replica<Self, Store>>>> {
+        Some(observer(settings))
+    }
+
+    fn situations() -> Vec<Situation<Replica<Self, Store>>> {
+        [situations::sampled(), situations::snapshots(), of_replicas()]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     fn timer(timer: &Timer) -> RangeInclusive<Micros> {

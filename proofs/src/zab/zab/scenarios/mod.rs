@@ -1,14 +1,20 @@
 //! Zab as it is explored, and under the fault simulator.
 
+pub(super) mod prepared;
+pub(super) mod situations;
+
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use bisim::protocol::NodeId;
+use bisim::replica::Replica;
 use bisim::state_machine::LoggedOf;
 use bisim::zab::{Members, Node, Timer};
 
-use crate::cluster::Bounds;
-use crate::simulation::{Algorithm, Micros, Replicas, Store};
+use crate::cluster::{Bounds, Situation};
+use crate::consensus::situations::of_replicas;
+use crate::consensus::{ReplicaSettings, observer};
+use crate::simulation::{Algorithm, Micros, Observer, Replicas, Store};
 
 /// Two servers that lose each other, or crash.
 const SMALL: Bounds = Bounds { timeouts: 4, crashes: 1, ..Bounds::SMALL };
@@ -27,9 +33,21 @@ pub type SimulatedZab = Replicas<Node<LoggedOf<Store>>>;
 
 impl Algorithm for Node<LoggedOf<Store>> {
     const LINKS: bool = true;
+    const ASYNCHRONOUS: bool = true;
 
     fn node(id: NodeId, members: Arc<Members>) -> Self {
         Self::new(id, members)
+    }
+
+    fn observer(settings: ReplicaSettings) -> Option<Box<dyn Observer<Replica<Self, Store>>>> {
+        Some(observer(settings))
+    }
+
+    fn situations() -> Vec<Situation<Replica<Self, Store>>> {
+        [situations::sampled(), situations::storage(), of_replicas()]
+            .into_iter()
+            .flatten()
+            .collect()
     }
 
     fn timer(timer: &Timer) -> RangeInclusive<Micros> {

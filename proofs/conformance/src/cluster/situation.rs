@@ -1,0 +1,124 @@
+//! Named situations: the cases of a protocol that sampling and simulation must reach.
+
+use bisim::protocol::{Event, NodeId, Protocol};
+
+use super::{Checked, ClusterAction, Move, Shared, Site};
+
+/// Precedes the name of a situation among the counts of a report.
+pub const SITUATION: &str = "situation: ";
+
+/// A case that a run must reach, such as "a follower overwrites an entry".
+///
+/// Reports count the runs that reach each situation. A full sample that misses one is vacuous.
+#[non_exhaustive]
+pub struct Situation<P: Protocol> {
+    /// The name in reports.
+    pub name: &'static str,
+    /// Returns whether the next event is an instance of the situation.
+    pub holds: fn(&Scene<'_, P>) -> bool,
+    /// See [`critical`](Self::critical).
+    pub is_critical: bool,
+}
+
+impl<P: Protocol> Situation<P> {
+    /// Creates a situation.
+    pub fn new(name: &'static str, holds: fn(&Scene<'_, P>) -> bool) -> Self {
+        Self { name, holds, is_critical: false }
+    }
+
+    /// Marks a critical moment: some runs inject a fault at the node right after the event.
+    #[must_use]
+    pub fn critical(self) -> Self {
+        Self { is_critical: true, ..self }
+    }
+}
+
+/// A running node with its cluster, and an event or a crash at that node.
+#[non_exhaustive]
+pub struct Scene<'a, P: Protocol> {
+    /// The name of the node.
+    pub id: NodeId,
+    /// The node.
+    pub node: &'a P,
+    /// The event, or `None` for a crash.
+    pub event: Option<&'a Event<P>>,
+    /// The number of the node's writes that are not durable yet.
+    pub unsynced: usize,
+    pub(crate) machines: &'a dyn Machines<P>,
+}
+
+/// The nodes and disks of a driver.
+pub(crate) trait Machines<P: Protocol> {
+    /// Returns the node at an index if it runs, and its disk.
+    fn machine(&self, index: usize) -> Option<(Option<&P>, &P::Durable)>;
+}
+
+impl<'a, P: Protocol> Scene<'a, P> {
+    /// Returns the message that arrives, with its sender.
+    pub fn message(&self) -> Option<(NodeId, &'a P::Message)> {
+        match self.event? {
+            Event::Message { from, message } => Some((*from, message)),
+            _ => None,
+        }
+    }
+
+    /// Returns all nodes that run.
+    pub fn nodes(&self) -> impl Iterator<Item = &'a P> {
+        (0..).map_while(|index| self.machines.machine(index)).filter_map(|(node, _)| node)
+    }
+
+    /// Returns all disks, in the order of the nodes.
+    pub fn disks(&self) -> impl Iterator<Item = &'a P::Durable> {
+        (0..).map_while(|index| self.machines.machine(index)).map(|(_, disk)| disk)
+    }
+
+    /// Returns the disk of a node.
+    ///
+    /// # Panics
+    /// If the cluster has no such node.
+    pub fn disk(&self, id: NodeId) -> &'a P::Durable {
+        self.machines.machine(id.0 as usize).expect("the node is in the cluster").1
+    }
+
+    /// Returns whether a majority of the disks satisfies a condition.
+    pub fn on_majority(&self, holds: impl Fn(&P::Durable) -> bool) -> bool {
+        self.disks().filter(|disk| holds(disk)).count() > self.disks().count() / 2
+    }
+
+    /// Returns the indices of the situations that hold.
+    pub(crate) fn among(&self, situations: &[Situation<P>]) -> Vec<usize> {
+        (0..situations.len()).filter(|&index| (situations[index].holds)(self)).collect()
+    }
+}
+
+impl<P: Checked> Machines<P> for &[Shared<Site<P>>] {
+    fn machine(&self, index: usize) -> Option<(Option<&P>, &P::Durable)> {
+        self.get(index).map(|site| (site.node.as_ref(), &site.disk))
+    }
+}
+
+impl<P: Checked> ClusterAction<P> {
+    /// Returns the indices of the situations that the action is an instance of, or `None` if it
+    /// concerns no running node.
+    pub(crate) fn among(
+        &self,
+        sites: &[Shared<Site<P>>],
+        situations: &[Situation<P>],
+    ) -> Option<Vec<usize>> {
+        let id = self.node()?;
+        let site = sites.get(id.0 as usize)?;
+        let event = match self {
+            Self::Network(Move::Deliver(envelope) | Move::Duplicate(envelope)) => {
+                Some(Event::Message { from: envelope.from, message: envelope.message.clone() })
+            }
+            Self::Network(Move::Tell { peer, .. }) => Some(Event::Disconnected(*peer)),
+            Self::Durable { .. } => Some(Event::Durable(site.pending.first()?.record.clone())),
+            Self::Fire { timer, .. } => Some(Event::Fired(timer.clone())),
+            Self::Request { request, .. } => Some(Event::Request(request.clone())),
+            Self::Crash { .. } => None,
+            Self::Network(_) | Self::Restart { .. } => return None,
+        };
+        let (node, event, unsynced) = (site.node.as_ref()?, event.as_ref(), site.pending.len());
+        Some(Scene { id, node, event, unsynced, machines: &sites }.among(situations))
+    }
+}

@@ -1,0 +1,265 @@
+//! Exhaustive refinement from a prepared state, where the search from the start is too large.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use bisim::protocol::NodeId;
+use bisim_models::common::Spec;
+use stateright::Model;
+
+use super::evidence::FULL;
+use super::walk::divergence;
+use super::{Scheduled, Walk};
+use crate::checker::{Verdict, fingerprint};
+use crate::cluster::{Checked, ClusterAction, Move, NodeMutation, Scope};
+use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence};
+use crate::explorer::{Explorer, Id, Visit};
+use crate::refinement::{Claim, ConcreteAction, ConcreteState, MOST_STATES, replayed};
+use crate::report::{Replayed, TraceError, TraceFile};
+
+/// A part of the script that prepares a state.
+enum Cue<P: Checked> {
+    Take(ClusterAction<P>),
+    Settle(Vec<NodeId>),
+    LoseAll,
+}
+
+/// A script that leads from the initial state to a prepared one, and a search from there.
+///
+/// The search takes the deliveries, the writes and the [`events`](Self::exploring) in every order.
+/// Each message arrives once or never. Every step, including those of the script, is checked
+/// against the model, and a counterexample starts at the initial state. The search is part of an
+/// exhaustive run, and of a sample of 1,000 cases or more.
+pub struct Prepared<I: Scheduled> {
+    title: &'static str,
+    scope: I::Scope,
+    goal: fn(&ConcreteState<I>) -> bool,
+    script: Vec<Cue<I::Node>>,
+    events: Vec<ClusterAction<I::Node>>,
+    bug: Option<NodeMutation<I::Node>>,
+}
+
+/// The reasons why a search ends early.
+enum Stop<A> {
+    /// A check fails at the end of these actions.
+    Failed(Vec<A>),
+    /// The script does not apply.
+    Unprepared(String),
+    Cut,
+}
+
+/// The counts of a search.
+#[derive(Default)]
+struct Counts {
+    states: u64,
+    edges: u64,
+    goals: u64,
+}
+
+impl<I: Scheduled> Prepared<I> {
+    const NAME: &'static str = "prepared nodes";
+    /// The most actions of a script: nodes that never become quiet must not hang it.
+    const LONGEST: usize = 10_000;
+
+    /// Creates an empty script. The search is vacuous unless it reaches the `goal`.
+    pub fn new(title: &'static str, scope: I::Scope, goal: fn(&ConcreteState<I>) -> bool) -> Self {
+        Self { title, scope, goal, script: Vec::new(), events: Vec::new(), bug: None }
+    }
+
+    /// Appends an action to the script.
+    #[must_use]
+    pub fn take(mut self, action: ClusterAction<I::Node>) -> Self {
+        self.script.push(Cue::Take(action));
+        self
+    }
+
+    /// Appends the writes of these nodes and the deliveries among them, until none is left.
+    #[must_use]
+    pub fn settle(mut self, nodes: &[NodeId]) -> Self {
+        self.script.push(Cue::Settle(nodes.to_vec()));
+        self
+    }
+
+    /// Appends the loss of all messages in flight.
+    #[must_use]
+    pub fn lose_all(mut self) -> Self {
+        self.script.push(Cue::LoseAll);
+        self
+    }
+
+    /// Sets the timeouts, requests and faults of the search. Each happens at most once.
+    #[must_use]
+    pub fn exploring(self, events: impl IntoIterator<Item = ClusterAction<I::Node>>) -> Self {
+        Self { events: events.into_iter().collect(), ..self }
+    }
+
+    /// Seeds a bug in the nodes.
+    #[must_use]
+    pub fn mutated(self, bug: NodeMutation<I::Node>) -> Self {
+        Self { bug: Some(bug), ..self }
+    }
+
+    /// Runs the script.
+    fn prepare<'r>(&self, nodes: &'r I) -> Result<Walk<'r, I>, Stop<ConcreteAction<I>>> {
+        let mut walk = Walk::begin(nodes).map_err(|_| Stop::Failed(Vec::new()))?;
+        for cue in &self.script {
+            if let Cue::Take(action) = cue {
+                if !Self::take_first(nodes, &mut walk, cue)? {
+                    return Err(Stop::Unprepared(format!("the script cannot take {action:?}")));
+                }
+                continue;
+            }
+            while Self::take_first(nodes, &mut walk, cue)? {
+                if walk.actions().len() > Self::LONGEST {
+                    return Err(Stop::Unprepared("the nodes never become quiet".to_owned()));
+                }
+            }
+        }
+        Ok(walk)
+    }
+
+    /// Takes the first possible action that matches a cue. Returns whether there is one.
+    fn take_first(
+        nodes: &I,
+        walk: &mut Walk<'_, I>,
+        cue: &Cue<I::Node>,
+    ) -> Result<bool, Stop<ConcreteAction<I>>> {
+        for action in offered(nodes, walk.state()) {
+            if I::cluster_action(&action).is_some_and(|action| cue.matches(action))
+                && walk.take(action).map_err(|_| Stop::Failed(walk.actions().to_vec()))?
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Returns the events that are left after an action, or `None` if the search leaves it out.
+    fn left_after(&self, left: &[usize], action: &ConcreteAction<I>) -> Option<Vec<usize>> {
+        let action = I::cluster_action(action)?;
+        if progress(action).is_some() {
+            return Some(left.to_vec());
+        }
+        let used = left.iter().find(|event| self.events[**event] == *action)?;
+        Some(left.iter().copied().filter(|event| event != used).collect())
+    }
+
+    fn search(
+        &self,
+        nodes: &I,
+        counts: &mut Counts,
+        interrupt: &AtomicBool,
+    ) -> Result<(), Stop<ConcreteAction<I>>> {
+        let mut walk = self.prepare(nodes)?;
+        let script = walk.actions().to_vec();
+        let start = (walk.state().clone(), (0..self.events.len()).collect::<Vec<_>>());
+        let mut states = Explorer::new(MOST_STATES);
+        states.visit(fingerprint(&start), start, None);
+        // For each state, its parent and the action that leads from there.
+        let mut origins: Vec<Option<(Id, ConcreteAction<I>)>> = vec![None];
+        while counts.states < states.count() as u64 {
+            for (id, (state, left)) in states.next_level() {
+                if interrupt.load(Ordering::Relaxed) {
+                    return Err(Stop::Cut);
+                }
+                counts.states += 1;
+                counts.goals += u64::from((self.goal)(&state));
+                for action in offered(nodes, &state) {
+                    let Some(left) = self.left_after(&left, &action) else { continue };
+                    walk.resume(state.clone(), Vec::new());
+                    let Ok(changed) = walk.take(action.clone()) else {
+                        let back = |(id, _): &(Id, _)| origins[*id as usize].clone();
+                        let path: Vec<_> =
+                            std::iter::successors(Some((id, action)), back).collect();
+                        let path = path.into_iter().rev().map(|(_, action)| action);
+                        return Err(Stop::Failed(script.into_iter().chain(path).collect()));
+                    };
+                    counts.edges += u64::from(changed);
+                    if changed && nodes.concrete().within_boundary(walk.state()) {
+                        let next = (walk.state().clone(), left);
+                        match states.visit(fingerprint(&next), next, Some(id)) {
+                            Visit::New(_) => origins.push(Some((id, action))),
+                            Visit::Known(_) => {}
+                            Visit::Full => return Err(Stop::Cut),
+                        }
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+impl<I: Scheduled> Conformance for Prepared<I> {
+    fn name(&self) -> &'static str {
+        Self::NAME
+    }
+
+    fn evidence(&self) -> &'static [Evidence] {
+        &[Evidence::Refined]
+    }
+
+    fn conform(&self, options: &ConformOptions) -> Vec<ConformReport> {
+        if options.weaken || !(options.exhaustive || u64::from(options.cases) >= FULL) {
+            return Vec::new();
+        }
+        let nodes = I::new(self.scope, self.bug).memoized();
+        let scope = format!("{}, from a prepared state: {}", nodes.name(), self.title);
+        let mut report = ConformReport::new(I::Abstract::NAME, Evidence::Refined, scope);
+        let mut counts = Counts::default();
+        let ended = self.search(&nodes, &mut counts, &options.interrupt);
+        report.figure("states", counts.states);
+        report.figure("edges", counts.edges);
+        report.figure("goal states", counts.goals);
+        report.figure("divergences", u32::from(matches!(ended, Err(Stop::Failed(_)))));
+        report.exhaustive = ended.is_ok();
+        report.verdict = match ended {
+            Ok(()) if counts.goals > 0 => Verdict::Holds,
+            Ok(()) => Verdict::Vacuous,
+            Err(Stop::Cut) => Verdict::Truncated,
+            Err(Stop::Unprepared(why)) => {
+                report.notes.push(why);
+                Verdict::Vacuous
+            }
+            Err(Stop::Failed(actions)) => {
+                let claim = Claim::new(&nodes, &self.scope.params(), None);
+                let claim = Claim { system: Self::NAME, ..claim };
+                claim.add(&mut report, divergence(&nodes, &actions).as_ref());
+                Verdict::Violated
+            }
+        };
+        vec![report]
+    }
+
+    fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
+        replayed::<I>(self.bug, file)
+    }
+}
+
+impl<P: Checked> Cue<P> {
+    fn matches(&self, action: &ClusterAction<P>) -> bool {
+        match self {
+            Self::Take(wanted) => action == wanted,
+            Self::Settle(nodes) => {
+                progress(action).is_some_and(|ends| ends.iter().all(|end| nodes.contains(end)))
+            }
+            Self::LoseAll => matches!(action, ClusterAction::Network(Move::Drop(_))),
+        }
+    }
+}
+
+/// Returns the nodes that a delivery or a write involves, and `None` for any other action.
+fn progress<P: Checked>(action: &ClusterAction<P>) -> Option<[NodeId; 2]> {
+    match action {
+        ClusterAction::Network(Move::Deliver(envelope)) => Some([envelope.from, envelope.to]),
+        ClusterAction::Network(Move::Tell { node, .. }) | ClusterAction::Durable { node } => {
+            Some([*node; 2])
+        }
+        _ => None,
+    }
+}
+
+fn offered<I: Scheduled>(nodes: &I, state: &ConcreteState<I>) -> Vec<ConcreteAction<I>> {
+    let mut actions = Vec::new();
+    nodes.concrete().actions(state, &mut actions);
+    actions
+}

@@ -1,0 +1,75 @@
+//! The specification of a simulated cluster: one log of chosen commands, and one state machine.
+
+use bisim::consensus::{Log, LogIndex};
+use bisim::replica::Replica;
+use bisim::session::Limits;
+use bisim::state_machine::{Logged, LoggedOf, Replicated};
+
+use super::Core;
+use crate::cluster::Scene;
+use crate::simulation::Store;
+
+type Command = LoggedOf<Store>;
+
+/// The chosen commands, and the state after each prefix of them.
+pub(super) struct Decisions {
+    chosen: Vec<Command>,
+    states: Vec<Replicated<Store>>,
+}
+
+impl Decisions {
+    pub(super) fn new(limits: Limits) -> Self {
+        Self { chosen: Vec::new(), states: vec![Replicated::new(limits)] }
+    }
+
+    /// Returns the state after the commands up to an index.
+    pub(super) fn state(&self, index: u64) -> Result<&Replicated<Store>, String> {
+        self.states.get(index as usize).ok_or_else(|| format!("index {index} is not decided"))
+    }
+
+    /// Checks the decisions of a node after index `known`. The first decision of an index must find
+    /// its command on a majority of the disks. The disks tell which command that is, because the
+    /// node may have discarded it in the same event.
+    pub(super) fn decide<C: Core<Command = Command>>(
+        &mut self,
+        scene: &Scene<'_, Replica<C, Store>>,
+        known: u64,
+    ) -> Result<(), String> {
+        let core = scene.node.core();
+        for index in (known + 1..=core.decided()).map(LogIndex) {
+            if index.0 > self.chosen.len() as u64 {
+                // Votes of an earlier term than the node's own entry do not count.
+                let term = core.memory().and_then(|(_, log)| log.term_at(index));
+                let votes = scene.disks().filter_map(|disk| C::stored(disk).1.get(index));
+                let votes = votes.filter(|vote| Some(vote.term) >= term);
+                let votes: Vec<_> = votes.map(|vote| &vote.command).collect();
+                let count = |command| votes.iter().filter(|vote| *vote == command).count();
+                let chosen = votes.iter().find(|vote| count(*vote) > scene.disks().count() / 2);
+                self.choose(chosen.ok_or_else(|| {
+                    format!("Durability: index {} was decided before a majority stored it", index.0)
+                })?);
+            }
+            let chosen = &self.chosen[index.0 as usize - 1];
+            let command = core.command(index.0);
+            if command.map_or(index.0 > core.snapshot().0, |command| command != chosen) {
+                return Err(format!("it has {command:?} at {index}, where {chosen:?} was decided"));
+            }
+        }
+        Ok(())
+    }
+
+    fn choose(&mut self, command: &Command) {
+        let mut state = self.states[self.chosen.len()].clone();
+        if let Logged::Command(command) = command {
+            state.apply(command);
+        }
+        self.states.push(state);
+        self.chosen.push(command.clone());
+    }
+
+    /// Returns whether a log holds the last chosen command, or a snapshot that includes it.
+    pub(super) fn is_kept_in(&self, log: &Log<Command>) -> bool {
+        let last = LogIndex(self.chosen.len() as u64);
+        last <= log.discarded() || log.get(last).map(|entry| &entry.command) == self.chosen.last()
+    }
+}

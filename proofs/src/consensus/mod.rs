@@ -1,0 +1,80 @@
+//! The evidence that Raft, Zab and Multi-Paxos share.
+
+mod answers;
+mod decisions;
+mod observer;
+mod settings;
+pub(crate) mod situations;
+
+use bisim::consensus::{Consensus, Log, LogIndex, Term};
+use bisim::protocol::{NodeId, Protocol};
+use bisim::replica::Replica;
+use bisim::state_machine::{LoggedOf, Snapshot};
+
+use crate::refinement::Mismatch;
+
+pub(crate) use observer::observer;
+pub use settings::ReplicaSettings;
+
+/// The nodes of a prepared cluster.
+pub(crate) const THREE_NODES: [NodeId; 3] = [NodeId(0), NodeId(1), NodeId(2)];
+
+/// The parts of a consensus core that the shared checks read. A term is also a ballot or an epoch.
+pub(crate) trait Core: Consensus + 'static {
+    /// Returns the latest term that the node has promised, and its log in memory.
+    fn memory(&self) -> Option<(Term, &Log<Self::Command>)>;
+
+    /// Returns the same of a disk.
+    fn stored(disk: &Self::Durable) -> (Term, &Log<Self::Command>);
+
+    /// Returns the index up to which a leader counts a peer's acknowledgment.
+    fn acknowledged(&self, peer: NodeId) -> LogIndex;
+
+    /// Returns whether the disk holds all that a message of this node promises.
+    fn backs(&self, disk: &Self::Durable, message: &Self::Message) -> bool;
+
+    /// Returns whether a reason to ignore a message says that its sender is faulty.
+    fn blames_peer(why: &Self::Ignored) -> bool;
+
+    /// Returns whether the node stops leading when it hears from no majority.
+    fn steps_down(&self) -> bool {
+        true
+    }
+
+    /// Returns whether a leader counts no more for a peer than the peer has on its disk. The peer
+    /// may have changed its log only in a later term.
+    fn counts_truly(&self, peer: NodeId, disk: &Self::Durable) -> bool {
+        let Some((term, log)) = self.memory().filter(|_| self.leads()) else { return true };
+        let (index, (promised, stored)) = (self.acknowledged(peer), Self::stored(disk));
+        let has_entry = log.term_at(index).is_none_or(|of| stored.contains(index, of));
+        index == LogIndex(0)
+            || promised > term
+            || (promised == term && index <= stored.last_index() && has_entry)
+    }
+}
+
+/// A node that is a consensus core, or holds one.
+pub(crate) trait Host<C: Core>:
+    Protocol<Message = C::Message, Durable = C::Durable, Timer = C::Timer>
+{
+    fn core(&self) -> &C;
+}
+
+impl<C: Core> Host<C> for C {
+    fn core(&self) -> &C {
+        self
+    }
+}
+
+impl<C: Core<Command = LoggedOf<M>>, M: Snapshot> Host<C> for Replica<C, M> {
+    fn core(&self) -> &C {
+        Self::core(self)
+    }
+}
+
+/// Checks that a node does not take the message of a correct peer for that of a faulty one.
+pub(crate) fn trusts_peer<C: Core>(why: &C::Ignored) -> Result<(), Mismatch> {
+    Mismatch::unless(!C::blames_peer(why), "a peer's message is possible", || {
+        format!("the node ignores a peer's message as {why:?}")
+    })
+}

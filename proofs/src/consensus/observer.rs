@@ -1,0 +1,169 @@
+//! The check of simulated replicas: each decision, applied command, snapshot and reply is compared
+//! with the specification in the event where it happens.
+
+use std::collections::BTreeMap;
+
+use bisim::consensus::{Log, LogIndex, Term, quorum};
+use bisim::protocol::{Effect, Event, NodeId};
+use bisim::replica::{Ignored, Replica};
+use bisim::state_machine::{LoggedOf, Replicated};
+
+use super::answers::Answers;
+use super::decisions::Decisions;
+use super::{Core, ReplicaSettings, trusts_peer};
+use crate::cluster::Scene;
+use crate::simulation::{Observer, Store};
+
+/// Creates the observer of a cluster with these settings.
+pub(crate) fn observer<C: Core<Command = LoggedOf<Store>>>(
+    settings: ReplicaSettings,
+) -> Box<dyn Observer<Replica<C, Store>>> {
+    let (decisions, answers) =
+        (Decisions::new(settings.sessions), Answers::new(settings.most_undecided));
+    let (checked, leaders) = Default::default();
+    Box::new(Outputs { settings, decisions, answers, checked, leaders })
+}
+
+struct Outputs {
+    settings: ReplicaSettings,
+    decisions: Decisions,
+    answers: Answers,
+    checked: BTreeMap<NodeId, Progress>,
+    /// The leader of each term.
+    leaders: BTreeMap<Term, NodeId>,
+}
+
+/// The indices of a node after its last event.
+#[derive(Clone, Copy, Default)]
+struct Progress {
+    decided: u64,
+    snapshot: u64,
+}
+
+impl<C: Core<Command = LoggedOf<Store>>> Observer<Replica<C, Store>> for Outputs {
+    fn handled(
+        &mut self,
+        scene: &Scene<'_, Replica<C, Store>>,
+        effects: &[Effect<Replica<C, Store>>],
+    ) -> Result<(), String> {
+        self.check(scene, effects).map_err(|why| format!("{}: {why}", scene.id))
+    }
+
+    fn sent(
+        &self,
+        node: &Replica<C, Store>,
+        disk: &C::Durable,
+        message: &C::Message,
+    ) -> Result<(), String> {
+        match node.core().backs(disk, message) {
+            true => Ok(()),
+            false => Err(format!("Durability: its disk lacks what {message:?} promises")),
+        }
+    }
+
+    fn stable(
+        &self,
+        healed: &[&Replica<C, Store>],
+        cut_off: &[&Replica<C, Store>],
+    ) -> Result<(), String> {
+        let leader = healed.iter().find(|node| node.core().leads());
+        let leader = leader.and_then(|node| node.core().leader());
+        require(
+            leader.is_some() && healed.iter().all(|node| node.core().leader() == leader),
+            "no progress: the healed nodes keep no common leader",
+        )?;
+        require(
+            !cut_off.iter().any(|node| node.core().leads() && node.core().steps_down()),
+            "no progress: a leader without a majority does not step down",
+        )
+    }
+}
+
+impl Outputs {
+    fn check<C: Core<Command = LoggedOf<Store>>>(
+        &mut self,
+        scene: &Scene<'_, Replica<C, Store>>,
+        effects: &[Effect<Replica<C, Store>>],
+    ) -> Result<(), String> {
+        let (node, core) = (scene.node, scene.node.core());
+        let now = Progress { decided: core.decided(), snapshot: core.snapshot().0 };
+        let restarts = matches!(scene.event, Some(Event::Recover(_)));
+        let before = self.checked.insert(scene.id, now).filter(|_| !restarts).unwrap_or_default();
+        require(before.decided <= now.decided, "it takes back what was decided")?;
+        self.decisions.decide(scene, before.decided)?;
+        require(node.last_applied() == now.decided, "it has not applied what was decided")?;
+        let machine = self.decisions.state(now.decided)?.machine();
+        require(node.machine() == machine, "its state is not the result of what was decided")?;
+        self.check_snapshot(core, now.snapshot != before.snapshot)?;
+        self.check_leader(scene)?;
+        if restarts || matches!(scene.event, Some(Event::Durable(_))) {
+            let is_kept = scene.on_majority(|disk| self.decisions.is_kept_in(C::stored(disk).1));
+            require(is_kept, "Durability: no majority keeps a command that was decided")?;
+        }
+        let mut writes = scene.unsynced;
+        for effect in effects {
+            match effect {
+                Effect::Write { .. } => writes += 1,
+                Effect::Ignore(Ignored::Core(why)) => trusts_peer::<C>(why).map_err(|no| no.why)?,
+                _ => {}
+            }
+        }
+        let ends = |(term, log): (Term, &Log<_>)| {
+            (term, log.discarded(), log.last_index(), log.last_term())
+        };
+        let stored = ends(C::stored(scene.disk(scene.id)));
+        let is_written = writes > 0 || core.memory().is_none_or(|memory| ends(memory) == stored);
+        require(is_written, "Durability: its memory differs from its disk, and it writes nothing")?;
+        self.answers.check(scene, effects, &self.decisions, before.decided)
+    }
+
+    /// Checks that snapshots bound the log, and that a new one restores the specified state.
+    fn check_snapshot<C: Core<Command = LoggedOf<Store>>>(
+        &self,
+        core: &C,
+        is_new: bool,
+    ) -> Result<(), String> {
+        let ReplicaSettings { snapshot_every, kept, sessions, .. } = self.settings;
+        let (index, parts) = core.snapshot();
+        let interval = snapshot_every.max(parts.len() as u64);
+        require(core.decided() < index + interval, "its next snapshot is overdue")?;
+        let discarded = core.memory().map_or(0, |(_, log)| log.discarded().0);
+        let bounded = index <= discarded + kept * interval / snapshot_every;
+        require(bounded, "it keeps too many entries before its snapshot")?;
+        let restored = || Replicated::<Store>::restore(sessions, parts);
+        let restores = !is_new || restored() == *self.decisions.state(index)?;
+        require(restores, "its snapshot is not the result of what was decided")
+    }
+
+    /// Checks that a term has one leader, which counts only true acknowledgments and decides as
+    /// soon as they make a majority.
+    fn check_leader<C: Core<Command = LoggedOf<Store>>>(
+        &mut self,
+        scene: &Scene<'_, Replica<C, Store>>,
+    ) -> Result<(), String> {
+        let core = scene.node.core();
+        let names_itself = core.leader() == Some(scene.id);
+        require(names_itself == core.leads(), "it is wrong about whether it is the leader")?;
+        let Some((term, log)) = core.memory().filter(|_| core.leads()) else { return Ok(()) };
+        let first = *self.leaders.entry(term).or_insert(scene.id);
+        require(first == scene.id, "Election Safety: another node has led in its term")?;
+        let mut peers = (0..).map(NodeId).zip(scene.disks()).filter(|(id, _)| *id != scene.id);
+        require(
+            peers.all(|(peer, disk)| core.counts_truly(peer, disk)),
+            "it counts an acknowledgment that the peer has not given in this term",
+        )?;
+        let (_, own) = C::stored(scene.disk(scene.id));
+        let synced = if own.last_term() == term { own.last_index() } else { LogIndex(0) };
+        let members = (0..scene.disks().count() as u32).map(NodeId);
+        let known = members.map(|id| if id == scene.id { synced } else { core.acknowledged(id) });
+        let stored = quorum::stored_by_majority(known).unwrap_or_default();
+        require(
+            stored.0 <= core.decided() || log.term_at(stored) != Some(term),
+            "no progress: it does not decide what a majority has acknowledged",
+        )
+    }
+}
+
+fn require(holds: bool, violation: &str) -> Result<(), String> {
+    if holds { Ok(()) } else { Err(violation.to_owned()) }
+}

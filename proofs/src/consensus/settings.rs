@@ -1,0 +1,48 @@
+//! The settings of simulated replicas, drawn for each seed.
+
+use std::fmt;
+
+use bisim::replica::Replica;
+use bisim::session::Limits;
+
+use crate::simulation::{Rng, Store};
+
+/// The limits of the replicas in one simulated cluster.
+#[derive(Clone, Copy, Debug)]
+pub struct ReplicaSettings {
+    pub(super) snapshot_every: u64,
+    pub(super) kept: u64,
+    pub(super) sessions: Limits,
+    pub(super) most_undecided: usize,
+}
+
+impl ReplicaSettings {
+    /// Draws limits that a run of some seconds often reaches.
+    pub(crate) fn draw(rng: &mut Rng) -> Self {
+        type Usual = Replica<(), Store>;
+        let snapshot_every = rng.one_of([1, 4, 30, Usual::SNAPSHOT_EVERY]);
+        let clients = rng.one_of([5, Limits::default().clients]);
+        Self {
+            snapshot_every,
+            kept: rng.one_of([0, snapshot_every]),
+            sessions: Limits { clients, in_flight: rng.one_of([1, 1, 2]) },
+            most_undecided: if rng.permille(250) { 64 } else { Usual::MOST_UNDECIDED },
+        }
+    }
+
+    /// Creates a replica with these limits.
+    pub(crate) fn replica<C>(&self, core: C) -> Replica<C, Store> {
+        Replica::new(core)
+            .with_snapshots(self.snapshot_every, self.kept)
+            .with_sessions(self.sessions)
+            .with_most_undecided(self.most_undecided)
+    }
+}
+
+impl fmt::Display for ReplicaSettings {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { snapshot_every, kept, sessions, most_undecided } = self;
+        write!(f, "snapshots after {snapshot_every}, {kept} kept, {} sessions ", sessions.clients)?;
+        write!(f, "with {} in flight, {most_undecided} bytes undecided", sessions.in_flight)
+    }
+}

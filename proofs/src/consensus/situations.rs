@@ -1,0 +1,60 @@
+//! The situations that every consensus algorithm has.
+
+use bisim::consensus::Request;
+use bisim::protocol::Event;
+use bisim::replica::Replica;
+use bisim::state_machine::{Internal, Logged, LoggedOf};
+
+use super::{Core, Host};
+use crate::cluster::{Scene, Situation};
+use crate::simulation::Store;
+
+/// Returns the situations of leaders.
+pub(crate) fn of_leaders<C: Core, P: Host<C>>() -> Vec<Situation<P>> {
+    vec![
+        Situation::<P>::new("two leaders at once", |scene| {
+            scene.node.core().leads() && scene.nodes().filter(|of| of.core().leads()).count() > 1
+        }),
+        Situation::<P>::new("a leader crashes with undecided entries", |scene| {
+            let core = scene.node.core();
+            scene.event.is_none() && core.leads() && core.command(core.decided() + 1).is_some()
+        }),
+    ]
+}
+
+/// Returns the situations that need writes which take time.
+pub(crate) fn of_disks<C: Core, P: Host<C>>() -> Vec<Situation<P>> {
+    vec![
+        Situation::<P>::new("a leader crashes with an unsynced tail", |scene| {
+            let core = scene.node.core();
+            scene.event.is_none() && core.leads() && core.command(synced(scene) + 1).is_some()
+        }),
+        Situation::<P>::new("a leader has decided ahead of its own disk", |scene| {
+            scene.node.core().leads() && scene.node.core().decided() > synced(scene)
+        }),
+    ]
+}
+
+/// Returns the situations of sessions and snapshots in simulated replicas.
+pub(crate) fn of_replicas<C: Core<Command = LoggedOf<Store>>>() -> Vec<Situation<Replica<C, Store>>>
+{
+    let new = Situation::<Replica<C, Store>>::new;
+    vec![
+        new("a client retries a command that the leader has", |scene| {
+            matches!(scene.event, Some(Event::Request(Request::Propose(command)))
+                if scene.node.core().leads() && scene.node.knows(command.client, command.sequence))
+        }),
+        new("a node restarts from a snapshot with expired sessions", |scene| {
+            let Some(Event::Recover(disk)) = scene.event else { return false };
+            let mut parts = C::stored(disk).1.snapshot().into_iter().flat_map(|of| &of.state);
+            parts.any(
+                |part| matches!(part, Logged::Internal(of) if matches!(**of, Internal::Expired(_))),
+            )
+        }),
+    ]
+}
+
+/// Returns the last index on the node's disk.
+fn synced<C: Core, P: Host<C>>(scene: &Scene<'_, P>) -> u64 {
+    C::stored(scene.disk(scene.id)).1.last_index().0
+}

@@ -1,0 +1,79 @@
+//! The decisions of a Multi-Paxos node, checked against the values that the model has chosen.
+
+use bisim::consensus::{Consensus as _, Opaque, quorum};
+use bisim::paxos::multi_paxos::{Ballot, Durable, Ignored, Log, LogIndex, Message, Node, Step};
+use bisim::protocol::NodeId;
+
+use crate::cluster::{ClusterState, Output};
+use crate::consensus::{Core, trusts_peer};
+use crate::refinement::Mismatch;
+
+/// Checks each decision that is new or has changed, and the votes that a leader counts.
+pub(super) fn observe<N>(
+    before: &ClusterState<Node<u64>, N>,
+    output: &Output<Node<u64>>,
+    after: &ClusterState<Node<u64>, N>,
+) -> Result<(), Mismatch> {
+    output.ignored.iter().try_for_each(trusts_peer::<Node<u64>>)?;
+    let (id, index) = (output.node, output.node.0 as usize);
+    let Some(node) = &after.sites[index].node else { return Ok(()) };
+    let earlier = before.sites[index].node.as_ref();
+    let known = earlier.map_or(0, Node::decided);
+    Mismatch::unless(known <= node.decided(), "a decision is final", || {
+        format!("{id} had decided {known} slots, and has decided {}", node.decided())
+    })?;
+    for slot in 1..=node.decided() {
+        let value = node.command(slot);
+        let is_old = slot <= known && earlier.is_some_and(|node| node.command(slot) == value);
+        let holds = is_old || value.is_some_and(|value| is_chosen(after, LogIndex(slot), *value));
+        Mismatch::unless(holds, "a decided value is chosen", || {
+            format!("{id} decides {value:?} in slot {slot}; no ballot has a majority for it")
+        })?;
+    }
+    let mut peers = (0..).map(NodeId).zip(&after.sites);
+    peers.try_for_each(|(peer, site)| {
+        Mismatch::unless(node.counts_truly(peer, &site.disk), "a counted vote was cast", || {
+            let slot = node.acknowledged(peer).0;
+            format!("{id} counts a vote in slot {slot} that {peer} has not cast in its ballot")
+        })
+    })
+}
+
+/// Returns whether the model's 2b messages hold a majority for a value in one ballot.
+fn is_chosen<N>(state: &ClusterState<Node<u64>, N>, slot: LogIndex, value: u64) -> bool {
+    let ballots = state.taken.iter().filter_map(|step| match *step {
+        Step::Phase2b(_, ballot, at, voted) if (at, voted) == (slot, value) => Some(ballot),
+        _ => None,
+    });
+    let mut ballots: Vec<_> = ballots.collect();
+    ballots.sort_unstable();
+    ballots.chunk_by(Ballot::eq).any(|votes| quorum::is_majority(votes.len(), state.sites.len()))
+}
+
+impl<C: Opaque + 'static> Core for Node<C> {
+    fn memory(&self) -> Option<(Ballot, &Log<C>)> {
+        self.server().map(|server| (server.promised(), server.log()))
+    }
+
+    fn stored(disk: &Durable<C>) -> (Ballot, &Log<C>) {
+        (disk.hard, &disk.log)
+    }
+
+    fn acknowledged(&self, peer: NodeId) -> LogIndex {
+        self.server().map_or(LogIndex(0), |server| server.peers()[peer.0 as usize].accepted())
+    }
+
+    fn backs(&self, disk: &Durable<C>, message: &Message<C>) -> bool {
+        match *message {
+            Message::Prepare(ballot, _) | Message::Promise(ballot, _) => ballot <= disk.hard,
+            Message::Accepted(ballot, last) => {
+                ballot < disk.hard || (ballot == disk.hard && disk.log.contains(last, ballot))
+            }
+            _ => true,
+        }
+    }
+
+    fn blames_peer(why: &Ignored) -> bool {
+        matches!(why, Ignored::Impossible | Ignored::NotAPeer)
+    }
+}

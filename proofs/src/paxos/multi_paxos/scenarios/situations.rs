@@ -1,0 +1,127 @@
+//! The situations that sampling and simulation of Multi-Paxos must reach.
+
+use bisim::consensus::Opaque;
+use bisim::paxos::multi_paxos::{Accept, LogIndex, Message, Node, Role, Server, Suffix};
+
+use crate::cluster::{Scene, Situation};
+use crate::consensus::{Host, situations};
+
+/// Returns the situations of sampled schedules.
+pub(in crate::paxos::multi_paxos) fn sampled<C: Opaque + 'static, P: Host<Node<C>>>()
+-> Vec<Situation<P>> {
+    let shared = [situations::of_leaders(), situations::of_disks()];
+    shared.into_iter().chain([phase_1(), phase_2()]).flatten().collect()
+}
+
+fn phase_1<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
+    let new = Situation::<P>::new;
+    vec![
+        new("a candidate gets a promise", |scene| promise(scene).is_some()).critical(),
+        new("a candidate gets a promise of its earlier ballot", |scene| {
+            matches!(arrival(scene), Some((server, Message::Promise(ballot, _)))
+                if server.role() == Role::Candidate && *ballot < server.promised())
+        }),
+        new("promises report different values for a slot", |scene| {
+            promise(scene).is_some_and(|(server, votes)| {
+                let own = server.log().entries_from(votes.after.next());
+                own.iter().zip(&*votes.entries).any(|(own, vote)| own.command != vote.command)
+            })
+        }),
+    ]
+}
+
+fn phase_2<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
+    let new = Situation::<P>::new;
+    vec![
+        new("a leader gets a vote from its earlier reign", |scene| old_vote(scene).is_some()),
+        new("a leader gets a vote from its earlier reign for an undecided slot", |scene| {
+            old_vote(scene).is_some_and(|(server, last)| last > server.decided())
+        }),
+        new("a later ballot overwrites a vote with another value", |scene| {
+            accept(scene).is_some_and(|(server, accept)| {
+                let own = server.log().entries_from(accept.after.next());
+                accept.after <= server.decided()
+                    && own.iter().zip(&*accept.entries).any(|(own, new)| own.command != new.command)
+            })
+        })
+        .critical(),
+        new("an acceptor has votes beyond the new leader's log", |scene| {
+            accept(scene).is_some_and(|(server, accept)| {
+                let log = server.log();
+                log.last_term() < accept.ballot && log.last_index() > accept.opened
+            })
+        }),
+        new("proposals arrive after a gap", |scene| {
+            accept(scene).is_some_and(|(server, accept)| {
+                !accept.entries.is_empty() && accept.after > server.log().last_index()
+            })
+        }),
+        new("a decision reaches an acceptor with votes of another ballot", |scene| {
+            matches!(arrival(scene), Some((server, Message::Decided(ballot, last)))
+                if *ballot != server.log().last_term()
+                    && server.decided() < server.log().last_index().min(*last))
+        }),
+    ]
+}
+
+/// Returns the situations that need snapshots, which only the simulated nodes take.
+pub(super) fn snapshots<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
+    let new = Situation::<P>::new;
+    vec![
+        new("a promise carries a snapshot", |scene| {
+            promise(scene).is_some_and(|(_, votes)| votes.snapshot.is_some())
+        }),
+        new("an acceptor gets a snapshot", |scene| {
+            accept(scene)
+                .is_some_and(|(server, of)| of.snapshot.is_some() && of.after > server.decided())
+        })
+        .critical(),
+        new("an acceptor that needs a snapshot hears of a later ballot", |scene| {
+            accept(scene).is_some_and(|(server, of)| {
+                of.ballot > server.promised()
+                    && of.entries.is_empty()
+                    && scene.on_majority(|disk| disk.log.discarded() > server.decided())
+            })
+        })
+        .critical(),
+        new("a new leader proposes slots that the acceptor has discarded", |scene| {
+            accept(scene).is_some_and(|(server, of)| {
+                of.ballot > server.log().last_term() && of.after < server.log().discarded()
+            })
+        }),
+        new("a late snapshot is behind the acceptor's decisions", |scene| {
+            accept(scene)
+                .is_some_and(|(server, of)| of.snapshot.is_some() && of.after < server.decided())
+        }),
+    ]
+}
+
+fn arrival<'a, C: Opaque + 'static, P: Host<Node<C>>>(
+    scene: &Scene<'a, P>,
+) -> Option<(&'a Server<C>, &'a Message<C>)> {
+    Some((scene.node.core().server()?, scene.message()?.1))
+}
+
+/// Returns a promise for the ballot of a candidate.
+fn promise<'a, C: Opaque + 'static, P: Host<Node<C>>>(
+    scene: &Scene<'a, P>,
+) -> Option<(&'a Server<C>, &'a Suffix<C>)> {
+    let (server, Message::Promise(ballot, votes)) = arrival(scene)? else { return None };
+    (server.role() == Role::Candidate && *ballot == server.promised()).then_some((server, votes))
+}
+
+/// Returns proposals of a ballot that the acceptor may vote in.
+fn accept<'a, C: Opaque + 'static, P: Host<Node<C>>>(
+    scene: &Scene<'a, P>,
+) -> Option<(&'a Server<C>, &'a Accept<C>)> {
+    let (server, Message::Accept(accept)) = arrival(scene)? else { return None };
+    (accept.ballot >= server.promised()).then_some((server, accept))
+}
+
+/// Returns the last slot of a vote that reaches a leader from one of its earlier ballots.
+fn old_vote<'a, C: Opaque + 'static, P: Host<Node<C>>>(
+    scene: &Scene<'a, P>,
+) -> Option<(&'a Server<C>, LogIndex)> {
+    let (server, Message::Accepted(ballot, last)) = arrival(scene)? else { return None };
+    (server.role() == Role::Leader && *ballot < server.promised()).then_some((server, *last))
+}
