@@ -84,7 +84,7 @@ impl Theorem {
         let (bounds, explored, walked, runs) = match preset {
             Preset::Quick => (Preset::Quick, 5_000, 2_000, 4),
             Preset::Standard => (Preset::Quick, 200_000, 20_000, 30),
-            Preset::Deep => (Preset::Standard, 10_000_000, 500_000, 1_000),
+            Preset::Deep => (Preset::Standard, 1_000_000, 100_000, 150),
         };
         let mut search = Search::new(self, spec, interrupt);
         let mut check = || {

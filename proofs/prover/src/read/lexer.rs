@@ -45,8 +45,8 @@ pub(super) fn tokens(text: &str) -> Read<Vec<Token<'_>>> {
             }
             let Some(length) = token_length(first, rest) else {
                 let message = format!(
-                    "unexpected character {first:?}: the operators are ! & | -> <-> = !=, and a \
-                     comment begins with #"
+                    "unexpected character {first:?}: names are ASCII, the operators are \
+                     ! & | -> <-> = !=, and a comment begins with #"
                 );
                 return Err(ReadError { line, column, message });
             };
