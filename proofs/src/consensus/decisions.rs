@@ -1,6 +1,6 @@
 //! The specification of a simulated cluster: one log of chosen commands, and one state machine.
 
-use bisim::consensus::{Log, LogIndex};
+use bisim::consensus::{Log, LogIndex, Term};
 use bisim::replica::Replica;
 use bisim::session::Limits;
 use bisim::state_machine::{Logged, LoggedOf, Replicated};
@@ -14,12 +14,14 @@ type Command = LoggedOf<Store>;
 /// The chosen commands, and the state after each prefix of them.
 pub(super) struct Decisions {
     chosen: Vec<Command>,
+    /// For each command, the term of the node that first decided it.
+    terms: Vec<Term>,
     states: Vec<Replicated<Store>>,
 }
 
 impl Decisions {
     pub(super) fn new(limits: Limits) -> Self {
-        Self { chosen: Vec::new(), states: vec![Replicated::new(limits)] }
+        Self { chosen: Vec::new(), terms: Vec::new(), states: vec![Replicated::new(limits)] }
     }
 
     /// Returns the state after the commands up to an index.
@@ -48,6 +50,7 @@ impl Decisions {
                 self.choose(chosen.ok_or_else(|| {
                     format!("Durability: index {} was decided before a majority stored it", index.0)
                 })?);
+                self.terms.push(core.memory().map(|(term, _)| term).unwrap_or_default());
             }
             let chosen = &self.chosen[index.0 as usize - 1];
             let command = core.command(index.0);
@@ -65,6 +68,16 @@ impl Decisions {
         }
         self.states.push(state);
         self.chosen.push(command.clone());
+    }
+
+    /// Returns whether a log holds, or has discarded, all that was decided before a term.
+    pub(super) fn is_complete(&self, log: &Log<Command>, term: Term) -> bool {
+        let mut chosen = (1..).map(LogIndex).zip(self.chosen.iter().zip(&self.terms));
+        chosen.all(|(index, (command, decided_in))| {
+            *decided_in >= term
+                || index <= log.discarded()
+                || log.get(index).is_some_and(|entry| entry.command == *command)
+        })
     }
 
     /// Returns whether a log holds the last chosen command, or a snapshot that includes it.

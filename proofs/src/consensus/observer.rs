@@ -145,6 +145,10 @@ impl Outputs {
         let names_itself = core.leader() == Some(scene.id);
         require(names_itself == core.leads(), "it is wrong about whether it is the leader")?;
         let Some((term, log)) = core.memory().filter(|_| core.leads()) else { return Ok(()) };
+        require(
+            self.leaders.contains_key(&term) || self.decisions.is_complete(log, term),
+            "Leader Completeness: it leads without a command that was decided",
+        )?;
         let first = *self.leaders.entry(term).or_insert(scene.id);
         require(first == scene.id, "Election Safety: another node has led in its term")?;
         let mut peers = (0..).map(NodeId).zip(scene.disks()).filter(|(id, _)| *id != scene.id);
