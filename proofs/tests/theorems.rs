@@ -86,6 +86,7 @@ fn a_transition_that_never_fires_is_vacuous() {
 const LEFT_OUT: &[(&str, &str)] = &[
     ("a preference list names each member once", "Preference lists"),
     ("an acceptor votes without a promise", "Liveness"),
+    ("every task is done or dead at last", "Liveness"),
     ("commitIndex never decreases", "commitIndex and matchIndex only grow"),
     ("matchIndex never decreases", "commitIndex and matchIndex only grow"),
     ("ShouldNotBeTriggered", "ShouldNotBeTriggered"),

@@ -32,6 +32,7 @@ pub fn theorems() -> Vec<Theorem> {
         lock::lease_lock::tie::theorem(),
         counter::replicated_counter::tie::theorem(),
         scheduler::task_queue::tie::theorem(),
+        scheduler::lease_queue::tie::theorem(),
         hash_ring::hash_ring::tie::theorem(),
         paxos::paxos::tie::theorem(),
         paxos::multi_paxos::tie::theorem(),

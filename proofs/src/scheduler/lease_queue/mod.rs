@@ -3,6 +3,7 @@
 mod bugs;
 mod mapping;
 mod scenarios;
+pub(crate) mod tie;
 
 use crate::cluster::Nodes;
 use crate::evidence::Target;
