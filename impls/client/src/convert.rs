@@ -26,7 +26,11 @@ impl From<&Range> for proto::RangeRequest {
             key,
             range_end,
             limit: range.limit.into(),
+            revision: 0,
+            keys_only: false,
             sort_order: match direction {
+                // With an order, etcd loads the whole range before it applies the limit.
+                Direction::Ascending if by == By::Key => 0,
                 Direction::Ascending => 1,
                 Direction::Descending => 2,
             },
@@ -42,9 +46,23 @@ impl From<&Range> for proto::RangeRequest {
     }
 }
 
+impl proto::RangeRequest {
+    pub(crate) fn of(keys: impl Into<Keys>) -> Self {
+        (&Range::of(keys)).into()
+    }
+
+    pub(crate) fn keys_only(self) -> Self {
+        Self { keys_only: true, ..self }
+    }
+
+    pub(crate) fn at(self, Revision(revision): Revision) -> Self {
+        Self { revision, ..self }
+    }
+}
+
 impl From<&Put> for proto::PutRequest {
     fn from(Put { key, value, lease }: &Put) -> Self {
-        Self { key: key.to_vec(), value: value.to_vec(), lease: lease.0 }
+        Self { key: key.to_vec(), value: value.to_vec(), lease: lease.0, ignore_value: false }
     }
 }
 
@@ -77,7 +95,9 @@ impl From<&Compare> for proto::Compare {
 
 impl From<&Txn> for proto::TxnRequest {
     fn from(txn: &Txn) -> Self {
-        let operations = |list: &[Operation]| list.iter().map(Into::into).collect();
+        let operations = |list: &[Operation]| {
+            list.iter().map(|one| proto::RequestOp { request: Some(one.into()) }).collect()
+        };
         Self {
             compare: txn.compare.iter().map(Into::into).collect(),
             success: operations(&txn.success),
@@ -86,15 +106,33 @@ impl From<&Txn> for proto::TxnRequest {
     }
 }
 
-impl From<&Operation> for proto::RequestOp {
+impl From<&Operation> for proto::Request {
     fn from(operation: &Operation) -> Self {
-        Self {
-            request: Some(match operation {
-                Operation::Range(range) => proto::Request::Range(range.into()),
-                Operation::Put(put) => proto::Request::Put(put.into()),
-                Operation::DeleteRange(keys) => proto::Request::DeleteRange(keys.into()),
-                Operation::Txn(txn) => proto::Request::Txn(txn.into()),
-            }),
+        match operation {
+            Operation::Range(range) => Self::Range(range.into()),
+            Operation::Put(put) => Self::Put(put.into()),
+            Operation::DeleteRange(keys) => Self::DeleteRange(keys.into()),
+            Operation::Txn(txn) => Self::Txn(txn.into()),
+        }
+    }
+}
+
+impl proto::Request {
+    /// Reads several ranges at one revision.
+    pub(crate) fn reads<const N: usize>(ranges: [proto::RangeRequest; N]) -> Self {
+        let success = ranges.map(|range| proto::RequestOp { request: Some(Self::Range(range)) });
+        Self::Txn(proto::TxnRequest { success: success.into(), ..Default::default() })
+    }
+
+    /// Returns whether the request can change a key.
+    pub(crate) fn writes(&self) -> bool {
+        match self {
+            Self::Range(_) => false,
+            Self::Put(_) | Self::DeleteRange(_) => true,
+            Self::Txn(txn) => {
+                let operations = txn.success.iter().chain(&txn.failure);
+                operations.flat_map(|operation| &operation.request).any(Self::writes)
+            }
         }
     }
 }

@@ -1,12 +1,15 @@
 //! A counter for processes on different machines.
 
-use bisim::counter::replicated_counter::{
-    Add, Added, Client as Adder, Ignored, Retry, count, read,
-};
-use bisim::store::{Bytes, Event, Keys, Timer};
+use bisim::counter::replicated_counter::{Add, Added, Client as Adder, Ignored, Retry, count};
+use bisim::store::{Answer, Bytes, CallId, Operation, Request, Response, Timer};
+use tokio::sync::watch;
+use tokio::time::{Instant, timeout_at};
 
-use crate::driver::{Client, ETCD};
-use crate::user::{PATIENCE, User, new_name};
+use crate::binding::{Binding, ETCD};
+use crate::etcd::Outcome;
+use crate::proto::{self, RangeRequest};
+use crate::retry::{Call, PATIENCE};
+use crate::user::{User, new_name};
 use crate::{Error, Etcd};
 
 /// A counter on which each add counts once, although requests and answers get lost.
@@ -14,9 +17,10 @@ use crate::{Error, Etcd};
 /// Its value is an `i64`, which wraps around. Nobody else may write to its keys, or delete it.
 #[derive(Debug)]
 pub struct Counter {
-    etcd: Etcd,
     name: Bytes,
-    user: User<Adder>,
+    /// The client before its first add, to start again after a refusal.
+    fresh: Adder,
+    user: User<Proposals>,
     /// The number of the last add.
     last: u64,
 }
@@ -38,10 +42,9 @@ impl Counter {
     /// # Panics
     /// There is no Tokio runtime.
     pub fn with_client(etcd: &Etcd, name: &str, client: &str, last: u64) -> Self {
-        let adder = Adder::new(ETCD, name, client);
-        let name = Bytes::from(name);
-        let user = User::start(adder, etcd, PATIENCE, Keys::One(name.clone()));
-        Self { etcd: etcd.clone(), name, user, last }
+        let fresh = Adder::new(ETCD, name, client);
+        let user = User::start(fresh.clone(), Proposals::default(), etcd, PATIENCE);
+        Self { name: name.into(), fresh, user, last }
     }
 
     /// Adds a number, which may be negative. Returns the count that this has made.
@@ -50,12 +53,20 @@ impl Counter {
     /// [`Error::Unanswered`] after 15 seconds. The client still tries: the add counts once, or not
     /// at all if the counter is dropped, and the next one waits for it. [`Error::Busy`] if that
     /// takes too long: the next one does not count. [`Error::Refused`] if the key holds something
-    /// else than a counter, or if another process has the same name.
+    /// else than a counter, if another process has the same name, or if etcd refuses: the add does
+    /// not count.
     pub async fn add(&mut self, amount: i64) -> Result<i64, Error> {
-        let number = self.last + 1;
-        match self.add_once(number, amount).await? {
-            added if added.number == number => Ok(added.value),
-            _ => Err(Error::Refused("the client has a greater number already".into())),
+        let exhausted = || Error::Refused("the client has used all its numbers".into());
+        let number = self.last.checked_add(1).ok_or_else(exhausted)?;
+        let added = self.add_once(number, amount).await?;
+        let own = self.user.binding.0.borrow();
+        let why = "the client has used this number already; give each process its own name";
+        if added.number == number && own.contains(&added) {
+            Ok(added.value)
+        } else if added.number > number && own.iter().any(|own| own.number == number) {
+            Err(Error::Unanswered(format!("the outcome is unknown: {why}")))
+        } else {
+            Err(Error::Refused(why.into()))
         }
     }
 
@@ -66,7 +77,16 @@ impl Counter {
     /// As for [`Counter::add`].
     pub async fn add_once(&mut self, number: u64, amount: i64) -> Result<Added, Error> {
         self.last = self.last.max(number);
-        self.user.ask_in_time(Add { number, amount }).await
+        let end = Instant::now() + PATIENCE;
+        timeout_at(end, self.user.late()).await.map_err(|_| Error::Busy)?;
+        let etcd = self.user.etcd.clone();
+        // A new client would count a deleted counter from 0, as if nothing had happened.
+        if self.user.fault.as_ref().is_some_and(|why| *why != Error::Refused(DELETED.into())) {
+            self.user = User::start(self.fresh.clone(), Proposals::default(), &etcd, PATIENCE);
+        }
+        self.user.binding.0.send_modify(Vec::clear);
+        let added = timeout_at(end, self.user.ask(Add { number, amount })).await;
+        added.unwrap_or_else(|_| Err(etcd.silence()))
     }
 
     /// The count, with all adds that have returned before.
@@ -74,33 +94,51 @@ impl Counter {
     /// # Errors
     /// [`Error::Unanswered`] after 15 seconds. [`Error::Refused`] if the key holds something else.
     pub async fn value(&self) -> Result<i64, Error> {
-        let response = self.etcd.read(&read(&self.name)).await?;
-        let value = response.ok().and_then(|response| count(&response));
-        value.ok_or_else(|| Error::Refused(NOT_A_COUNTER.into()))
+        let (etcd, read) = (&self.user.etcd, proto::Request::Range(RangeRequest::of(&self.name)));
+        let response = etcd.in_time(etcd.read(read)).await?;
+        count(&response).ok_or_else(|| Error::Refused(NOT_A_COUNTER.into()))
     }
 }
 
 const NOT_A_COUNTER: &str = "the key is empty, or holds something else than a counter";
+const DELETED: &str = "the counter was deleted";
 
-impl Client for Adder {
+/// The results that this process has written for its current add, or may have. Any other result is
+/// that of a process with the same name.
+#[derive(Default)]
+struct Proposals(watch::Sender<Vec<Added>>);
+
+impl Binding for Proposals {
+    type Client = Adder;
+
     const LEAVE: Option<Add> = None;
 
     fn timer(Retry: Retry) -> Timer {
         Timer::Retry
     }
 
-    fn is_lost(_reply: &Added) -> bool {
-        false
+    fn waits_for(client: &Adder, _id: CallId) -> bool {
+        client.adding().is_some()
     }
 
-    fn is_awaited(_event: &Event) -> bool {
-        false
+    async fn call(&self, etcd: &Etcd, request: Request) -> Outcome {
+        let mut call = Call::new(&request);
+        let result = call.send(etcd).await?;
+        let has_won =
+            matches!(result, Ok(Response { answer: Answer::Txn { succeeded: true, .. }, .. }));
+        if (has_won || call.is_in_doubt)
+            && let Request::Operation(Operation::Txn(txn)) = &request
+            && let [_count, Operation::Put(marker), ..] = &txn.success[..]
+        {
+            self.0.send_modify(|own| own.extend(Added::parse(&marker.value)));
+        }
+        Ok(result)
     }
 
     fn fault(ignored: Ignored) -> Option<&'static str> {
         match ignored {
             Ignored::NotACounter => Some(NOT_A_COUNTER),
-            Ignored::Deleted => Some("the counter was deleted"),
+            Ignored::Deleted => Some(DELETED),
             _ => None,
         }
     }

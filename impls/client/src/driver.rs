@@ -1,170 +1,192 @@
 //! The driver of the clients in [`bisim`]: it carries out their effects.
 
 use std::collections::BTreeMap;
+use std::future::pending;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol};
-use bisim::store::{self, CallId, Keys, Message, Response, Revision, Timer};
+use bisim::protocol::{Effect, Effects, Event, Protocol};
+use bisim::store::{self, CallId, Message};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender};
 use tokio::sync::watch;
-use tokio::task::{AbortHandle, Id, JoinError, JoinSet};
-use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
+use tokio::task::{AbortHandle, JoinSet};
+use tokio::time::{Instant, sleep_until, timeout};
 
+use crate::binding::{Alarm, Binding, ETCD, Reply, Request, Timer};
+use crate::etcd::Outcome;
+use crate::retry::{Call, SOON};
 use crate::{Error, Etcd};
 
-/// The time after which a client tries again.
-pub(crate) const SOON: Duration = Duration::from_secs(1);
-
-/// The name of the cluster for its clients.
-pub(crate) const ETCD: NodeId = NodeId(0);
-
-/// A client that the driver can run: it talks to a store only, and keeps nothing on a disk.
-pub(crate) trait Client:
-    Protocol<
-        Durable = (),
-        Record = (),
-        Message = Message,
-        Timer: Copy + Send,
-        Request: Send,
-        Reply: Send,
-    > + Send
-    + 'static
-{
-    /// The request of a user who leaves.
-    const LEAVE: Option<Self::Request>;
-
-    /// The timer of a session that this one is.
-    fn timer(timer: Self::Timer) -> Timer;
-
-    /// Returns whether the reply says that the client no longer has what it held or waited for.
-    fn is_lost(reply: &Self::Reply) -> bool;
-
-    /// Returns whether a client that looks at the store again and again should look now.
-    fn is_awaited(event: &store::Event) -> bool;
-
-    /// The reason why the client will never answer its user, if it ignores an event for that.
-    fn fault(_ignored: Self::Ignored) -> Option<&'static str> {
-        None
-    }
+/// A message from the driver to the user.
+pub(crate) enum Report<R> {
+    /// The result of a request. The client goes on.
+    Reply(Result<R, Error>),
+    /// The client has stopped.
+    Stopped(Error),
 }
 
 /// A client with its calls to etcd and its timers.
-pub(crate) struct Driver<C: Client> {
-    pub(crate) client: C,
-    pub(crate) etcd: Etcd,
-    /// The time to live of the client's leases.
-    pub(crate) ttl: Duration,
-    /// The keys that the client awaits changes of.
-    pub(crate) keys: Keys,
-    pub(crate) replies: UnboundedSender<Result<C::Reply, Error>>,
+pub(crate) struct Driver<B: Binding> {
+    client: B::Client,
+    binding: Arc<B>,
+    etcd: Etcd,
+    /// The time to live that the client asks for.
+    ttl: Duration,
+    reports: UnboundedSender<Report<Reply<B>>>,
     pub(crate) is_lost: watch::Sender<bool>,
-    /// One task for each call and for each armed timer.
-    pub(crate) tasks: JoinSet<Ended<C::Timer>>,
-    pub(crate) timers: BTreeMap<C::Timer, AbortHandle>,
+    /// One task for each call, which repeats the request by itself.
+    tasks: JoinSet<Answered>,
+    calls: BTreeMap<CallId, AbortHandle>,
+    /// The armed timers, each with its start.
+    timers: BTreeMap<Timer<B>, Instant>,
+    alarm: Option<Alarm<Timer<B>>>,
+    /// The error that the user gets in place of the client's next reply.
+    refusal: Option<Error>,
 }
 
-/// The result of a task.
-pub(crate) enum Ended<T> {
-    Call(CallId, Result<Result<Response, store::Error>, Error>),
-    Timer(T),
+struct Answered {
+    id: CallId,
+    is_operation: bool,
+    outcome: Outcome,
 }
 
-impl<C: Client> Driver<C> {
-    /// Runs the client until nobody can send requests and it has nothing left to do.
-    pub(crate) async fn run(mut self, requests: UnboundedReceiver<C::Request>) {
-        if let Err(why) = self.serve(requests).await {
-            self.is_lost.send_replace(true);
-            // The user may have gone.
-            let _sent = self.replies.send(Err(why));
-            // Others need not wait for the end of the lease, if etcd still takes requests.
-            let left = C::LEAVE.map(|leave| self.handle(Event::Request(leave)));
-            if let Some(Ok(())) = left {
-                let _given_back = self.finish().await;
-            }
+impl<B: Binding> Driver<B> {
+    pub(crate) fn new(
+        client: B::Client,
+        binding: Arc<B>,
+        etcd: Etcd,
+        ttl: Duration,
+        reports: UnboundedSender<Report<Reply<B>>>,
+    ) -> Self {
+        Self {
+            client,
+            binding,
+            etcd,
+            ttl,
+            reports,
+            is_lost: watch::Sender::default(),
+            tasks: JoinSet::new(),
+            calls: BTreeMap::new(),
+            timers: BTreeMap::new(),
+            alarm: None,
+            refusal: None,
         }
     }
 
-    async fn serve(&mut self, mut requests: UnboundedReceiver<C::Request>) -> Result<(), Error> {
+    /// Runs the client until nobody can send requests and it has nothing left to do.
+    pub(crate) async fn run(mut self, requests: UnboundedReceiver<Request<B>>) {
+        if let Err(why) = self.serve(requests).await {
+            self.stop(match why {
+                // The refusal is not about the write that is in flight.
+                Error::Refused(why) if !self.calls.is_empty() => Error::Unanswered(why),
+                why => why,
+            });
+            // The client must not repeat a request that was reported as refused.
+            self.timers.clear();
+            self.tasks = JoinSet::new();
+            self.calls.clear();
+        }
+        // After the lease's time to live, there is nothing left to give back.
+        let left = timeout(self.ttl(), self.leave()).await;
+        if let Err(why) = left.unwrap_or_else(|_| Err(self.etcd.silence())) {
+            self.stop(why);
+        }
+    }
+
+    async fn serve(&mut self, mut requests: UnboundedReceiver<Request<B>>) -> Result<(), Error> {
         self.handle(Event::Recover(()))?;
         loop {
             tokio::select! {
                 request = requests.recv() => match request {
                     Some(request) => self.handle(Event::Request(request))?,
-                    None => break,
+                    None => return Ok(()),
                 },
-                Some(ended) = self.tasks.join_next_with_id() => self.end(ended)?,
+                stepped = self.step() => stepped?,
             }
         }
-        self.finish().await
     }
 
-    /// Waits for what the client still does, such as to revoke a lease. After the lease's time to
-    /// live it is of no use.
-    async fn finish(&mut self) -> Result<(), Error> {
-        let ttl = self.ttl;
-        let rest = async {
-            while let Some(ended) = self.tasks.join_next_with_id().await {
-                self.end(ended)?;
-            }
-            Ok(())
-        };
-        timeout(ttl, rest).await.unwrap_or(Ok(()))
+    async fn leave(&mut self) -> Result<(), Error> {
+        while B::must_finish(&self.client) && !self.calls.is_empty() {
+            self.step().await?;
+        }
+        if let Some(request) = self.binding.last_request(&self.client) {
+            let etcd = self.connection();
+            let answer = Call::new(&request).send(&etcd).await?;
+            answer.map_err(|why| Error::Refused(why.to_string()))?;
+        }
+        if let Some(leave) = B::LEAVE {
+            self.handle(Event::Request(leave))?;
+        }
+        while !self.calls.is_empty() {
+            self.step().await?;
+        }
+        Ok(())
     }
 
-    /// Gives the result of a task to the client.
-    fn end(&mut self, ended: Result<(Id, Ended<C::Timer>), JoinError>) -> Result<(), Error> {
-        match ended {
-            Ok((_, Ended::Call(id, Ok(result)))) => {
-                let message = Message::Response { id, result };
-                self.handle(Event::Message { from: ETCD, message })
-            }
-            // The client sends the request again.
-            Ok((_, Ended::Call(_, Err(Error::Unanswered(_))))) => Ok(()),
-            Ok((_, Ended::Call(_, Err(why)))) => Err(why),
-            Ok((id, Ended::Timer(timer))) => {
-                // The client may have armed it again, or cancelled it, when it had just fired.
-                if self.timers.get(&timer).is_none_or(|task| task.id() != id) {
-                    return Ok(());
-                }
+    /// Waits for an answer, an alarm or a timer, and gives it to the client. It is cancel safe.
+    async fn step(&mut self) -> Result<(), Error> {
+        let ttl = self.ttl();
+        let due = self.timers.iter().map(|(&timer, &at)| (at + delay(B::timer(timer), ttl), timer));
+        let timer = due.min().map(|(at, timer)| async move {
+            sleep_until(at).await;
+            timer
+        });
+        tokio::select! {
+            // A process that stood still must learn first that its lease has ended.
+            biased;
+            timer = or_never(timer) => {
                 self.timers.remove(&timer);
                 self.handle(Event::Fired(timer))
             }
-            // A timer was cancelled.
-            Err(_) => Ok(()),
+            // The task of a call that was given up ends without an answer.
+            Some(ended) = self.tasks.join_next() => ended.map_or(Ok(()), |call| self.answer(call)),
+            timer = or_never(self.alarm.as_mut()) => {
+                self.alarm = None;
+                self.handle(Event::Fired(timer?))
+            }
         }
     }
 
-    fn handle(&mut self, event: Event<C>) -> Result<(), Error> {
-        let seen = match &event {
-            Event::Message { message: Message::Response { result: Ok(response), .. }, .. } => {
-                Some(response.revision)
+    fn answer(&mut self, Answered { id, is_operation, outcome }: Answered) -> Result<(), Error> {
+        if self.calls.remove(&id).is_none() {
+            return Ok(());
+        }
+        let result = match outcome {
+            // The client knows only the errors of a store, and treats them all alike.
+            Err(why) if is_operation && B::writes_for_user(&self.client) => {
+                self.refusal = Some(why);
+                Err(store::Error::TooLarge)
             }
-            _ => None,
+            Err(why) if is_operation => {
+                // Only a renewal can be in flight beside it.
+                self.calls.clear();
+                return Err(why);
+            }
+            outcome => outcome?,
         };
-        let mut effects = Effects::<C>::new();
+        self.handle(Event::Message { from: ETCD, message: Message::Response { id, result } })
+    }
+
+    fn handle(&mut self, event: Event<B::Client>) -> Result<(), Error> {
+        let mut effects = Effects::<B::Client>::new();
         self.client.handle(event, &mut effects);
+        let is_look = |timer| B::timer(timer) == store::Timer::Look;
         for effect in effects.drain() {
             match effect {
                 Effect::Send { message: Message::Request { id, request }, .. } => {
-                    let etcd = self.etcd.clone();
-                    let call = async move { Ended::Call(id, etcd.execute(&request).await) };
-                    self.tasks.spawn(call);
+                    self.send(id, request);
                 }
-                Effect::Reply { reply, .. } => {
-                    if C::is_lost(&reply) {
-                        self.is_lost.send_replace(true);
-                    }
-                    // The user may have gone.
-                    let _sent = self.replies.send(Ok(reply));
+                Effect::Reply { reply, .. } => self.reply(reply),
+                Effect::Arm(timer) if is_look(timer) => {
+                    self.alarm = self.binding.look(&self.connection());
                 }
-                Effect::Arm(timer) => self.arm(timer, seen),
-                Effect::Cancel(timer) => {
-                    if let Some(task) = self.timers.remove(&timer) {
-                        task.abort();
-                    }
-                }
+                Effect::Cancel(timer) if is_look(timer) => self.alarm = None,
+                Effect::Arm(timer) => _ = self.timers.insert(timer, Instant::now()),
+                Effect::Cancel(timer) => _ = self.timers.remove(&timer),
                 Effect::Ignore(why) => {
-                    if let Some(fault) = C::fault(why) {
+                    if let Some(fault) = B::fault(why) {
                         return Err(Error::Refused(fault.into()));
                     }
                 }
@@ -172,51 +194,63 @@ impl<C: Client> Driver<C> {
                 Effect::Write { .. } | Effect::Send { .. } | Effect::Disconnect(_) => {}
             }
         }
+        let given_up = self.calls.extract_if(.., |id, _| !B::waits_for(&self.client, *id));
+        given_up.for_each(|(_, task)| task.abort());
         Ok(())
     }
 
-    /// Arms a timer. The client has `seen` the store at this revision.
-    fn arm(&mut self, timer: C::Timer, seen: Option<Revision>) {
-        let kind = C::timer(timer);
-        let at = Instant::now() + duration(kind, self.ttl);
-        let change = match kind {
-            Timer::Look => Some(change::<C>(self.etcd.clone(), self.keys.clone(), seen)),
-            _ => None,
-        };
-        let task = self.tasks.spawn(async move {
-            match change {
-                // It fires early if there is something to see.
-                Some(change) => _ = timeout_at(at, change).await,
-                None => sleep_until(at).await,
-            }
-            Ended::Timer(timer)
+    fn send(&mut self, id: CallId, request: store::Request) {
+        let (binding, etcd) = (self.binding.clone(), self.connection());
+        let is_operation = matches!(request, store::Request::Operation(_));
+        self.calls.entry(id).or_insert_with(|| {
+            self.tasks.spawn(async move {
+                Answered { id, is_operation, outcome: binding.call(&etcd, request).await }
+            })
         });
-        if let Some(earlier) = self.timers.insert(timer, task) {
-            earlier.abort();
+    }
+
+    fn reply(&mut self, reply: Reply<B>) {
+        if B::is_lost(&reply) {
+            return self.stop(Error::Lost);
         }
+        if let Some(alarm) = self.binding.monitor(&self.connection(), &reply) {
+            self.alarm = Some(alarm);
+        }
+        // The user may have gone.
+        let _sent = self.reports.send(Report::Reply(self.refusal.take().map_or(Ok(reply), Err)));
+    }
+
+    fn stop(&self, why: Error) {
+        self.is_lost.send_replace(true);
+        // The user may have gone.
+        let _sent = self.reports.send(Report::Stopped(why));
+    }
+
+    /// The time to live that etcd grants.
+    fn ttl(&self) -> Duration {
+        self.ttl.max(Duration::from_secs(self.etcd.shared.least_ttl.load(Ordering::Relaxed)))
+    }
+
+    /// If a member is silent, there is time for the next one before the lease ends.
+    fn connection(&self) -> Etcd {
+        self.etcd.clone().with_deadline(self.etcd.deadline.min(self.ttl() / 3))
     }
 }
 
 /// The time until a timer fires, if leases live so long after a renewal.
-fn duration(timer: Timer, ttl: Duration) -> Duration {
+fn delay(timer: store::Timer, ttl: Duration) -> Duration {
     match timer {
         // The clocks here and at etcd may differ by a tenth of the time.
-        Timer::Lease(_) => ttl * 9 / 10,
-        Timer::Renew | Timer::Look => ttl / 3,
-        Timer::Retry => SOON.min(ttl / 6),
+        store::Timer::Lease(_) => ttl * 9 / 10,
+        store::Timer::Renew | store::Timer::Look => ttl / 3,
+        store::Timer::Retry => SOON,
     }
 }
 
-/// Waits for the first awaited change after a revision, or a while if etcd cannot tell.
-async fn change<C: Client>(etcd: Etcd, keys: Keys, seen: Option<Revision>) {
-    let from = Revision(seen.map_or(0, |seen| seen.0 + 1));
-    if let Ok(mut watch) = etcd.watch(keys, from).await {
-        while let Ok(event) = watch.next().await {
-            if C::is_awaited(&event) {
-                return;
-            }
-        }
+/// Waits for a future, or for ever if there is none.
+pub(crate) async fn or_never<F: Future>(future: Option<F>) -> F::Output {
+    match future {
+        Some(future) => future.await,
+        None => pending().await,
     }
-    // The client may have missed a change.
-    sleep(SOON).await;
 }

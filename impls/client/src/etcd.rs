@@ -1,72 +1,114 @@
 //! The connection: requests of a store, sent to an etcd cluster.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use bisim::store::{self, Keys, LeaseId, Operation, Range, Request, Response, Revision};
+use bisim::store::{self, Answer, KeyValue, Keys, LeaseId, Range, Request, Response, Revision};
 use prost::Message;
-use tokio::time::{Instant, sleep, timeout};
-use tonic::client::Grpc;
-use tonic::metadata::MetadataValue;
-use tonic::transport::{Channel, Endpoint};
-use tonic::{Status, Streaming};
-use tonic_prost::ProstCodec;
+use tokio::sync::{Semaphore, watch};
+use tokio::time::timeout;
+use tonic::Status;
 
-use crate::driver::SOON;
-use crate::error::{Error, of_store};
-use crate::user::PATIENCE;
-use crate::{Watch, proto};
+use crate::error::{Error, is_full, of_store};
+use crate::queue::Backlogs;
+use crate::retry::{Backoff, PATIENCE};
+use crate::transport::{DEADLINE, Lane, Transport};
+use crate::{Options, Watch, proto};
 
-/// The time for one request, as in `etcdctl`.
-const DEADLINE: Duration = Duration::from_secs(5);
-/// The time after which a silent connection is tested. etcd closes connections that test more often
-/// than every 5 seconds.
-const SILENCE: Duration = Duration::from_secs(10);
+/// The most requests about keys that the clients of a connection have in flight. More would only
+/// wait in etcd, miss their deadline, and be sent again.
+const IN_FLIGHT: usize = 32;
+
+/// The answer of a store, or the reason why there is none.
+pub(crate) type Outcome = Result<Result<Response, store::Error>, Error>;
 
 /// A connection to an etcd cluster. Copies share it.
 #[derive(Clone, Debug)]
 pub struct Etcd {
-    /// One channel for each endpoint, which connects when it is used.
-    channels: Arc<[Channel]>,
-    /// The number of times that the client has turned to the next endpoint.
-    turns: Arc<AtomicUsize>,
-    deadline: Duration,
+    pub(crate) shared: Arc<Shared>,
+    pub(crate) deadline: Duration,
+}
+
+#[derive(Debug)]
+pub(crate) struct Shared {
+    pub(crate) transport: Transport,
+    pub(crate) in_flight: Semaphore,
+    pub(crate) backlogs: Backlogs,
+    /// The greatest revision that the cluster has shown.
+    pub(crate) revision: AtomicU64,
+    /// The time to live to which the cluster raises shorter ones, in seconds, as far as known.
+    pub(crate) least_ttl: AtomicU64,
+    /// The message for all requests after the cluster's revision went back.
+    pub(crate) restored: watch::Sender<Option<String>>,
+    last_failure: watch::Sender<Option<Error>>,
+}
+
+/// The answer to a range request.
+pub(crate) struct Found {
+    pub(crate) kvs: Vec<KeyValue>,
+    pub(crate) count: u64,
+    pub(crate) revision: Revision,
 }
 
 impl Etcd {
     /// Connects to a cluster through the first of its members that answers. If that one fails
     /// later, the requests after it go to the next one.
     ///
-    /// An endpoint is an address such as `http://127.0.0.1:2379`. There is no TLS.
+    /// An endpoint is `host:port`, a URL with `http` or `https`, or a list of these with commas.
     ///
     /// # Errors
     /// An address has another form, or no member answers.
     pub async fn connect(endpoints: impl IntoIterator<Item: Into<String>>) -> Result<Self, Error> {
-        let channel = |endpoint: String| {
-            let wrong = || Error::Address(endpoint.clone());
-            let endpoint = Endpoint::from_shared(endpoint.clone()).map_err(|_| wrong())?;
-            if endpoint.uri().scheme_str() != Some("http") {
-                return Err(wrong());
-            }
-            let endpoint = endpoint.connect_timeout(DEADLINE).keep_alive_timeout(DEADLINE);
-            Ok(endpoint.http2_keep_alive_interval(SILENCE).connect_lazy())
+        Self::connect_with(endpoints, Options::new()).await
+    }
+
+    /// Connects as [`Etcd::connect`] does, with certificates or a password.
+    ///
+    /// # Errors
+    /// Also [`Error::Refused`] if a certificate or the password is wrong. A member that closes the
+    /// connection without saying why gives [`Error::Unanswered`].
+    pub async fn connect_with(
+        endpoints: impl IntoIterator<Item: Into<String>>,
+        options: Options,
+    ) -> Result<Self, Error> {
+        let endpoints: Vec<String> = endpoints.into_iter().map(Into::into).collect();
+        let shared = Shared {
+            transport: Transport::new(&endpoints, options)?,
+            in_flight: Semaphore::new(IN_FLIGHT),
+            backlogs: Backlogs::default(),
+            revision: AtomicU64::new(0),
+            least_ttl: AtomicU64::new(0),
+            restored: watch::Sender::default(),
+            last_failure: watch::Sender::default(),
         };
-        let channels = endpoints.into_iter().map(Into::into).map(channel);
-        let channels = channels.collect::<Result<_, _>>()?;
-        let etcd = Self { channels, turns: Arc::default(), deadline: DEADLINE };
-        // The key need not exist: `etcdctl endpoint health` asks for it too.
-        let health = Request::from(Range::of(&"health".into()));
-        let mut result = Err(Error::Unanswered("there is no endpoint".into()));
-        for turn in 0..etcd.channels.len() {
-            // Something else than etcd may answer at an address.
-            etcd.turns.store(turn, Ordering::Relaxed);
-            result = etcd.execute(&health).await;
-            if result.is_ok() {
-                break;
+        let etcd = Self { shared: Arc::new(shared), deadline: DEADLINE };
+        let mut failure = Error::Unanswered("there is no endpoint".into());
+        for turn in 0..etcd.shared.transport.members() {
+            match etcd.greet(turn).await {
+                Ok(()) => return Ok(etcd),
+                // A refusal says more than a member that is down.
+                Err(_) if matches!(failure, Error::Refused(_)) => {}
+                Err(why) => failure = why.with_advice(),
             }
         }
-        result.map(|_| etcd)
+        Err(failure)
+    }
+
+    async fn greet(&self, turn: usize) -> Result<(), Error> {
+        // Something else than etcd may answer at an address.
+        self.shared.transport.turns.send_replace(turn);
+        self.shared.transport.log_in(turn).await.map_err(|status| Error::from(&status))?;
+        self.probe().await
+    }
+
+    /// Makes a linearizable read, as `etcdctl endpoint health` does.
+    async fn probe(&self) -> Result<(), Error> {
+        match self.execute(&Range::of(&"health".into()).into()).await {
+            // The user may have rights for other keys.
+            Err(Error::Refused(why)) if why.contains("permission denied") => Ok(()),
+            answer => answer.map(drop),
+        }
     }
 
     /// The same connection with another time for each request; it is 5 seconds otherwise.
@@ -75,80 +117,47 @@ impl Etcd {
         Self { deadline, ..self }
     }
 
-    /// The same connection with no more time than this for each request.
-    pub(crate) fn within(&self, most: Duration) -> Self {
-        let etcd = self.clone();
-        Self { deadline: etcd.deadline.min(most), ..etcd }
+    /// The latest request of this connection that had no answer. It explains an [`Error::Lost`].
+    pub fn last_failure(&self) -> Option<Error> {
+        self.shared.last_failure.borrow().clone()
     }
 
     /// Sends a request, and waits for the answer.
     ///
     /// # Errors
     /// The outer error says that etcd has not answered as a store; the inner one is the store's.
-    /// After [`Error::Unanswered`] the request may have been carried out.
+    /// After [`Error::Unanswered`] the request may have been carried out. That includes a write to
+    /// a full database: etcd applies some of those that it answers with "space exceeded".
     pub async fn execute(
         &self,
         request: &Request,
     ) -> Result<Result<Response, store::Error>, Error> {
-        let result = match request {
-            Request::Operation(Operation::Range(range)) => {
-                let answer = self.ask("KV/Range", proto::RangeRequest::from(range)).await;
-                answer.map(|range: proto::RangeResponse| range.into())
-            }
-            Request::Operation(Operation::Put(put)) => {
-                let answer = self.ask("KV/Put", proto::PutRequest::from(put)).await;
-                answer.map(|put: proto::PutResponse| put.into())
-            }
-            Request::Operation(Operation::DeleteRange(keys)) => {
-                let answer =
-                    self.ask("KV/DeleteRange", proto::DeleteRangeRequest::from(keys)).await;
-                answer.map(|delete: proto::DeleteRangeResponse| delete.into())
-            }
-            Request::Operation(Operation::Txn(txn)) => {
-                let answer = self.ask("KV/Txn", proto::TxnRequest::from(txn)).await;
-                answer.map(|txn: proto::TxnResponse| txn.into())
-            }
+        self.check_history()?;
+        let answer = match *request {
+            Request::Operation(ref operation) => return self.operate(operation.into()).await,
             // etcd would choose a name, which the answer of a store does not have.
             Request::LeaseGrant { id: LeaseId(0), .. } => {
                 return Ok(Err(store::Error::LeaseNotFound));
             }
             Request::LeaseGrant { id: LeaseId(id), ttl } => {
-                let grant = proto::LeaseGrantRequest { ttl: *ttl, id: *id };
-                let answer = self.ask("Lease/LeaseGrant", grant).await;
-                answer.map(|lease: proto::LeaseResponse| lease.into())
+                let answer = self.ask("Lease/LeaseGrant", proto::LeaseGrantRequest { ttl, id });
+                answer.await.inspect(|lease: &proto::LeaseResponse| {
+                    if lease.ttl > ttl.into() {
+                        self.shared.least_ttl.store(lease.ttl.unsigned_abs(), Ordering::Relaxed);
+                    } else {
+                        self.shared.least_ttl.fetch_min(ttl.into(), Ordering::Relaxed);
+                    }
+                })
             }
             Request::LeaseRevoke(LeaseId(id)) => {
-                let answer = self.ask("Lease/LeaseRevoke", proto::LeaseRequest { id: *id }).await;
-                answer.map(|lease: proto::LeaseResponse| lease.into())
+                self.ask("Lease/LeaseRevoke", proto::LeaseRequest { id }).await
             }
-            Request::LeaseKeepAlive(LeaseId(id)) => {
-                match self.ask("Lease/LeaseKeepAlive", proto::LeaseRequest { id: *id }).await {
-                    Ok(proto::LeaseResponse { ttl: 0, .. }) => {
-                        return Ok(Err(store::Error::LeaseNotFound));
-                    }
-                    answer => answer.map(Into::into),
-                }
-            }
+            Request::LeaseKeepAlive(LeaseId(id)) => match self.renew(id).await {
+                Ok(lease) if lease.ttl <= 0 => return Ok(Err(store::Error::LeaseNotFound)),
+                answer => answer,
+            },
         };
-        match result {
-            Ok(response) => Ok(Ok(response)),
-            Err(status) => of_store(&status).map(Err).ok_or_else(|| (&status).into()),
-        }
-    }
-
-    /// The same for a request that changes nothing: it is sent again until there is an answer, for
-    /// 15 seconds.
-    pub(crate) async fn read(
-        &self,
-        request: &Request,
-    ) -> Result<Result<Response, store::Error>, Error> {
-        let end = Instant::now() + PATIENCE;
-        loop {
-            match self.execute(request).await {
-                Err(Error::Unanswered(_)) if Instant::now() < end => sleep(SOON).await,
-                answer => return answer,
-            }
-        }
+        self.outcome(answer.map(Into::into))
     }
 
     /// Watches keys for changes from this revision on; 0 is for those after now.
@@ -156,75 +165,110 @@ impl Etcd {
     /// # Errors
     /// etcd does not answer, or it has forgotten the revision.
     pub async fn watch(&self, keys: impl Into<Keys>, from: Revision) -> Result<Watch, Error> {
-        Watch::open(self.clone(), keys.into(), from).await
+        Watch::open(self, Lane::Watches, keys.into(), from).await
     }
 
-    /// Sends a message, and waits for the only answer. All methods but `Watch` have one answer to
-    /// one message, also those that stream.
+    /// Sends a request about keys once.
+    pub(crate) async fn operate(&self, request: proto::Request) -> Outcome {
+        use proto::Request::{DeleteRange, Put, Range, Txn};
+        self.check_history()?;
+        let (writes, before) = (request.writes(), self.shared.revision.load(Ordering::Relaxed));
+        // A member answers a transaction without operations from its own, perhaps old, state.
+        let is_local = matches!(&request, Txn(txn) if txn.success.len() + txn.failure.len() == 0);
+        let answer = match request {
+            Range(range) => self.ask("KV/Range", range).await.map(proto::RangeResponse::into),
+            Put(put) => self.ask("KV/Put", put).await.map(proto::PutResponse::into),
+            DeleteRange(keys) => {
+                self.ask("KV/DeleteRange", keys).await.map(proto::DeleteRangeResponse::into)
+            }
+            Txn(txn) => self.ask("KV/Txn", txn).await.map(proto::TxnResponse::into),
+        };
+        match self.outcome(answer) {
+            Ok(Ok(Response { revision: Revision(now), .. })) if now < before && !is_local => {
+                let why = format!(
+                    "the cluster went back from revision {before} to {now}, as after a restore \
+                     from a snapshot; raise its revision above all fencing tokens and connect again"
+                );
+                self.shared.restored.send_replace(Some(why.clone()));
+                Err(if writes { Error::Unanswered(why) } else { Error::Refused(why) })
+            }
+            Ok(Ok(response)) => {
+                self.shared.revision.fetch_max(response.revision.0, Ordering::Relaxed);
+                Ok(Ok(response))
+            }
+            Err(Error::Unanswered(why)) if is_full(&why) && !writes => Err(Error::Refused(why)),
+            other => other,
+        }
+    }
+
+    /// Fails if the cluster has lost changes that this connection has seen.
+    pub(crate) fn check_history(&self) -> Result<(), Error> {
+        self.shared.restored.borrow().clone().map_or(Ok(()), |why| Err(Error::Refused(why)))
+    }
+
+    /// Sends a request that changes nothing, again and again until there is an answer.
+    pub(crate) async fn read(&self, request: proto::Request) -> Result<Response, Error> {
+        let mut backoff = Backoff::up_to(self.deadline);
+        loop {
+            match self.operate_in_turn(request.clone()).await {
+                Err(Error::Unanswered(_)) => backoff.wait().await,
+                answer => return answer?.map_err(|why| Error::Refused(why.to_string())),
+            }
+        }
+    }
+
+    /// Sends a request once, as soon as few enough others are in flight.
+    pub(crate) async fn operate_in_turn(&self, request: proto::Request) -> Outcome {
+        let _permit = self.shared.in_flight.acquire().await;
+        Box::pin(self.operate(request)).await
+    }
+
+    /// Reads a range, as [`Etcd::read`] does.
+    pub(crate) async fn range(&self, range: proto::RangeRequest) -> Result<Found, Error> {
+        let Response { revision, answer } = self.read(proto::Request::Range(range)).await?;
+        let Answer::Range { kvs, count } = answer else { unreachable!("it answers a range") };
+        Ok(Found { kvs, count, revision })
+    }
+
+    /// Gives up on work that retries for ever.
+    pub(crate) async fn in_time<T>(
+        &self,
+        work: impl Future<Output = Result<T, Error>>,
+    ) -> Result<T, Error> {
+        timeout(PATIENCE, work).await.unwrap_or_else(|_| Err(self.silence()))
+    }
+
+    /// The error for work that has taken too long.
+    pub(crate) fn silence(&self) -> Error {
+        let cause = match self.last_failure() {
+            Some(Error::Unanswered(why)) => format!("; the last failure was: {why}"),
+            _ => String::new(),
+        };
+        Error::Unanswered(format!("the outcome is unknown{cause}"))
+    }
+
+    fn outcome(&self, answer: Result<Response, Status>) -> Outcome {
+        let failure = |status| of_store(&status).map(Err).ok_or_else(|| Error::from(&status));
+        let outcome = answer.map(Ok).or_else(failure);
+        if let Err(why @ Error::Unanswered(_)) = &outcome {
+            self.shared.last_failure.send_replace(Some(why.clone()));
+        }
+        outcome
+    }
+
     async fn ask<Q, R>(&self, method: &str, message: Q) -> Result<R, Status>
     where
-        Q: Message + 'static,
+        Q: Message + Clone + 'static,
         R: Message + Default + 'static,
     {
-        let turn = self.turns.load(Ordering::Relaxed);
-        let answer = async {
-            let (first, mut others) = self.send(turn, method, message).await?;
-            others.message().await?;
-            Ok(first)
-        };
-        self.in_time(turn, answer).await
+        Ok(self.shared.transport.call((Lane::Requests, method), message, self.deadline).await?.0)
     }
 
-    /// Opens a watch. Returns the first answer with the stream of the others.
-    pub(crate) async fn stream(
-        &self,
-        create: proto::WatchCreate,
-    ) -> Result<(proto::WatchResponse, Streaming<proto::WatchResponse>), Error> {
-        let turn = self.turns.load(Ordering::Relaxed);
-        let request = proto::WatchRequest { create: Some(create) };
-        let answer = self.in_time(turn, self.send(turn, "Watch/Watch", request)).await;
-        answer.map_err(|status| (&status).into())
-    }
-
-    /// Sends a message to the member whose turn it is.
-    async fn send<Q, R>(
-        &self,
-        turn: usize,
-        method: &str,
-        message: Q,
-    ) -> Result<(R, Streaming<R>), Status>
-    where
-        Q: Message + 'static,
-        R: Message + Default + 'static,
-    {
-        let channel = self.channels.get(turn % self.channels.len().max(1));
-        let channel = channel.ok_or_else(|| Status::unavailable("there is no endpoint"))?;
-        let mut grpc = Grpc::new(channel.clone()).max_decoding_message_size(usize::MAX);
-        grpc.ready().await.map_err(|why| Status::unavailable(why.to_string()))?;
-        let mut request = tonic::Request::new(message);
-        // A member without a leader then says so at once.
-        request.metadata_mut().insert("hasleader", MetadataValue::from_static("true"));
-        let path = format!("/etcdserverpb.{method}").parse().expect("a method's name is a path");
-        let answers = grpc.server_streaming(request, path, ProstCodec::default()).await;
-        let mut answers = answers?.into_inner();
-        let first = answers.message().await?;
-        first.map(|first| (first, answers)).ok_or_else(|| Status::unavailable("no answer came"))
-    }
-
-    /// Waits for an answer until the deadline. If none comes, it is the next member's turn.
-    async fn in_time<T>(
-        &self,
-        turn: usize,
-        answer: impl Future<Output = Result<T, Status>>,
-    ) -> Result<T, Status> {
-        let result = timeout(self.deadline, answer).await;
-        let result = result.unwrap_or_else(|late| Err(Status::deadline_exceeded(late.to_string())));
-        result.inspect_err(|status| {
-            if let Error::Unanswered(_) = status.into() {
-                // Another request may have found that out before.
-                let (order, next) = (Ordering::Relaxed, turn.wrapping_add(1));
-                let _changed = self.turns.compare_exchange(turn, next, order, order);
-            }
-        })
+    async fn renew(&self, id: u64) -> Result<proto::LeaseResponse, Status> {
+        let route = (Lane::Renewals, "Lease/LeaseKeepAlive");
+        let call = self.shared.transport.call(route, proto::LeaseRequest { id }, self.deadline);
+        let (lease, rest) = call.await?;
+        rest.close();
+        Ok(lease)
     }
 }

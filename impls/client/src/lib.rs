@@ -1,14 +1,19 @@
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 
+mod binding;
 mod convert;
 mod counter;
 mod driver;
 mod error;
 mod etcd;
 mod lock;
+mod options;
 mod proto;
 mod queue;
+mod retry;
+mod settle;
+mod transport;
 mod user;
 mod watch;
 
@@ -17,5 +22,6 @@ pub use counter::Counter;
 pub use error::Error;
 pub use etcd::Etcd;
 pub use lock::{Guard, Lock};
-pub use queue::{Job, Queue, Worker};
+pub use options::Options;
+pub use queue::{DeadLetter, Ended, Job, Queue, Worker};
 pub use watch::Watch;

@@ -45,12 +45,17 @@ pub(crate) struct RangeRequest {
     pub(crate) range_end: Vec<u8>,
     #[prost(uint64, tag = "3")]
     pub(crate) limit: u64,
-    /// 1 for ascending, 2 for descending.
+    /// 0 for the latest.
+    #[prost(uint64, tag = "4")]
+    pub(crate) revision: u64,
+    /// 0 for the order of the keys, 1 for ascending, 2 for descending.
     #[prost(int32, tag = "5")]
     pub(crate) sort_order: i32,
     /// 0 key, 1 version, 2 creation, 3 change, 4 value.
     #[prost(int32, tag = "6")]
     pub(crate) sort_target: i32,
+    #[prost(bool, tag = "8")]
+    pub(crate) keys_only: bool,
     #[prost(uint64, tag = "13")]
     pub(crate) max_create_revision: u64,
 }
@@ -73,6 +78,9 @@ pub(crate) struct PutRequest {
     pub(crate) value: Vec<u8>,
     #[prost(uint64, tag = "3")]
     pub(crate) lease: u64,
+    /// True to keep the value that the key has.
+    #[prost(bool, tag = "5")]
+    pub(crate) ignore_value: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -203,9 +211,9 @@ pub(crate) struct LeaseRequest {
 pub(crate) struct LeaseResponse {
     #[prost(message, optional, tag = "1")]
     pub(crate) header: Option<Header>,
-    /// 0 if there was no lease to renew.
-    #[prost(uint64, tag = "3")]
-    pub(crate) ttl: u64,
+    /// 0 or -1 if there was no lease to renew.
+    #[prost(int64, tag = "3")]
+    pub(crate) ttl: i64,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -242,4 +250,20 @@ pub(crate) struct WatchResponse {
     pub(crate) cancel_reason: String,
     #[prost(message, repeated, tag = "11")]
     pub(crate) events: Vec<Event>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+#[prost(skip_debug)]
+pub(crate) struct AuthenticateRequest {
+    #[prost(string, tag = "1")]
+    pub(crate) name: String,
+    #[prost(string, tag = "2")]
+    pub(crate) password: String,
+}
+
+#[derive(Clone, PartialEq, Message)]
+#[prost(skip_debug)]
+pub(crate) struct AuthenticateResponse {
+    #[prost(string, tag = "2")]
+    pub(crate) token: String,
 }

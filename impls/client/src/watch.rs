@@ -1,31 +1,67 @@
 //! Changes of keys, as they happen.
 
 use std::collections::VecDeque;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use bisim::store::{Event, KeyValue, Keys, Revision};
-use tonic::Streaming;
 
 use crate::convert::bounds;
-use crate::proto::{WatchCreate, WatchResponse};
+use crate::proto::{RangeRequest, Request, WatchCreate, WatchRequest, WatchResponse};
+use crate::transport::{Answers, Lane};
 use crate::{Error, Etcd};
+
+/// The least time after which a client reads what it watches, in case etcd has dropped an event.
+pub(crate) const RECHECK: Duration = Duration::from_secs(60);
+
+type Stream = Answers<WatchRequest, WatchResponse>;
 
 /// The changes of some keys, in order and without gaps.
 #[derive(Debug)]
 pub struct Watch {
     etcd: Etcd,
+    lane: Lane,
+    /// The turn of the member that was asked first.
+    turn: usize,
     keys: Keys,
     /// The revision of the next change; 0 until the first stream is open.
     from: Revision,
     /// `None` after a failure.
-    stream: Option<Streaming<WatchResponse>>,
+    stream: Option<Stream>,
     events: VecDeque<Event>,
 }
 
 impl Watch {
-    pub(crate) async fn open(etcd: Etcd, keys: Keys, from: Revision) -> Result<Self, Error> {
-        let mut watch = Self { etcd, keys, from, stream: None, events: VecDeque::new() };
-        watch.stream = Some(watch.connect().await?);
+    pub(crate) async fn open(
+        etcd: &Etcd,
+        lane: Lane,
+        keys: Keys,
+        from: Revision,
+    ) -> Result<Self, Error> {
+        let (etcd, turn) = (etcd.clone(), *etcd.shared.transport.turns.borrow());
+        let mut watch =
+            Self { etcd, lane, turn, keys, from, stream: None, events: VecDeque::new() };
+        if lane == Lane::Watches {
+            watch.probe().await?;
+        }
+        watch.stream = Some(match watch.connect().await {
+            // etcd may report an expired token as a missing permission.
+            Err(Error::Refused(_)) => {
+                watch.probe().await?;
+                watch.connect().await?
+            }
+            stream => stream?,
+        });
         Ok(watch)
+    }
+
+    /// A watch for a lock or a queue. It also fails when the connection gives its member up.
+    pub(crate) async fn signal(
+        etcd: &Etcd,
+        keys: impl Into<Keys>,
+        from: Revision,
+    ) -> Result<Self, Error> {
+        Self::open(etcd, Lane::Signals, keys.into(), from).await
     }
 
     /// Waits for the next change. A caller that stops waiting misses nothing.
@@ -41,15 +77,24 @@ impl Watch {
             let stream = match &mut self.stream {
                 Some(stream) => stream,
                 None => {
+                    self.probe().await?;
                     let stream = self.connect().await?;
                     self.stream.insert(stream)
                 }
             };
-            let heard = match stream.message().await {
+            let mut turns = self.etcd.shared.transport.turns.subscribe();
+            let mut restored = self.etcd.shared.restored.subscribe();
+            let is_signal = self.lane == Lane::Signals;
+            let message = tokio::select! {
+                message = stream.stream.message() => message,
+                _ = turns.wait_for(|now| *now != self.turn), if is_signal => Ok(None),
+                _ = restored.wait_for(Option::is_some) => Ok(None),
+            };
+            let heard = self.etcd.check_history().and_then(|()| match message {
                 Ok(Some(answer)) => self.hear(answer),
                 Ok(None) => Err(Error::Unanswered("the stream has ended".into())),
                 Err(status) => Err((&status).into()),
-            };
+            });
             if heard.is_err() {
                 self.stream = None;
             }
@@ -57,12 +102,20 @@ impl Watch {
         }
     }
 
-    async fn connect(&mut self) -> Result<Streaming<WatchResponse>, Error> {
+    /// Reads the first key. That renews the token, and finds out if the cluster was restored.
+    async fn probe(&self) -> Result<(), Error> {
+        let (Keys::One(key) | Keys::Between(key, _) | Keys::From(key)) = &self.keys;
+        self.etcd.operate(Request::Range(RangeRequest::of(key).keys_only())).await.map(drop)
+    }
+
+    async fn connect(&mut self) -> Result<Stream, Error> {
         let (key, range_end) = bounds(&self.keys);
         let create =
             WatchCreate { key, range_end, start_revision: self.from.0, progress_notify: true };
-        let (created, stream) = self.etcd.stream(create).await?;
-        if self.from == Revision(0) {
+        let (route, request) = ((self.lane, "Watch/Watch"), WatchRequest { create: Some(create) });
+        let answer = self.etcd.shared.transport.call(route, request, self.etcd.deadline).await;
+        let (created, stream): (WatchResponse, _) = answer.map_err(|why| Error::from(&why))?;
+        if self.from == Revision(0) && !created.canceled {
             let now = created.header.as_ref().map_or(0, |header| header.revision);
             self.from = Revision(now + 1);
         }
@@ -88,6 +141,7 @@ impl Watch {
             let (Event::Put(KeyValue { mod_revision, .. }) | Event::Delete { mod_revision, .. }) =
                 last;
             self.from = Revision(mod_revision.0 + 1);
+            self.etcd.shared.revision.fetch_max(mod_revision.0, Ordering::Relaxed);
         }
         Ok(())
     }

@@ -75,7 +75,7 @@ async fn a_cluster_without_an_answer_is_an_error() {
 
 #[tokio::test]
 async fn an_address_of_another_form_is_an_error() {
-    for address in ["not an address", "127.0.0.1:2379", "localhost", "https://127.0.0.1:2379"] {
+    for address in ["not an address", "localhost", "", "ftp://127.0.0.1:1", "127.0.0.1:99999"] {
         let found = Etcd::connect([address]).await;
         assert!(matches!(found, Err(Error::Address(_))), "{found:?}");
     }

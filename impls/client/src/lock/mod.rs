@@ -1,12 +1,15 @@
 //! A lock for processes on different machines.
 
+mod binding;
+
 use std::time::Duration;
 
-use bisim::lock::lease_lock::{self, Ignored, Reply, Request, Token};
-use bisim::store::{Bytes, Event, LeaseId, Operation, Timer};
+use bisim::lock::lease_lock::{self, Reply, Request, Token};
+use bisim::store::{Bytes, LeaseId, Operation};
 use tokio::sync::{Mutex, watch};
 
-use crate::driver::{Client, ETCD};
+use self::binding::Contender;
+use crate::binding::ETCD;
 use crate::user::{User, new_name, until};
 use crate::{Error, Etcd};
 
@@ -17,7 +20,8 @@ use crate::{Error, Etcd};
 /// to change what the lock protects, or give [`Guard::token`] to a resource that refuses smaller
 /// tokens than it has seen.
 ///
-/// All keys under `NAME/` belong to the lock. A key of yours there would block it for ever.
+/// Every key `NAME/X` that has a lease, and no `/` in `X`, counts as a client of the lock. So the
+/// locks `db` and `db/users` are independent.
 #[derive(Clone, Debug)]
 pub struct Lock {
     etcd: Etcd,
@@ -38,37 +42,16 @@ impl Lock {
     /// There was no contact to etcd for as long as a lease lives, or etcd refuses the requests.
     pub async fn acquire(&self) -> Result<Guard, Error> {
         let client = lease_lock::Client::new(ETCD, &*self.name, self.ttl);
-        let queue = client.queue();
+        let lease = LeaseId(new_name());
         let ttl = Duration::from_secs(self.ttl.into());
-        let mut user = User::start(client, &self.etcd, ttl, queue);
-        match user.ask(Request::Acquire { lease: LeaseId(new_name()) }).await? {
+        let mut user = User::start(client, Contender::new(&self.name, lease), &self.etcd, ttl);
+        match user.ask(Request::Acquire { lease }).await? {
             Reply::Acquired(token) => {
                 let (fence, is_lost) = (format!("{}.fence", self.name), user.is_lost());
                 Ok(Guard { token, fence: (&*fence).into(), is_lost, user: Mutex::new(user) })
             }
             _ => Err(Error::Lost),
         }
-    }
-}
-
-impl Client for lease_lock::Client {
-    const LEAVE: Option<Request> = Some(Request::Release);
-
-    fn timer(timer: Timer) -> Timer {
-        timer
-    }
-
-    fn is_lost(reply: &Reply) -> bool {
-        *reply == Reply::Lost
-    }
-
-    fn is_awaited(event: &Event) -> bool {
-        matches!(event, Event::Delete { .. })
-    }
-
-    fn fault(ignored: Ignored) -> Option<&'static str> {
-        let blocks = "a key under the name of the lock is not that of a client, and blocks it";
-        (ignored == Ignored::ForeignKey).then_some(blocks)
     }
 }
 
@@ -80,7 +63,7 @@ pub struct Guard {
     /// The key for the greatest token that has written.
     fence: Bytes,
     is_lost: watch::Receiver<bool>,
-    user: Mutex<User<lease_lock::Client>>,
+    user: Mutex<User<Contender>>,
 }
 
 impl Guard {
@@ -89,7 +72,7 @@ impl Guard {
         self.token
     }
 
-    /// Waits until the lock is lost, because etcd has not renewed the lease in time.
+    /// Waits until the lock is lost: the lease was not renewed in time, or the key was deleted.
     pub async fn lost(&self) {
         until(self.is_lost.clone()).await;
     }
@@ -97,9 +80,14 @@ impl Guard {
     /// Carries out operations on what the lock protects, once and in one step, if this client still
     /// holds the lock. The key `NAME.fence` remembers its last write.
     ///
+    /// The request holds the operations twice, so they get half of etcd's limits: by default 63
+    /// operations, and 780,000 bytes of keys and values.
+    ///
     /// # Errors
     /// [`Error::Lost`] if the lock is lost. If etcd did not answer before the lease ran out, it may
-    /// have carried the operations out. [`Error::Refused`] if no store accepts them.
+    /// have carried the operations out. [`Error::Refused`] if etcd refuses them, and
+    /// [`Error::Unanswered`] if it refuses to repeat a request whose answer was lost. Neither gives
+    /// the lock up.
     pub async fn write(&self, operations: Vec<Operation>) -> Result<(), Error> {
         let request = Request::Write { fence: self.fence.clone(), operations };
         match self.user.lock().await.ask(request).await? {
@@ -111,7 +99,8 @@ impl Guard {
     /// Gives the lock back, and waits until it is free.
     ///
     /// # Errors
-    /// The lock was lost before.
+    /// [`Error::Lost`] if the lock was lost before. [`Error::Unanswered`] if etcd has not answered
+    /// in 15 seconds or the time to live: the lock is free when its lease ends.
     pub async fn release(self) -> Result<(), Error> {
         self.user.into_inner().leave().await
     }

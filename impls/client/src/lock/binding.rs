@@ -1,0 +1,141 @@
+//! A client of a lock on etcd: a waiter watches its predecessor, and a holder its own key.
+
+use std::time::Duration;
+
+use bisim::lock::lease_lock::{Client, Phase, Reply, Request};
+use bisim::store::{
+    self, Answer, By, Bytes, CallId, Direction, KeyValue, Keys, LeaseId, Operation, Range,
+    Response, Revision, Timer,
+};
+use tokio::time::{sleep, timeout};
+
+use crate::binding::{Alarm, Binding};
+use crate::etcd::Outcome;
+use crate::proto::RangeRequest;
+use crate::retry::{Backoff, Call, jitter};
+use crate::watch::RECHECK;
+use crate::{Error, Etcd, Watch};
+
+/// The time after which a holder watches its key. A shorter hold saves the requests.
+const SHORT_HOLD: Duration = Duration::from_millis(250);
+
+/// One client in the queue of a lock.
+#[derive(Clone)]
+pub(super) struct Contender {
+    prefix: Bytes,
+    key: Bytes,
+}
+
+impl Contender {
+    pub(super) fn new(name: &str, lease: LeaseId) -> Self {
+        let [prefix, key] = [format!("{name}/"), format!("{name}/{:x}", lease.0)];
+        Self { prefix: prefix.as_str().into(), key: key.as_str().into() }
+    }
+
+    /// The keys of the lock `db/users` lie under `db/`, but do not wait for the lock `db`.
+    fn is_contender(&self, kv: &KeyValue) -> bool {
+        let rest = kv.key.strip_prefix(&*self.prefix);
+        kv.lease != LeaseId(0) && rest.is_some_and(|rest| !rest.contains(&b'/'))
+    }
+
+    /// The oldest or newest contender among those that were created until a revision.
+    async fn first(
+        &self,
+        etcd: &Etcd,
+        direction: Direction,
+        until: Revision,
+    ) -> Result<Option<KeyValue>, Error> {
+        let (keys, order) = (Keys::prefix(&self.prefix), (By::Create, direction));
+        let mut range = Range { keys, order, limit: 1, max_create_revision: until };
+        loop {
+            let kvs = etcd.range(RangeRequest::from(&range).keys_only()).await?.kvs;
+            let is_all = kvs.len() < range.limit as usize;
+            let first = kvs.into_iter().find(|kv| self.is_contender(kv));
+            if first.is_some() || is_all {
+                return Ok(first);
+            }
+            range.limit = range.limit.saturating_mul(32);
+        }
+    }
+
+    async fn wait_for_predecessor(&self, etcd: &Etcd) -> Result<(), Error> {
+        let Some(Revision(own)) = created(etcd, &self.key).await? else { return Ok(()) };
+        match self.first(etcd, Direction::Descending, Revision(own - 1)).await? {
+            Some(before) => wait_for_deletion(etcd, &before.key, before.create_revision).await,
+            None => Ok(()),
+        }
+    }
+}
+
+impl Binding for Contender {
+    type Client = Client;
+
+    const LEAVE: Option<Request> = Some(Request::Release);
+
+    fn timer(timer: Timer) -> Timer {
+        timer
+    }
+
+    fn waits_for(client: &Client, id: CallId) -> bool {
+        client.calls().waits_for(id)
+    }
+
+    /// Hides the keys that are no contenders from a client that asks whose turn it is.
+    async fn call(&self, etcd: &Etcd, request: store::Request) -> Outcome {
+        let mut result = Call::new(&request).send(etcd).await?;
+        if let store::Request::Operation(Operation::Txn(txn)) = &request
+            && let [Operation::Range(_)] = txn.failure[..]
+            && let Ok(Response { revision, answer: Answer::Txn { answers, .. } }) = &mut result
+            && let Some(Answer::Range { kvs, .. }) = answers.last_mut()
+            && !kvs.iter().all(|kv| self.is_contender(kv))
+        {
+            *kvs = Vec::from_iter(self.first(etcd, Direction::Ascending, *revision).await?);
+        }
+        Ok(result)
+    }
+
+    fn look(&self, etcd: &Etcd) -> Option<Alarm<Timer>> {
+        let (own, etcd) = (self.clone(), etcd.clone());
+        Some(Box::pin(async move { own.wait_for_predecessor(&etcd).await.map(|()| Timer::Look) }))
+    }
+
+    fn monitor(&self, etcd: &Etcd, reply: &Reply) -> Option<Alarm<Timer>> {
+        let Reply::Acquired(token) = *reply else { return None };
+        let (key, etcd) = (self.key.clone(), etcd.clone());
+        Some(Box::pin(async move {
+            sleep(SHORT_HOLD).await;
+            wait_for_deletion(&etcd, &key, token.0).await.map(|()| Timer::Lease(false))
+        }))
+    }
+
+    fn is_lost(reply: &Reply) -> bool {
+        *reply == Reply::Lost
+    }
+
+    fn writes_for_user(client: &Client) -> bool {
+        matches!(client.phase(), Phase::Holding(..))
+    }
+}
+
+async fn created(etcd: &Etcd, key: &Bytes) -> Result<Option<Revision>, Error> {
+    Ok(etcd.range(RangeRequest::of(key)).await?.kvs.first().map(|kv| kv.create_revision))
+}
+
+/// Waits until the key that was created at a revision is gone.
+async fn wait_for_deletion(etcd: &Etcd, key: &Bytes, at: Revision) -> Result<(), Error> {
+    let mut backoff = Backoff::up_to(etcd.deadline);
+    loop {
+        // Watch first, then read: etcd serves a watch of the past only every 100 ms.
+        let watch = Watch::signal(etcd, key, Revision(0)).await;
+        if created(etcd, key).await? != Some(at) {
+            return Ok(());
+        }
+        if let Ok(mut watch) = watch
+            && let Ok(Ok(event)) = timeout(RECHECK + jitter(RECHECK), watch.next()).await
+            && matches!(event, store::Event::Delete { mod_revision, .. } if mod_revision > at)
+        {
+            return Ok(());
+        }
+        backoff.wait().await;
+    }
+}

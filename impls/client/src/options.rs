@@ -1,0 +1,101 @@
+//! Addresses, certificates and passwords.
+
+use std::fmt;
+
+use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity, Uri};
+
+use crate::error::{Error, with_cause};
+use crate::proto::AuthenticateRequest;
+
+/// The credentials for [`Etcd::connect_with`](crate::Etcd::connect_with). `Debug` shows no secret.
+#[derive(Clone, Default)]
+pub struct Options {
+    ca: Option<Certificate>,
+    identity: Option<Identity>,
+    pub(crate) login: Option<AuthenticateRequest>,
+}
+
+impl Options {
+    /// No credentials. An `https` endpoint must have a certificate that the system trusts.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Trusts only the authorities in this PEM text, as `etcdctl --cacert` does.
+    #[must_use]
+    pub fn with_ca(self, certificates: impl AsRef<[u8]>) -> Self {
+        Self { ca: Some(Certificate::from_pem(without_bom(certificates.as_ref()))), ..self }
+    }
+
+    /// Presents a client certificate, as `etcdctl --cert --key` does. Both are PEM text.
+    #[must_use]
+    pub fn with_identity(self, certificate: impl AsRef<[u8]>, key: impl AsRef<[u8]>) -> Self {
+        let [certificate, key] = [certificate.as_ref(), key.as_ref()].map(without_bom);
+        Self { identity: Some(Identity::from_pem(certificate, key)), ..self }
+    }
+
+    /// Logs in, as `etcdctl --user` does, and again whenever the token has expired.
+    #[must_use]
+    pub fn with_user(self, name: impl Into<String>, password: impl Into<String>) -> Self {
+        let login = AuthenticateRequest { name: name.into(), password: password.into() };
+        Self { login: Some(login), ..self }
+    }
+
+    /// Parses an address. Without a scheme, it uses TLS if there is a certificate.
+    pub(crate) fn endpoint(&self, address: &str) -> Result<Endpoint, Error> {
+        let has_certificate = self.ca.is_some() || self.identity.is_some();
+        let uri = parse(address, if has_certificate { "https" } else { "http" });
+        let uri = uri.ok_or_else(|| Error::Address(address.into()))?;
+        match uri.scheme_str() {
+            Some("https") => self.secure(uri),
+            _ if has_certificate => Err(Error::Refused(format!(
+                "{address} would not use the certificates; write https://, or give none"
+            ))),
+            _ => Ok(uri.into()),
+        }
+    }
+
+    fn secure(&self, uri: Uri) -> Result<Endpoint, Error> {
+        let unusable = |why: &str| {
+            Error::Refused(format!(
+                "cannot set up TLS ({why}); give the contents of PEM files, with an unencrypted key"
+            ))
+        };
+        let is_pem = |ca: &[u8]| String::from_utf8_lossy(ca).contains("BEGIN CERTIFICATE");
+        let host = uri.host().unwrap_or_default().trim_matches(['[', ']']);
+        // etcd's proxy does not announce HTTP/2.
+        let tls = ClientTlsConfig::new().domain_name(host).assume_http2(true);
+        let mut tls = match &self.ca {
+            Some(ca) if is_pem(ca.as_ref()) => tls.ca_certificate(ca.clone()),
+            Some(_) => return Err(unusable("the CA has no certificate")),
+            None => tls.with_native_roots(),
+        };
+        if let Some(identity) = &self.identity {
+            tls = tls.identity(identity.clone());
+        }
+        Endpoint::from(uri).tls_config(tls).map_err(|why| unusable(&with_cause("invalid", &why)))
+    }
+}
+
+impl fmt::Debug for Options {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Options")
+            .field("has_ca", &self.ca.is_some())
+            .field("has_identity", &self.identity.is_some())
+            .field("has_user", &self.login.is_some())
+            .finish()
+    }
+}
+
+fn parse(address: &str, default_scheme: &str) -> Option<Uri> {
+    let has_scheme = address.contains("://");
+    let url = if has_scheme { address.into() } else { format!("{default_scheme}://{address}") };
+    let uri: Uri = url.parse().ok()?;
+    let host = uri.host().filter(|host| !host.is_empty())?;
+    let has_port = uri.port().is_some() || has_scheme && uri.authority()?.as_str() == host;
+    (has_port && matches!(uri.scheme_str()?, "http" | "https")).then_some(uri)
+}
+
+fn without_bom(text: &[u8]) -> &[u8] {
+    text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text)
+}

@@ -1,0 +1,54 @@
+//! The keys of a queue: those of [`bisim::scheduler::lease_queue::Queue`], and one more.
+
+use bisim::store::{Bytes, Keys};
+
+/// The keys `NAME/PART/ID` of one part.
+#[derive(Clone, Debug)]
+pub(super) struct Folder(Bytes);
+
+impl Folder {
+    pub(super) fn key(&self, id: &[u8]) -> Bytes {
+        [&self.0, id].concat().into()
+    }
+
+    pub(super) fn id(&self, key: &[u8]) -> Bytes {
+        key.strip_prefix(&*self.0).unwrap_or_default().to_vec().into()
+    }
+
+    pub(super) fn all(&self) -> Keys {
+        Keys::prefix(&self.0)
+    }
+
+    /// The keys after that of an id, or all.
+    pub(super) fn after(&self, id: Option<&Bytes>) -> Keys {
+        match (self.all(), id) {
+            (Keys::Between(_, end), Some(id)) => Keys::Between(self.successor(id), end),
+            (all, _) => all,
+        }
+    }
+
+    /// The smallest key after that of an id.
+    pub(super) fn successor(&self, id: &[u8]) -> Bytes {
+        self.key(&[id, b"\0"].concat())
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Layout {
+    pub(super) name: String,
+    pub(super) tasks: Folder,
+    pub(super) claims: Folder,
+    pub(super) results: Folder,
+    pub(super) dead: Folder,
+    /// The number of a task's claims that no user saw, and that do not count as attempts.
+    pub(super) unseen: Folder,
+}
+
+impl Layout {
+    pub(super) fn new(name: &str) -> Self {
+        let folder = |part| Folder(format!("{name}/{part}/").as_str().into());
+        let [tasks, claims, results, dead, unseen] =
+            ["task", "claim", "result", "dead", "unseen"].map(folder);
+        Self { name: name.into(), tasks, claims, results, dead, unseen }
+    }
+}

@@ -1,0 +1,155 @@
+//! A worker of a queue, and the task that it has claimed.
+
+use std::ops::Deref;
+use std::sync::atomic::Ordering;
+
+use bisim::scheduler::lease_queue::{Reply, Request, Status, Task};
+use bisim::store::{Bytes, LeaseId, Operation};
+use tokio::sync::watch;
+
+use super::Queue;
+use super::binding::{Participant, REASON};
+use crate::Error;
+use crate::user::{User, new_name, until};
+
+/// A worker of a [`Queue`]. Dropping it gives its task back, and its lease.
+#[derive(Debug)]
+pub struct Worker {
+    pub(super) queue: Queue,
+    pub(super) user: User<Participant>,
+}
+
+impl Worker {
+    /// Waits for a task, and claims it. It is cancel safe: the worker begins no claim while nobody
+    /// waits. The task of a claim that had begun goes to the next call, or back to the queue when
+    /// the worker stops, without counting as an attempt.
+    ///
+    /// # Errors
+    /// There was no contact to etcd for twice as long as a lease lives, or etcd refuses the
+    /// requests.
+    pub async fn next(&mut self) -> Result<Job<'_>, Error> {
+        if self.user.fault.is_some() {
+            *self = self.queue.worker();
+        }
+        let task = match self.claim().await {
+            // The lease may have run out when the worker had no task.
+            Err(Error::Lost) => {
+                *self = self.queue.worker();
+                self.claim().await?
+            }
+            claimed => claimed?,
+        };
+        self.user.binding.delivered.store(task.token.0.0, Ordering::Relaxed);
+        Ok(Job { worker: self, task, is_over: false })
+    }
+
+    async fn claim(&mut self) -> Result<Task, Error> {
+        loop {
+            let _wanted = Wanted::new(&self.user.binding);
+            // The reply may be for a caller that has stopped waiting.
+            match self.user.late().await {
+                Some(Ok(Reply::Claimed(task))) => return Ok(task),
+                Some(Err(why)) if self.user.fault.is_some() => return Err(why),
+                // etcd has refused to end the last task. Its claim ends with the lease.
+                Some(Ok(Reply::Refused(_)) | Err(_)) => *self = self.queue.worker(),
+                _ => self.user.tell(Request::Work { lease: LeaseId(new_name()) }),
+            }
+        }
+    }
+
+    /// Stops, and waits until the lease is given back.
+    ///
+    /// # Errors
+    /// [`Error::Lost`] if the lease had run out before. [`Error::Unanswered`] if etcd has not
+    /// answered in 15 seconds or the time to live.
+    pub async fn stop(self) -> Result<(), Error> {
+        self.user.leave().await
+    }
+}
+
+/// Lets a worker claim a task, as long as this value lives.
+struct Wanted(watch::Sender<bool>);
+
+impl Wanted {
+    fn new(worker: &Participant) -> Self {
+        worker.is_wanted.send_replace(true);
+        Self(worker.is_wanted.clone())
+    }
+}
+
+impl Drop for Wanted {
+    fn drop(&mut self) {
+        self.0.send_replace(false);
+    }
+}
+
+/// A task that a worker has claimed. Dropping it ends the attempt, and the next one may begin.
+#[derive(Debug)]
+pub struct Job<'w> {
+    worker: &'w mut Worker,
+    task: Task,
+    is_over: bool,
+}
+
+impl Deref for Job<'_> {
+    type Target = Task;
+
+    fn deref(&self) -> &Task {
+        &self.task
+    }
+}
+
+impl Job<'_> {
+    /// Waits until the lease may have run out. Then another worker may begin the task.
+    pub async fn lost(&self) {
+        until(self.worker.user.is_lost()).await;
+    }
+
+    /// Carries out the effect of the task on etcd, and keeps the result, in one step; or neither if
+    /// a later attempt has begun. Returns the task's status.
+    ///
+    /// # Errors
+    /// [`Error::Lost`] if etcd has not answered before the lease ran out. The task may be done all
+    /// the same; if not, there is another attempt. [`Error::Refused`] if no store accepts the
+    /// effect: the attempt has failed. [`Error::Unanswered`] if etcd refuses to repeat a request
+    /// whose answer was lost.
+    pub async fn complete(
+        self,
+        result: impl Into<Bytes>,
+        effect: Vec<Operation>,
+    ) -> Result<Status, Error> {
+        self.end(Request::Complete { result: result.into(), effect }).await
+    }
+
+    /// Gives the task up. The next attempt may begin; after the last one, the task is a dead letter
+    /// for this reason. Every task has room for a reason of 256 bytes.
+    ///
+    /// # Errors
+    /// As for [`Job::complete`].
+    pub async fn fail(self, reason: impl Into<Bytes>) -> Result<Status, Error> {
+        self.end(Request::Fail { reason: reason.into() }).await
+    }
+
+    async fn end(mut self, request: Request) -> Result<Status, Error> {
+        self.is_over = true;
+        let error = match self.worker.user.ask(request).await {
+            Ok(Reply::Status(status)) => return Ok(status),
+            Ok(Reply::Refused(why)) => Error::Refused(why.to_string()),
+            Ok(_) => Error::Lost,
+            Err(error) => error,
+        };
+        if let Error::Refused(why) | Error::Unanswered(why) = &error {
+            let reason = why[..why.floor_char_boundary(REASON)].into();
+            self.worker.user.tell(Request::Fail { reason });
+        }
+        Err(error)
+    }
+}
+
+impl Drop for Job<'_> {
+    fn drop(&mut self) {
+        if !self.is_over {
+            self.worker.user.tell(Request::Fail { reason: "the worker has dropped it".into() });
+        }
+    }
+}

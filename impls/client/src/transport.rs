@@ -1,0 +1,216 @@
+//! gRPC calls to the members of a cluster, with failover and login.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use prost::Message;
+use tokio::sync::{Mutex, mpsc, watch};
+use tokio::time::timeout;
+use tokio_stream::StreamExt;
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::client::Grpc;
+use tonic::metadata::AsciiMetadataValue;
+use tonic::transport::{Channel, Endpoint};
+use tonic::{Status, Streaming};
+use tonic_prost::ProstCodec;
+
+use crate::error::{is_full, is_learner, needs_login};
+use crate::{Error, Options, proto};
+
+/// The time for one request, as in `etcdctl`.
+pub(crate) const DEADLINE: Duration = Duration::from_secs(5);
+/// The time after which a silent connection is tested. etcd closes connections that test more often
+/// than every 5 seconds.
+const SILENCE: Duration = Duration::from_secs(10);
+/// The largest flow-control window of HTTP/2. Unread streams would use up a smaller one.
+const WINDOW: u32 = (1 << 31) - 1;
+
+/// A kind of traffic. Each has its own TCP connection, so that none waits behind another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Lane {
+    Requests,
+    Renewals,
+    /// The watches of locks and queues.
+    Signals,
+    /// The watches of the user, who may not read them.
+    Watches,
+}
+
+/// The answers to a call after the first one.
+#[derive(Debug)]
+pub(crate) struct Answers<Q, R> {
+    pub(crate) stream: Streaming<R>,
+    /// Keeps the sending half open: etcd's proxy ends a half-closed stream.
+    _requests: Option<mpsc::Sender<Q>>,
+}
+
+/// The result of one login. It has no token if the cluster needs none.
+type Token = Arc<Option<AsciiMetadataValue>>;
+
+/// The members of a cluster. All calls go to one of them until it fails.
+#[derive(Debug)]
+pub(crate) struct Transport {
+    /// For each endpoint, one channel for each [`Lane`]. It connects when it is used.
+    members: Vec<[Channel; 4]>,
+    /// The number of times that the client has turned to the next endpoint.
+    pub(crate) turns: watch::Sender<usize>,
+    options: Options,
+    token: watch::Sender<Token>,
+    logging_in: Mutex<()>,
+}
+
+impl Transport {
+    pub(crate) fn new(endpoints: &[String], options: Options) -> Result<Self, Error> {
+        if let Some((_, host)) = endpoints.iter().find_map(|list| list.rsplit_once('@')) {
+            return Err(Error::Address(format!("***@{host} (see Options::with_user)")));
+        }
+        let channels = |endpoint: Endpoint| {
+            let endpoint = endpoint
+                .connect_timeout(DEADLINE)
+                .keep_alive_timeout(DEADLINE)
+                .http2_keep_alive_interval(SILENCE)
+                .initial_connection_window_size(WINDOW);
+            std::array::from_fn(|_| endpoint.connect_lazy())
+        };
+        let addresses = endpoints.iter().flat_map(|list| list.split(','));
+        let members = addresses.map(|address| options.endpoint(address.trim()).map(channels));
+        Ok(Self {
+            members: members.collect::<Result<_, _>>()?,
+            turns: watch::Sender::default(),
+            options,
+            token: watch::Sender::default(),
+            logging_in: Mutex::default(),
+        })
+    }
+
+    pub(crate) fn members(&self) -> usize {
+        self.members.len()
+    }
+
+    /// Sends a message, and waits for the first answer. If none comes, it is the next member's
+    /// turn. The message is sent again only if a member has certainly not carried it out.
+    pub(crate) async fn call<Q, R>(
+        &self,
+        (lane, method): (Lane, &str),
+        message: Q,
+        deadline: Duration,
+    ) -> Result<(R, Answers<Q, R>), Status>
+    where
+        Q: Message + Clone + 'static,
+        R: Message + Default + 'static,
+    {
+        let mut failure = Status::unavailable("there is no endpoint");
+        for _ in &self.members {
+            let turn = *self.turns.borrow();
+            let answer = Box::pin(self.send_as_user(turn, (lane, method), &message));
+            failure = match timeout(deadline, answer).await {
+                Ok(Ok(answer)) => return Ok(answer),
+                Ok(Err(status)) => status,
+                Err(_) => Status::deadline_exceeded(format!("no answer in {deadline:.1?}")),
+            };
+            if matches!(Error::from(&failure), Error::Unanswered(why) if !is_full(&why)) {
+                // Another request may have found that out before.
+                self.turns.send_if_modified(|now| {
+                    let is_first = *now == turn;
+                    *now = now.wrapping_add(is_first.into());
+                    is_first
+                });
+            }
+            if !is_learner(&failure) {
+                break;
+            }
+        }
+        Err(failure)
+    }
+
+    async fn send_as_user<Q, R>(
+        &self,
+        turn: usize,
+        route: (Lane, &str),
+        message: &Q,
+    ) -> Result<(R, Answers<Q, R>), Status>
+    where
+        Q: Message + Clone + 'static,
+        R: Message + Default + 'static,
+    {
+        loop {
+            let token = self.token.borrow().clone();
+            match self.send(turn, route, message.clone(), (*token).clone()).await {
+                Err(status) if self.options.login.is_some() && needs_login(&status) => {
+                    self.renew(turn, &token).await?;
+                }
+                answer => return answer,
+            }
+        }
+    }
+
+    /// Logs in, if there is a user.
+    pub(crate) async fn log_in(&self, turn: usize) -> Result<(), Status> {
+        let token = self.token.borrow().clone();
+        let late = |_| Status::deadline_exceeded("no answer to the login");
+        timeout(DEADLINE, self.renew(turn, &token)).await.map_err(late)?
+    }
+
+    /// Replaces a token, unless another request has done so.
+    async fn renew(&self, turn: usize, expired: &Token) -> Result<(), Status> {
+        let Some(login) = self.options.login.clone() else { return Ok(()) };
+        let _alone = self.logging_in.lock().await;
+        if !Arc::ptr_eq(&self.token.borrow(), expired) {
+            return Ok(());
+        }
+        let route = (Lane::Requests, "Auth/Authenticate");
+        let token = match self.send(turn, route, login, None).await {
+            Ok((proto::AuthenticateResponse { token }, _)) => {
+                let token = AsciiMetadataValue::try_from(token);
+                let mut token = token.map_err(|_| Status::unauthenticated("malformed token"))?;
+                // This hides it from `Debug`.
+                token.set_sensitive(true);
+                Some(token)
+            }
+            Err(status) if status.message().contains("authentication is not enabled") => None,
+            Err(status) => return Err(status),
+        };
+        self.token.send_replace(Arc::new(token));
+        Ok(())
+    }
+
+    async fn send<Q, R>(
+        &self,
+        turn: usize,
+        (lane, method): (Lane, &str),
+        message: Q,
+        token: Option<AsciiMetadataValue>,
+    ) -> Result<(R, Answers<Q, R>), Status>
+    where
+        Q: Message + 'static,
+        R: Message + Default + 'static,
+    {
+        let channel = self.members[turn % self.members.len()][lane as usize].clone();
+        let mut grpc = Grpc::new(channel).max_decoding_message_size(usize::MAX);
+        grpc.ready().await.map_err(|why| Status::unavailable(why.to_string()))?;
+        let (requests, rest) = mpsc::channel(1);
+        let requests = (lane != Lane::Requests).then_some(requests);
+        let messages = tokio_stream::once(message).chain(ReceiverStream::new(rest));
+        let mut request = tonic::Request::new(messages);
+        // A member without a leader then says so at once.
+        request.metadata_mut().insert("hasleader", AsciiMetadataValue::from_static("true"));
+        if let Some(token) = token {
+            request.metadata_mut().insert("token", token);
+        }
+        let path = format!("/etcdserverpb.{method}").parse().expect("a method's name is a path");
+        let mut stream = grpc.streaming(request, path, ProstCodec::default()).await?.into_inner();
+        let first = stream.message().await?.ok_or_else(|| Status::unavailable("no answer came"))?;
+        if lane == Lane::Requests {
+            stream.message().await?;
+        }
+        Ok((first, Answers { stream, _requests: requests }))
+    }
+}
+
+impl<Q, R: Send + 'static> Answers<Q, R> {
+    /// Lets etcd end the stream. Many streams that are reset instead would end the connection.
+    pub(crate) fn close(self) {
+        let mut stream = self.stream;
+        tokio::spawn(timeout(DEADLINE, async move { stream.message().await }));
+    }
+}
