@@ -132,7 +132,10 @@ impl Etcd {
         &self,
         request: &Request,
     ) -> Result<Result<Response, store::Error>, Error> {
-        self.check_history()?;
+        // A client that stops after a restore still gives its lease back.
+        if !matches!(request, Request::LeaseRevoke(_)) {
+            self.check_history()?;
+        }
         let answer = match *request {
             Request::Operation(ref operation) => return self.operate(operation.into()).await,
             // etcd would choose a name, which the answer of a store does not have.

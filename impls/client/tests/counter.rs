@@ -46,3 +46,15 @@ async fn another_value_is_not_a_counter() {
     assert_eq!(counter.add(1).await, Err(refused.clone()));
     assert_eq!(counter.value().await, Err(refused));
 }
+
+#[tokio::test]
+async fn of_two_clients_with_one_name_only_the_adds_that_count_succeed() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let [mut one, mut other] = [(); 2].map(|()| Counter::with_client(&etcd, "orders", "till", 0));
+    for (count, amount) in [(1, 100), (2, 100), (3, 1)] {
+        assert_eq!(one.add(1).await, Ok(count));
+        let added = other.add(amount).await;
+        assert!(matches!(added, Err(Error::Refused(_))), "{added:?}");
+    }
+    assert_eq!(one.value().await, Ok(3));
+}

@@ -4,7 +4,7 @@ use std::io;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::server::{Process, Server, is_installed, read};
+use crate::server::{Process, Server, filled, is_installed, read, soon, until, write};
 use bisim::store::{Bytes, KeyValue, Keys, Operation, Put, Request};
 use bisim_client::{Error, Etcd, Lock};
 use tokio::time::{sleep, timeout};
@@ -92,7 +92,6 @@ async fn the_lock_and_that_of_etcdctl_exclude_each_other() {
 #[tokio::test]
 async fn a_holder_that_was_overtaken_changes_nothing() {
     let Some((_server, etcd)) = Server::start().await else { return };
-    // It renews its lease so seldom that it does not notice.
     let old = Lock::new(&etcd, "lock", 3_000).acquire().await.unwrap();
     old.write(put("value", "old")).await.unwrap();
     let lease = queue(&etcd).await[0].lease;
@@ -143,4 +142,50 @@ async fn a_write_that_is_too_large_does_not_lose_the_lock() {
     }
     guard.write(put("value", "x")).await.unwrap();
     guard.release().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_write_has_the_documented_limits() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
+    let puts = |count, length| (0..count).map(|n| filled(&format!("{n:02}"), length)).collect();
+    guard.write(puts(63, 780_000 / 63)).await.unwrap();
+    for beyond in [puts(64, 1), puts(1, 800_000)] {
+        assert!(matches!(guard.write(beyond).await, Err(Error::Refused(_))));
+    }
+    guard.release().await.unwrap();
+}
+
+#[tokio::test]
+async fn locks_with_nested_names_are_independent() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    let inner = Lock::new(&etcd, "lock/users", 600).acquire().await.unwrap();
+    inner.write(put("value", "")).await.unwrap();
+    let lock = Lock::new(&etcd, "lock", 600);
+    let outer = soon(lock.acquire()).await.unwrap();
+    for number in 0..40 {
+        write(&etcd, filled(&format!("lock/{number}.fence"), 1)).await;
+    }
+    let waiter = tokio::spawn(async move { lock.acquire().await });
+    let watches = || server.metric("etcd_debugging_mvcc_watcher_total");
+    until(async || watches() == 3.0).await;
+    assert!(!waiter.is_finished());
+    outer.release().await.unwrap();
+    soon(waiter).await.unwrap().unwrap().release().await.unwrap();
+    inner.release().await.unwrap();
+    until(async || watches() == 0.0).await;
+}
+
+#[tokio::test]
+async fn the_holder_learns_that_its_key_was_deleted() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    for is_watching in [true, false] {
+        let guard = Lock::new(&etcd, "lock", 3_000).acquire().await.unwrap();
+        if is_watching {
+            until(async || server.metric("etcd_debugging_mvcc_watcher_total") == 1.0).await;
+        }
+        write(&etcd, Operation::DeleteRange(Keys::prefix(&"lock/".into()))).await;
+        timeout(PATIENCE, guard.lost()).await.unwrap();
+        assert_eq!(guard.release().await, Err(Error::Lost));
+    }
 }

@@ -4,11 +4,16 @@
 #![expect(clippy::unwrap_used, reason = "a test may panic")]
 
 mod connection;
+mod cost;
 mod counter;
+mod crowd;
+mod deployment;
 mod differential;
 mod examples;
 mod faults;
 mod lock;
 mod queue;
+mod refusals;
 mod released;
+mod security;
 mod server;

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use bisim::store::{Bytes, Keys, Operation, Put, Request};
-use bisim_client::{Queue, Status};
+use bisim_client::{Error, Options, Queue, Status};
 use tokio::time::timeout;
 
-use crate::server::{Server, read};
+use crate::server::{Server, filled, read, soon, until, write};
 
 fn effect() -> Vec<Operation> {
     vec![Put::new(&"effect".into(), "").into()]
@@ -57,4 +57,140 @@ async fn a_worker_that_waits_finds_a_new_task_at_once() {
     job.complete("", Vec::new()).await.unwrap();
     worker.stop().await.unwrap();
     assert_eq!(read(&etcd, Keys::prefix(&"jobs/task/".into())).await, []);
+}
+
+/// Polls a future once. Returns whether it is still pending.
+async fn is_pending(future: impl Future) -> bool {
+    tokio::select! {
+        biased;
+        _ = future => false,
+        () = async {} => true,
+    }
+}
+
+#[tokio::test]
+async fn a_worker_that_stopped_waiting_claims_nothing() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    let (mut away, mut other) = (queue.worker(), queue.worker());
+    tokio::select! {
+        job = away.next() => panic!("{job:?}"),
+        () = until(async || server.metric("etcd_debugging_mvcc_watcher_total") == 2.0) => {}
+    }
+    queue.submit("a", "data").await.unwrap();
+    assert_eq!(soon(other.next()).await.unwrap().attempt, 1);
+    away.stop().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_claim_that_nobody_saw_is_no_attempt() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    queue.submit("a", "data").await.unwrap();
+    for _ in 0..2 {
+        let mut worker = queue.worker();
+        let mut next = Box::pin(worker.next());
+        assert!(is_pending(&mut next).await);
+        until(async || read(&etcd, &Bytes::from("jobs/claim/a")).await.len() == 1).await;
+        drop(next);
+        worker.stop().await.unwrap();
+    }
+    let mut worker = queue.worker();
+    let job = soon(worker.next()).await.unwrap();
+    assert_eq!((job.attempt, &*job.payload), (1, &b"data"[..]));
+    assert_eq!(job.fail("no").await, Ok(Status::Dead("no".into())));
+    assert_eq!(queue.remove("a").await, Ok(true));
+    assert_eq!(read(&etcd, Keys::prefix(&"jobs/".into())).await, []);
+}
+
+#[tokio::test]
+async fn a_worker_goes_on_after_a_cancelled_completion() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", 600, 2);
+    queue.submit("a", "data").await.unwrap();
+    let mut worker = queue.worker();
+    let refused = [effect(), effect()].concat();
+    assert!(is_pending(worker.next().await.unwrap().complete("", refused)).await);
+    let job = timeout(Duration::from_secs(50), worker.next()).await.unwrap().unwrap();
+    assert_eq!(job.attempt, 2);
+    assert!(is_pending(job.complete("ok", effect())).await);
+    worker.stop().await.unwrap();
+    assert_eq!(queue.submit("a", "").await, Ok(Status::Done("ok".into())));
+}
+
+#[tokio::test]
+async fn the_largest_task_can_be_claimed_and_buried() {
+    let flags = ["--max-request-bytes=20000"];
+    let Some((_server, etcd)) = Server::with(&flags, Options::new()).await else { return };
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    let mut worker = queue.worker();
+    for id in ["a".into(), "b".repeat(1_500)] {
+        let (mut accepted, mut refused) = (0, 20_000);
+        while accepted + 1 < refused {
+            let length = usize::midpoint(accepted, refused);
+            if let Err(why) = queue.submit(&id, vec![0; length]).await {
+                assert_eq!(why, Error::Refused("request is too large".into()));
+                refused = length;
+                continue;
+            }
+            let (job, reason) = (soon(worker.next()).await.unwrap(), Bytes::from(vec![1; 256]));
+            assert_eq!(job.payload.len(), length);
+            assert_eq!(job.fail(reason.clone()).await, Ok(Status::Dead(reason)));
+            assert_eq!(queue.remove(&*id).await, Ok(true));
+            accepted = length;
+        }
+        assert!(accepted > 5_000, "{accepted}");
+    }
+    // A task that another client has put there is tried, and then blocks no other.
+    write(&etcd, filled("jobs/task/large", 19_900)).await;
+    drop(soon(worker.next()).await.unwrap());
+    worker.stop().await.unwrap();
+    queue.submit("small", "").await.unwrap();
+    assert_eq!(*soon(queue.worker().next()).await.unwrap().id, *b"small");
+}
+
+#[tokio::test]
+async fn a_task_of_the_documented_size_outlives_its_worker_as_a_dead_letter() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let (queue, id) = (Queue::new(&etcd, "jobs", 600, 1), "a".repeat(96));
+    queue.submit(&id, vec![7; 1_570_000]).await.unwrap();
+    let (mut crashed, mut worker) = (queue.worker(), queue.worker());
+    let _job = crashed.next().await.unwrap();
+    let claim = read(&etcd, Keys::prefix(&"jobs/claim/".into())).await;
+    etcd.execute(&Request::LeaseRevoke(claim[0].lease)).await.unwrap().unwrap();
+    tokio::select! {
+        _ = worker.next() => panic!("the task has had its attempt"),
+        status = soon(queue.run(&id, "")) => assert!(matches!(status, Ok(Status::Dead(_)))),
+    }
+    assert!(*queue.dead_letters(None, 1).await.unwrap()[0].payload == vec![7; 1_570_000]);
+}
+
+#[tokio::test]
+async fn ended_tasks_are_listed_in_pages_and_removed() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    let (mut worker, mut expected) = (queue.worker(), Vec::new());
+    for id in ["", "a", "a/b", "b", "cc"] {
+        queue.submit(id, "data").await.unwrap();
+        assert_eq!(queue.remove(id).await, Ok(false));
+        let job = soon(worker.next()).await.unwrap();
+        let end = if id.len() == 1 { job.fail(id).await } else { job.complete(id, vec![]).await };
+        expected.push((Bytes::from(id), end.unwrap()));
+    }
+    let mut after = None;
+    for chunk in expected.chunks(2).chain([&[][..]]) {
+        let page = queue.results(after, 2).await.unwrap();
+        assert_eq!(Vec::from_iter(page.into_iter().map(|task| (task.id, task.status))), chunk);
+        after = chunk.last().map(|(id, _)| id);
+    }
+    let letters = async |after: Option<Bytes>| {
+        let page = queue.dead_letters(after.as_ref(), 1).await.unwrap().into_iter();
+        Vec::from_iter(page.map(|task| format!("{} {} {}", task.id, task.payload, task.reason)))
+    };
+    assert_eq!(letters(None).await, ["a data a"]);
+    assert_eq!(letters(Some("a".into())).await, ["b data b"]);
+    assert_eq!(queue.remove("a").await, Ok(true));
+    assert_eq!(letters(None).await, ["b data b"]);
+    assert_eq!(queue.submit("a", "again").await, Ok(Status::Waiting));
+    assert!(queue.results(None, 0).await.is_err());
 }

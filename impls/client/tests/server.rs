@@ -1,17 +1,18 @@
 //! The etcd servers of one test, with an empty store.
 
-use std::net::TcpListener;
+use std::io::Write;
+use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 use std::{env, io};
 
-use bisim::store::{Answer, KeyValue, Keys, Range};
-use bisim_client::Etcd;
-use tokio::time::sleep;
+use bisim::store::{Answer, KeyValue, Keys, Operation, Put, Range};
+use bisim_client::{Etcd, Options};
+use tokio::time::{sleep, timeout};
 
 /// The longest time until new servers answer.
-const START: Duration = Duration::from_secs(30);
+const START: Duration = Duration::from_secs(90);
 
 /// Returns whether a program is on the PATH. With `CI=true` a missing one fails the test.
 pub(crate) fn is_installed(program: &str, package: &str) -> bool {
@@ -40,6 +41,7 @@ pub(crate) struct Server {
     process: Process,
     command: Command,
     folder: PathBuf,
+    peer: String,
     /// Its address, as clients need it.
     pub(crate) endpoint: String,
 }
@@ -47,21 +49,30 @@ pub(crate) struct Server {
 impl Server {
     /// Starts a server; `None`, with a message, if none is installed.
     pub(crate) async fn start() -> Option<(Self, Etcd)> {
-        Self::cluster(1).await.map(|(mut servers, etcd)| (servers.remove(0), etcd))
+        Self::with(&[], Options::new()).await
+    }
+
+    /// Starts a server with more flags. It uses TLS if they name a certificate.
+    pub(crate) async fn with(flags: &[&str], options: Options) -> Option<(Self, Etcd)> {
+        Self::launch(1, flags, options).await.map(|(mut servers, etcd)| (servers.remove(0), etcd))
     }
 
     /// Starts a cluster of so many servers.
     pub(crate) async fn cluster(size: usize) -> Option<(Vec<Self>, Etcd)> {
+        Self::launch(size, &[], Options::new()).await
+    }
+
+    async fn launch(size: usize, flags: &[&str], options: Options) -> Option<(Vec<Self>, Etcd)> {
         if !is_installed("etcd", "etcd-server") {
             return None;
         }
         let began = Instant::now();
         loop {
-            let mut servers = Self::spawn(size).expect("etcd starts");
+            let mut servers = Self::spawn(size, flags).expect("etcd starts");
             // One ends at once if another process has taken one of its ports meanwhile.
             while servers.iter_mut().all(|server| server.process.0.try_wait().unwrap().is_none()) {
                 let endpoints = servers.iter().map(|server| &server.endpoint);
-                if let Ok(etcd) = Etcd::connect(endpoints).await {
+                if let Ok(etcd) = Etcd::connect_with(endpoints, options.clone()).await {
                     return Some((servers, etcd));
                 }
                 assert!(began.elapsed() < START, "etcd does not answer");
@@ -71,7 +82,7 @@ impl Server {
         }
     }
 
-    fn spawn(size: usize) -> io::Result<Vec<Self>> {
+    fn spawn(size: usize, flags: &[&str]) -> io::Result<Vec<Self>> {
         // All ports are taken before the first one is free again, so that they differ.
         let ports = (0..2 * size).map(|_| TcpListener::bind("127.0.0.1:0"));
         let ports = ports.collect::<io::Result<Vec<_>>>()?;
@@ -81,10 +92,14 @@ impl Server {
         let (endpoints, peers) = addresses.split_at(size);
         let cluster: Vec<_> = peers.iter().map(|peer| format!("{}={peer}", name(peer))).collect();
         let members = endpoints.iter().zip(peers);
-        members.map(|(endpoint, peer)| Self::member(endpoint, peer, &cluster.join(","))).collect()
+        members
+            .map(|(endpoint, peer)| Self::member(endpoint, peer, &cluster.join(","), flags))
+            .collect()
     }
 
-    fn member(endpoint: &str, peer: &str, cluster: &str) -> io::Result<Self> {
+    fn member(endpoint: &str, peer: &str, cluster: &str, flags: &[&str]) -> io::Result<Self> {
+        let scheme = if flags.contains(&"--cert-file") { "https" } else { "http" };
+        let endpoint = &*endpoint.replace("http", scheme);
         // Memory, where there is some, since a disk takes most of the time.
         let memory = PathBuf::from("/dev/shm");
         let parent = if memory.is_dir() { memory } else { env::temp_dir() };
@@ -97,10 +112,60 @@ impl Server {
             .args(["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer])
             .args(["--name", name(peer), "--initial-cluster", cluster])
             .args(["--logger", "zap", "--log-level", "fatal"])
+            .args(flags)
             .stdout(Stdio::null())
             .stderr(Stdio::null());
         let process = Process(command.spawn()?);
-        Ok(Self { process, command, folder, endpoint: endpoint.into() })
+        Ok(Self { process, command, folder, peer: peer.into(), endpoint: endpoint.into() })
+    }
+
+    /// Runs `etcdctl`, which must succeed. The clients renew their leases meanwhile.
+    pub(crate) async fn etcdctl(&self, words: &str) {
+        let mut command = Command::new("etcdctl");
+        command.env("ETCDCTL_API", "3").env("ETCDCTL_ENDPOINTS", &self.endpoint);
+        command.args(["--dial-timeout=60s", "--command-timeout=60s"]).args(words.split(' '));
+        let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap().unwrap();
+        assert!(output.status.success(), "{words}: {}", String::from_utf8_lossy(&output.stderr));
+    }
+
+    /// Adds a learner to a single server.
+    pub(crate) async fn learner(&self) -> Self {
+        let ports = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+        let [endpoint, peer] =
+            ports.each_ref().map(|port| format!("http://{}", port.local_addr().unwrap()));
+        self.etcdctl(&format!("member add {} --learner --peer-urls={peer}", name(&peer))).await;
+        let cluster = [&self.peer, &peer].map(|peer| format!("{}={peer}", name(peer))).join(",");
+        drop(ports);
+        Self::member(&endpoint, &peer, &cluster, &["--initial-cluster-state=existing"]).unwrap()
+    }
+
+    /// Saves a snapshot for [`Server::restore`].
+    pub(crate) async fn save(&self) {
+        self.etcdctl(&format!("snapshot save {}/saved", self.folder.display())).await;
+    }
+
+    /// Replaces the data of a single server with its snapshot.
+    pub(crate) async fn restore(&mut self) {
+        self.kill();
+        let (folder, peer, name) = (self.folder.display(), &self.peer, name(&self.peer));
+        let restore = format!(
+            "snapshot restore {folder}/saved --data-dir={folder}/restored --name={name} \
+             --initial-cluster={name}={peer} --initial-advertise-peer-urls={peer}"
+        );
+        self.etcdctl(&restore).await;
+        self.command.arg("--data-dir").arg(self.folder.join("restored"));
+        self.restart();
+    }
+
+    /// The sum of the server's metrics whose lines begin so.
+    pub(crate) fn metric(&self, prefix: &str) -> f64 {
+        let mut stream = TcpStream::connect(self.endpoint.trim_start_matches("http://")).unwrap();
+        stream.set_read_timeout(Some(START)).unwrap();
+        stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
+        let page = io::read_to_string(stream).unwrap();
+        let lines = page.lines().filter(|line| line.starts_with(prefix));
+        let values = lines.map(|line| line.rsplit(' ').next().unwrap().parse::<f64>().unwrap());
+        values.reduce(|sum, value| sum + value).expect(prefix)
     }
 
     /// Kills the server with SIGKILL. It keeps its folder.
@@ -128,8 +193,33 @@ impl Drop for Server {
 
 /// Reads keys.
 pub(crate) async fn read(etcd: &Etcd, keys: impl Into<Keys>) -> Vec<KeyValue> {
+    let etcd = etcd.clone().with_deadline(START);
     match etcd.execute(&Range::of(keys).into()).await.unwrap().unwrap().answer {
         Answer::Range { kvs, .. } => kvs,
         other => panic!("{other:?}"),
     }
+}
+
+/// Waits for something that must happen, even on a busy machine.
+pub(crate) async fn soon<T>(future: impl Future<Output = T>) -> T {
+    timeout(START, future).await.expect("it happens in time")
+}
+
+/// Waits until a condition holds.
+pub(crate) async fn until(mut holds: impl AsyncFnMut() -> bool) {
+    let began = Instant::now();
+    while !holds().await {
+        assert!(began.elapsed() < START, "the condition never holds");
+        sleep(Duration::from_millis(100)).await;
+    }
+}
+
+/// A value of this length for a key.
+pub(crate) fn filled(key: &str, length: usize) -> Operation {
+    Put::new(&key.into(), vec![b'x'; length]).into()
+}
+
+/// Carries out an operation, which must succeed.
+pub(crate) async fn write(etcd: &Etcd, operation: Operation) {
+    etcd.clone().with_deadline(START).execute(&operation.into()).await.unwrap().unwrap();
 }

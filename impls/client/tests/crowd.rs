@@ -1,0 +1,98 @@
+//! Workloads with many waiters or tasks, for the tests of their cost and for the benchmark.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use bisim::scheduler::lease_queue;
+use bisim::store::{Bytes, Txn};
+use bisim_client::{Etcd, Lock, Queue, Status};
+use tokio::sync::Semaphore;
+use tokio::task::JoinSet;
+use tokio::time::{sleep, timeout};
+
+use crate::server::{Server, filled, read, write};
+
+/// The time to live, in seconds. No workload runs long enough to renew a lease.
+pub(crate) const TTL: u32 = 6_000;
+const PATIENCE: Duration = Duration::from_secs(1_800);
+
+/// The cost of one hand-over or task, by etcd's own metrics.
+#[derive(Debug)]
+pub(crate) struct Cost {
+    pub(crate) requests: f64,
+    pub(crate) bytes: f64,
+    pub(crate) seconds: f64,
+}
+
+pub(crate) async fn measure(server: &Server, units: usize, work: impl Future) -> Cost {
+    let totals = || {
+        ["grpc_server_started_total", "etcd_network_client_grpc_"].map(|name| server.metric(name))
+    };
+    let (before, began) = (totals(), Instant::now());
+    timeout(PATIENCE, work).await.unwrap();
+    let (seconds, after) = (began.elapsed().as_secs_f64() / units as f64, totals());
+    let [requests, bytes] = [0, 1].map(|at| (after[at] - before[at]) / units as f64);
+    Cost { requests, bytes, seconds }
+}
+
+/// Lines waiters up behind a holder, and measures from its release until all have had their turn.
+pub(crate) async fn hand_overs<F>(
+    server: &Server,
+    etcd: &Etcd,
+    waiters: usize,
+    turn: impl Fn() -> F,
+) -> Cost
+where
+    F: Future<Output = ()> + Send + 'static,
+{
+    let first = Lock::new(etcd, "lock", TTL).acquire().await.unwrap();
+    let (mut all, began) = (JoinSet::from_iter((0..waiters).map(|_| turn())), Instant::now());
+    while server.metric("etcd_debugging_mvcc_watcher_total") <= waiters as f64 {
+        assert!(all.try_join_next().is_none() && began.elapsed() < PATIENCE, "all must wait");
+        sleep(Duration::from_millis(200)).await;
+    }
+    let turns = async {
+        first.release().await.unwrap();
+        all.join_all().await
+    };
+    measure(server, waiters, turns).await
+}
+
+pub(crate) async fn take_turn(etcd: Etcd) {
+    Lock::new(&etcd, "lock", TTL).acquire().await.unwrap().release().await.unwrap();
+}
+
+/// Submits tasks of 100 bytes, 50 at a time. Later ones have smaller ids.
+pub(crate) async fn fill(etcd: &Etcd, tasks: usize) {
+    let queue = lease_queue::Queue::new("jobs", 1);
+    let ids = Vec::from_iter((0..tasks).rev().map(|id| Bytes::from(&*format!("{id:06}"))));
+    for ids in ids.chunks(50) {
+        let success = ids.iter().map(|id| queue.submit(id, vec![0; 100].into()).into()).collect();
+        write(etcd, Txn { success, ..Txn::default() }.into()).await;
+    }
+}
+
+/// Does so many tasks, with one worker for each of the connections.
+pub(crate) async fn work(server: &Server, connections: &[Etcd], tasks: usize) -> Cost {
+    let left = Arc::new(Semaphore::new(tasks));
+    let workers = connections.iter().map(|etcd| {
+        let (mut worker, left) = (Queue::new(etcd, "jobs", TTL, 1).worker(), left.clone());
+        async move {
+            while left.forget_permits(1) == 1 {
+                let job = worker.next().await.unwrap();
+                let status = job.complete("", vec![filled("effects", 0)]).await;
+                assert_eq!(status, Ok(Status::Done("".into())));
+            }
+        }
+    });
+    let cost = measure(server, tasks, async { JoinSet::from_iter(workers).join_all().await }).await;
+    assert_eq!(read(&connections[0], &"effects".into()).await[0].version, tasks as u64);
+    cost
+}
+
+/// Does the first `done` of so many tasks on a new server.
+pub(crate) async fn queue_cost(tasks: usize, done: usize, workers: usize) -> Option<Cost> {
+    let (server, etcd) = Server::start().await?;
+    fill(&etcd, tasks).await;
+    Some(work(&server, &vec![etcd; workers], done).await)
+}

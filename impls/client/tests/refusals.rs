@@ -1,0 +1,117 @@
+//! `Refused` means that nothing has changed, and a client works again when etcd does.
+
+use bisim::store::{Keys, Operation, Range};
+use bisim_client::{Counter, Error, Etcd, Lock, Options, Queue};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+use tonic::Status;
+
+use crate::server::{Server, filled, is_installed, read, soon, write};
+
+/// Starts a server that answers with these errors in order, and then repeats the last one.
+async fn scripted(errors: Vec<Status>) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    let last = std::iter::repeat(errors.last().unwrap().clone());
+    let mut script = errors.into_iter().chain(last);
+    tokio::spawn(async move {
+        while let Ok((socket, _)) = listener.accept().await {
+            let Ok(mut connection) = h2::server::handshake(socket).await else { continue };
+            // A request that is dropped would reset its stream.
+            let mut requests = Vec::new();
+            while let Some(Ok((request, mut respond))) = connection.accept().await {
+                let error = script.next().unwrap();
+                requests.push((request, respond.send_response(error.into_http(), true)));
+            }
+        }
+    });
+    address
+}
+
+/// The answer for a user who may connect, but not use the key.
+fn denied() -> Status {
+    Status::permission_denied("etcdserver: permission denied")
+}
+
+#[tokio::test]
+async fn a_refusal_after_a_lost_answer_leaves_the_outcome_unknown() {
+    let lost = Status::unavailable("etcdserver: request timed out");
+    let etcd = Etcd::connect([scripted(vec![denied(), lost, denied()]).await]).await.unwrap();
+    let mut counter = Counter::new(&etcd, "count");
+    let added = counter.add(1).await;
+    assert!(matches!(&added, Err(Error::Unanswered(why)) if why.contains("denied")), "{added:?}");
+    assert_eq!(counter.add(1).await, Err(Error::Refused(denied().message().into())));
+}
+
+#[tokio::test]
+async fn a_request_that_a_learner_refuses_goes_to_the_next_member() {
+    let Some((server, direct)) = Server::start().await else { return };
+    let learner = Status::failed_precondition("etcdserver: rpc not supported for learner");
+    let endpoints = [scripted(vec![denied(), learner]).await, server.endpoint.clone()];
+    write(&Etcd::connect(endpoints).await.unwrap(), filled("value", 1)).await;
+    assert_eq!(read(&direct, &"value".into()).await[0].version, 1);
+}
+
+/// Counts the successes until the first failure. Returns the least and the most effects.
+macro_rules! until_full {
+    (|$number:ident| $attempt:expr) => {{
+        let mut $number = 0;
+        loop {
+            match $attempt {
+                Ok(_) => $number += 1,
+                Err(Error::Refused(why)) if why.contains("space") => break $number..=$number,
+                // A busy machine has missed a deadline.
+                Err(Error::Unanswered(why)) if why.contains("unknown") => {
+                    break $number..=$number + 1;
+                }
+                Err(why) => panic!("{why}"),
+            }
+        }
+    }};
+}
+
+#[tokio::test]
+async fn a_full_database_refuses_only_what_it_has_not_done() {
+    if !is_installed("etcdctl", "etcd-client") {
+        return;
+    }
+    // etcd learns its size when it commits. With frequent commits, requests are in flight then.
+    let flags = ["--quota-backend-bytes=400000", "--backend-batch-limit=10"];
+    let Some((server, etcd)) = Server::with(&flags, Options::new()).await else { return };
+    let mut clients = Vec::new();
+    for name in 0..12 {
+        let guard = Lock::new(&etcd, &format!("lock{name}"), 600).acquire().await.unwrap();
+        let queue = Queue::new(&etcd, &format!("jobs{name}"), 600, 1);
+        let (mut counter, etcd) = (Counter::new(&etcd, &format!("count{name}")), etcd.clone());
+        clients.push(async move {
+            let value = format!("value{name}");
+            let (adds, writes, tasks) = tokio::join!(
+                async { until_full!(|n| counter.add(1).await) },
+                async { until_full!(|n| guard.write(vec![filled(&value, 500)]).await) },
+                async { until_full!(|n| queue.submit(&format!("{n}"), "").await) },
+            );
+            assert!(adds.contains(&counter.value().await.unwrap()));
+            let written = read(&etcd, &(&*value).into()).await;
+            assert!(writes.contains(&written.first().map_or(0, |kv| kv.version)));
+            let submitted = read(&etcd, Keys::prefix(&(&*format!("jobs{name}/")).into())).await;
+            assert!(tasks.contains(&submitted.len()));
+            let mut worker = queue.worker();
+            assert!(matches!(worker.next().await, Err(Error::Refused(_))));
+            (counter, guard, queue, worker)
+        });
+    }
+    let clients = soon(JoinSet::from_iter(clients).join_all()).await;
+    write(&etcd, Operation::DeleteRange(Keys::prefix(&"jobs".into()))).await;
+    let now = etcd.execute(&Range::of(&"any".into()).into()).await.unwrap().unwrap().revision;
+    for command in [&format!("compact --physical {}", now.0), "defrag", "alarm disarm"] {
+        server.etcdctl(command).await;
+    }
+    for (mut counter, guard, queue, mut worker) in clients {
+        let before = counter.value().await.unwrap();
+        assert_eq!(counter.add(1).await, Ok(before + 1));
+        guard.write(vec![filled("value", 1)]).await.unwrap();
+        guard.release().await.unwrap();
+        queue.submit("a", "").await.unwrap();
+        soon(worker.next()).await.unwrap().complete("", Vec::new()).await.unwrap();
+    }
+}

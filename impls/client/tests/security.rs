@@ -1,0 +1,131 @@
+//! TLS and passwords, on a real etcd.
+
+use std::path::Path;
+use std::{fs, process};
+
+use bisim::store::Revision;
+use bisim_client::{Counter, Error, Etcd, Lock, Options};
+use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
+
+use crate::deployment::use_everything;
+use crate::server::{Server, filled, is_installed, soon, write};
+
+type Authority = CertifiedIssuer<'static, KeyPair>;
+
+fn authority(name: &str) -> Authority {
+    let mut params = CertificateParams::default();
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    params.distinguished_name.push(DnType::CommonName, name);
+    Authority::self_signed(params, KeyPair::generate().unwrap()).unwrap()
+}
+
+/// A certificate and its key.
+fn issue(authority: &Authority) -> (String, String) {
+    let key = KeyPair::generate().unwrap();
+    let params = CertificateParams::new(["127.0.0.1".into()]).unwrap();
+    (params.signed_by(&key, authority).unwrap().pem(), key.serialize_pem())
+}
+
+/// The error of a connection. A busy machine may miss the deadline first.
+async fn failure(endpoint: &str, options: Options) -> Error {
+    let connect = async {
+        loop {
+            match Etcd::connect_with([endpoint], options.clone()).await.unwrap_err() {
+                Error::Unanswered(why) if why.starts_with("no answer") => {}
+                error => return error,
+            }
+        }
+    };
+    soon(connect).await
+}
+
+#[tokio::test]
+async fn both_sides_check_certificates() {
+    let (ca, stranger) = (authority("ours"), authority("theirs"));
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("tls-{}", process::id()));
+    fs::create_dir_all(&folder).unwrap();
+    let (certificate, key) = issue(&ca);
+    let files =
+        [("--trusted-ca-file", ca.pem()), ("--cert-file", certificate), ("--key-file", key)];
+    let files = files.map(|(flag, text)| {
+        fs::write(folder.join(flag), text).unwrap();
+        [flag.into(), folder.join(flag).display().to_string()]
+    });
+    let flags = files.iter().flatten().map(String::as_str).chain(["--client-cert-auth"]);
+    let (certificate, key) = issue(&ca);
+    let anonymous = Options::new().with_ca(format!("\u{feff}{}", ca.pem().replace('\n', "\r\n")));
+    let right = anonymous.clone().with_identity(&certificate, &key);
+    let Some((server, etcd)) = Server::with(&Vec::from_iter(flags), right.clone()).await else {
+        return;
+    };
+    use_everything(&etcd).await;
+    assert!(!format!("{etcd:?}").contains(key.lines().nth(1).unwrap()));
+    let url = &server.endpoint;
+    Etcd::connect_with([url.replace("https://", "")], right.clone()).await.unwrap();
+
+    let (foreign, foreign_key) = issue(&stranger);
+    for (endpoint, options, cause) in [
+        (url, right.clone().with_ca(stranger.pem()), "UnknownIssuer"),
+        (&url.replace("127.0.0.1", "localhost"), right.clone(), "not valid for name"),
+        (&url.replace("https", "http"), right.clone(), "write https://"),
+        (url, right.clone().with_ca("ca.pem"), "PEM"),
+        (url, right.clone().with_identity(&certificate, "key.pem"), "PEM"),
+        (url, right.clone().with_identity(&certificate, &foreign_key), "KeyMismatch"),
+    ] {
+        let error = failure(endpoint, options).await;
+        assert!(matches!(&error, Error::Refused(why) if why.contains(cause)), "{cause}: {error}");
+    }
+    for options in [anonymous, right.with_identity(foreign, foreign_key)] {
+        let error = failure(url, options).await;
+        assert!(error.to_string().contains("client certificate"), "{error}");
+    }
+    fs::remove_dir_all(folder).unwrap();
+}
+
+#[tokio::test]
+async fn a_user_logs_in_again_when_the_token_is_void() {
+    if !is_installed("etcdctl", "etcd-client") {
+        return;
+    }
+    let anna = Options::new().with_user("anna", "secret");
+    let Some((server, early)) = Server::with(&["--bcrypt-cost=4"], anna.clone()).await else {
+        return;
+    };
+    let grant = "--user=root:root role grant-permission app --prefix readwrite app/";
+    for command in [
+        "user add root:root",
+        "user add anna:secret",
+        "role add app",
+        "user grant-role anna app",
+        "auth enable",
+        grant,
+    ] {
+        server.etcdctl(command).await;
+    }
+    write(&early, filled("app/value", 1)).await;
+    let etcd = Etcd::connect_with([&server.endpoint], anna).await.unwrap();
+    let guard = Lock::new(&etcd, "app/held", 600).acquire().await.unwrap();
+    assert!(matches!(guard.write(vec![filled("other", 1)]).await, Err(Error::Refused(_))));
+    assert!(matches!(Counter::new(&etcd, "other").add(1).await, Err(Error::Refused(_))));
+    // etcd forgets all tokens.
+    let logins = || server.metric("grpc_server_started_total{grpc_method=\"Authenticate\"");
+    server.etcdctl("--user=root:root auth disable").await;
+    server.etcdctl("auth enable").await;
+    let before = logins();
+    let mut watch = early.watch(&"app/value".into(), Revision(0)).await.unwrap();
+    guard.write(vec![filled("app/value", 1)]).await.unwrap();
+    soon(watch.next()).await.unwrap();
+    assert!(logins() > before);
+    use_everything(&etcd).await;
+    let shown = format!("{etcd:?} {guard:?} {watch:?}");
+    assert!(!shown.contains("secret") && shown.contains("Sensitive"), "{shown}");
+
+    let wrong = Options::new().with_user("anna", "secret?");
+    for (options, cause) in [(wrong, "authentication failed"), (Options::new(), "with_user")] {
+        let error = failure(&server.endpoint, options).await;
+        assert!(matches!(&error, Error::Refused(why) if why.contains(cause)), "{error}");
+        assert!(!error.to_string().contains("secret"));
+    }
+    let error = failure(&server.endpoint.replace("//", "//anna:secret,@"), Options::new()).await;
+    assert!(matches!(&error, Error::Address(shown) if !shown.contains("secret")), "{error}");
+}
