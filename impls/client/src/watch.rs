@@ -84,10 +84,11 @@ impl Watch {
             };
             let mut turns = self.etcd.shared.transport.turns.subscribe();
             let mut restored = self.etcd.shared.restored.subscribe();
-            let is_signal = self.lane == Lane::Signals;
+            let members = self.etcd.shared.transport.members();
+            let has_moved = |now: &usize| now % members != self.turn % members;
             let message = tokio::select! {
                 message = stream.stream.message() => message,
-                _ = turns.wait_for(|now| *now != self.turn), if is_signal => Ok(None),
+                _ = turns.wait_for(has_moved), if self.lane == Lane::Signals => Ok(None),
                 _ = restored.wait_for(Option::is_some) => Ok(None),
             };
             let heard = self.etcd.check_history().and_then(|()| match message {

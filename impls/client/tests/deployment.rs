@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use bisim::store::{Request, Revision};
+use bisim::store::{Keys, Request, Revision};
 use bisim_client::{Counter, Error, Etcd, Lock, Options, Queue, Status};
 use tokio::time::{sleep, timeout};
 
@@ -18,7 +18,7 @@ pub(crate) async fn use_everything(etcd: &Etcd) {
     let hold = async {
         guard.write(vec![filled("app/report", 1)]).await.unwrap();
         watch.next().await.unwrap();
-        let lease = read(etcd, bisim::store::Keys::prefix(&"app/lock/".into())).await[0].lease;
+        let lease = read(etcd, Keys::prefix(&"app/lock/".into())).await[0].lease;
         until(async || etcd.execute(&Request::LeaseKeepAlive(lease)).await.is_ok()).await;
         guard.release().await.unwrap();
     };
@@ -38,7 +38,7 @@ pub(crate) async fn use_everything(etcd: &Etcd) {
 }
 
 /// Starts etcd's gRPC proxy, and connects to it.
-async fn proxy(server: &Server) -> (Process, Etcd) {
+pub(crate) async fn proxy(server: &Server, options: Options) -> (Process, Etcd) {
     loop {
         let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
         let mut command = Command::new("etcd");
@@ -47,7 +47,7 @@ async fn proxy(server: &Server) -> (Process, Etcd) {
         let mut proxy = Process(command.stderr(Stdio::null()).spawn().unwrap());
         // It ends at once if another process has taken its port meanwhile.
         while proxy.0.try_wait().unwrap().is_none() {
-            if let Ok(etcd) = Etcd::connect([&address]).await {
+            if let Ok(etcd) = Etcd::connect_with([&address], options.clone()).await {
                 return (proxy, etcd);
             }
             sleep(Duration::from_millis(50)).await;
@@ -59,7 +59,7 @@ async fn proxy(server: &Server) -> (Process, Etcd) {
 #[ignore = "long: .ci/run runs it"]
 async fn long_a_lock_is_held_through_the_proxy() {
     let Some((server, _)) = Server::start().await else { return };
-    let (_proxy, etcd) = soon(proxy(&server)).await;
+    let (_proxy, etcd) = soon(proxy(&server, Options::new())).await;
     use_everything(&etcd).await;
     let guard = Lock::new(&etcd, "lock", 10).acquire().await.unwrap();
     assert!(timeout(Duration::from_secs(14), guard.lost()).await.is_err());

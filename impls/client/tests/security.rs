@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::{fs, process};
 
-use bisim::store::Revision;
+use bisim::store::{Keys, Operation, Revision};
 use bisim_client::{Counter, Error, Etcd, Lock, Options};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 
-use crate::deployment::use_everything;
+use crate::deployment::{proxy, use_everything};
 use crate::server::{Server, filled, is_installed, soon, write};
 
 type Authority = CertifiedIssuer<'static, KeyPair>;
@@ -103,7 +103,7 @@ async fn a_user_logs_in_again_when_the_token_is_void() {
         server.etcdctl(command).await;
     }
     write(&early, filled("app/value", 1)).await;
-    let etcd = Etcd::connect_with([&server.endpoint], anna).await.unwrap();
+    let etcd = Etcd::connect_with([&server.endpoint], anna.clone()).await.unwrap();
     let guard = Lock::new(&etcd, "app/held", 600).acquire().await.unwrap();
     assert!(matches!(guard.write(vec![filled("other", 1)]).await, Err(Error::Refused(_))));
     assert!(matches!(Counter::new(&etcd, "other").add(1).await, Err(Error::Refused(_))));
@@ -119,6 +119,9 @@ async fn a_user_logs_in_again_when_the_token_is_void() {
     use_everything(&etcd).await;
     let shown = format!("{etcd:?} {guard:?} {watch:?}");
     assert!(!shown.contains("secret") && shown.contains("Sensitive"), "{shown}");
+    write(&etcd, Operation::DeleteRange(Keys::prefix(&"app/".into()))).await;
+    let (_proxy, proxied) = soon(proxy(&server, anna)).await;
+    use_everything(&proxied).await;
 
     let wrong = Options::new().with_user("anna", "secret?");
     for (options, cause) in [(wrong, "authentication failed"), (Options::new(), "with_user")] {
