@@ -10,6 +10,7 @@ use tokio::sync::{Semaphore, watch};
 use tokio::time::timeout;
 use tonic::Status;
 
+use crate::election::Term;
 use crate::error::{Error, is_full, of_store};
 use crate::queue::Backlogs;
 use crate::retry::{Backoff, PATIENCE};
@@ -35,6 +36,7 @@ pub(crate) struct Shared {
     pub(crate) transport: Transport,
     pub(crate) in_flight: Semaphore,
     pub(crate) backlogs: Backlogs,
+    term: Term,
     /// The greatest revision that the cluster has shown.
     pub(crate) revision: AtomicU64,
     /// The time to live to which the cluster raises shorter ones, in seconds, as far as known.
@@ -77,6 +79,7 @@ impl Etcd {
             transport: Transport::new(&endpoints, options)?,
             in_flight: Semaphore::new(IN_FLIGHT),
             backlogs: Backlogs::default(),
+            term: Term::default(),
             revision: AtomicU64::new(0),
             least_ttl: AtomicU64::new(0),
             restored: watch::Sender::default(),
@@ -179,12 +182,18 @@ impl Etcd {
         // A member answers a transaction without operations from its own, perhaps old, state.
         let is_local = matches!(&request, Txn(txn) if txn.success.len() + txn.failure.len() == 0);
         let answer = match request {
-            Range(range) => self.ask("KV/Range", range).await.map(proto::RangeResponse::into),
+            Range(range) => self.ask("KV/Range", range).await.map(|range: proto::RangeResponse| {
+                self.shared.term.observe(range.header.as_ref());
+                range.into()
+            }),
             Put(put) => self.ask("KV/Put", put).await.map(proto::PutResponse::into),
             DeleteRange(keys) => {
                 self.ask("KV/DeleteRange", keys).await.map(proto::DeleteRangeResponse::into)
             }
-            Txn(txn) => self.ask("KV/Txn", txn).await.map(proto::TxnResponse::into),
+            Txn(txn) => self.ask("KV/Txn", txn).await.map(|txn: proto::TxnResponse| {
+                self.shared.term.observe(txn.header.as_ref());
+                txn.into()
+            }),
         };
         match self.outcome(answer) {
             Ok(Ok(Response { revision: Revision(now), .. })) if now < before && !is_local => {
@@ -223,7 +232,18 @@ impl Etcd {
     /// Sends a request once, as soon as few enough others are in flight.
     pub(crate) async fn operate_in_turn(&self, request: proto::Request) -> Outcome {
         let _permit = self.shared.in_flight.acquire().await;
-        Box::pin(self.operate(request)).await
+        Box::pin(self.until_election(self.operate(request))).await
+    }
+
+    /// Gives a request up before its deadline if a leader may have died with it.
+    pub(crate) async fn until_election(&self, request: impl Future<Output = Outcome>) -> Outcome {
+        tokio::select! {
+            biased;
+            outcome = request => outcome,
+            () = self.shared.term.changed(&self.shared.transport) => {
+                self.outcome(Err(Status::unavailable("the leader has changed")))
+            }
+        }
     }
 
     /// Reads a range, as [`Etcd::read`] does.

@@ -5,6 +5,7 @@ mod binding;
 mod convert;
 mod counter;
 mod driver;
+mod election;
 mod error;
 mod etcd;
 mod lock;

@@ -10,6 +10,14 @@ use prost::{Message, Oneof};
 pub(crate) struct Header {
     #[prost(uint64, tag = "3")]
     pub(crate) revision: u64,
+    #[prost(uint64, tag = "4")]
+    pub(crate) raft_term: u64,
+}
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct StatusResponse {
+    #[prost(message, optional, tag = "1")]
+    pub(crate) header: Option<Header>,
 }
 
 #[derive(Clone, PartialEq, Message)]

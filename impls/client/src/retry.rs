@@ -58,7 +58,7 @@ impl<'a> Call<'a> {
     async fn send_copy(&mut self, etcd: &Etcd) -> Outcome {
         let outcome = match self.message.clone() {
             Some(message) => etcd.operate_in_turn(message).await,
-            None => etcd.execute(self.request).await,
+            None => etcd.until_election(etcd.execute(self.request)).await,
         };
         let why = match outcome {
             Err(Error::Unanswered(why)) if is_full(&why) => why,

@@ -1,8 +1,8 @@
 //! Finds the outcome of a transaction that etcd has answered with "space exceeded".
 //!
-//! etcd applies the writes that cross its quota, and then reports the error. From then on it refuses
-//! transactions, so the client cannot ask again. But etcd still reads. The client reads at one
-//! revision, and computes the answer that a second copy would have had there.
+//! etcd applies the writes that cross its quota, and then reports the error. From then on it
+//! refuses transactions, so the client cannot ask again. But etcd still reads. The client reads at
+//! one revision, and computes the answer that a second copy would have had there.
 
 use bisim::store::{
     Answer, Compare, KeyValue, Operation, Property, Range, Relation, Response, Revision, Txn,

@@ -1,9 +1,8 @@
 //! The connection to a cluster of which some members are gone.
 
-use std::net::TcpListener;
 use std::time::Duration;
 
-use crate::server::Server;
+use crate::server::{Server, free_address};
 use bisim::store::{Event, Operation, Put, Request, Revision};
 use bisim_client::{Error, Etcd, Lock, Watch};
 use tokio::time::{sleep, timeout};
@@ -12,7 +11,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 /// An address at which nobody answers.
 fn nobody() -> String {
-    format!("http://{}", TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap())
+    format!("http://{}", free_address())
 }
 
 #[tokio::test]
@@ -28,7 +27,7 @@ async fn a_lock_outlives_the_loss_of_a_member() {
     // The client has talked to the first one, which may be the leader too.
     drop(servers.remove(0));
     let put = Put::new(&"value".into(), "new").into();
-    guard.write(vec![put]).await.unwrap();
+    assert_eq!(guard.write(vec![put]).await, Ok(()), "{:?}", etcd.last_failure());
     guard.release().await.unwrap();
 }
 

@@ -47,7 +47,12 @@ where
 {
     let first = Lock::new(etcd, "lock", TTL).acquire().await.unwrap();
     let (mut all, began) = (JoinSet::from_iter((0..waiters).map(|_| turn())), Instant::now());
-    while server.metric("etcd_debugging_mvcc_watcher_total") <= waiters as f64 {
+    let mut requests = 0.0;
+    let mut is_quiet = || {
+        let now = server.metric("grpc_server_started_total");
+        std::mem::replace(&mut requests, now) == now
+    };
+    while server.metric("etcd_debugging_mvcc_watcher_total") <= waiters as f64 || !is_quiet() {
         assert!(all.try_join_next().is_none() && began.elapsed() < PATIENCE, "all must wait");
         sleep(Duration::from_millis(200)).await;
     }

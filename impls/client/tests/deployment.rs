@@ -1,6 +1,5 @@
 //! Proxies, learners, slow readers, outages and restores.
 
-use std::net::TcpListener;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
@@ -8,7 +7,9 @@ use bisim::store::{Keys, Request, Revision};
 use bisim_client::{Counter, Error, Etcd, Lock, Options, Queue, Status};
 use tokio::time::{sleep, timeout};
 
-use crate::server::{Process, Server, filled, is_installed, read, soon, until, write};
+use crate::server::{
+    Process, Server, filled, free_address, is_installed, read, soon, until, write,
+};
 
 /// Uses a watch, a lock, a lease, a counter and a queue, all under `app/`.
 pub(crate) async fn use_everything(etcd: &Etcd) {
@@ -40,7 +41,7 @@ pub(crate) async fn use_everything(etcd: &Etcd) {
 /// Starts etcd's gRPC proxy, and connects to it.
 pub(crate) async fn proxy(server: &Server, options: Options) -> (Process, Etcd) {
     loop {
-        let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+        let address = free_address();
         let mut command = Command::new("etcd");
         command.args(["grpc-proxy", "start", "--endpoints", &server.endpoint]);
         command.args(["--listen-addr", &address, "--advertise-client-url", &address]);

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use bisim::store::{Bytes, Keys, Operation, Put, Request};
-use bisim_client::{Error, Options, Queue, Status};
+use bisim_client::{Error, Etcd, Options, Queue, Status};
+use tokio::task::JoinSet;
 use tokio::time::timeout;
 
 use crate::server::{Server, filled, read, soon, until, write};
@@ -193,4 +194,42 @@ async fn ended_tasks_are_listed_in_pages_and_removed() {
     assert_eq!(letters(None).await, ["b data b"]);
     assert_eq!(queue.submit("a", "again").await, Ok(Status::Waiting));
     assert!(queue.results(None, 0).await.is_err());
+}
+
+/// Works for ever. It cancels its calls at many points, and fails the first attempt at each task.
+async fn work_impatiently(queue: Queue) {
+    let mut worker = queue.worker();
+    for round in 0_u64.. {
+        let patience = Duration::from_millis(1 << (round % 10));
+        match timeout(patience, worker.next()).await.map(Result::unwrap) {
+            Ok(job) if job.attempt == 1 => drop(job),
+            Ok(job) => drop(timeout(patience, job.complete("ok", effect())).await),
+            Err(_) => {}
+        }
+        if round % 3 == 0 {
+            worker = queue.worker();
+        }
+    }
+}
+
+#[tokio::test]
+#[ignore = "long: .ci/run runs it"]
+async fn long_cancelled_calls_lose_no_task_and_no_attempt() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    let mut workers = JoinSet::new();
+    for _ in 0..3 {
+        let queue = Queue::new(&Etcd::connect([&server.endpoint]).await.unwrap(), "jobs", 600, 2);
+        workers.spawn(work_impatiently(queue.clone()));
+        workers.spawn(work_impatiently(queue));
+    }
+    for (round, burst) in [1, 40, 1, 1, 5, 1, 20, 1].into_iter().enumerate() {
+        let tasks = (0..burst).map(|task| {
+            let queue = Queue::new(&etcd, "jobs", 600, 2);
+            async move { queue.run(&format!("{round}/{task}"), "").await }
+        });
+        let ended = soon(JoinSet::from_iter(tasks).join_all()).await;
+        assert_eq!(ended, vec![Ok(Status::Done("ok".into())); burst]);
+    }
+    assert_eq!(read(&etcd, &Bytes::from("effect")).await[0].version, 70);
+    assert!(workers.try_join_next().is_none());
 }

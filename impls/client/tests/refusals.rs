@@ -6,11 +6,11 @@ use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tonic::Status;
 
-use crate::server::{Server, filled, is_installed, read, soon, write};
+use crate::server::{Server, filled, free_address, is_installed, read, soon, write};
 
 /// Starts a server that answers with these errors in order, and then repeats the last one.
 async fn scripted(errors: Vec<Status>) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let listener = TcpListener::bind(free_address()).await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let last = std::iter::repeat(errors.last().unwrap().clone());
     let mut script = errors.into_iter().chain(last);
@@ -20,7 +20,10 @@ async fn scripted(errors: Vec<Status>) -> String {
             // A request that is dropped would reset its stream.
             let mut requests = Vec::new();
             while let Some(Ok((request, mut respond))) = connection.accept().await {
-                let error = script.next().unwrap();
+                let error = match request.uri().path().contains("KV/") {
+                    true => script.next().unwrap(),
+                    false => denied(),
+                };
                 requests.push((request, respond.send_response(error.into_http(), true)));
             }
         }

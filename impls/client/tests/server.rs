@@ -1,9 +1,11 @@
 //! The etcd servers of one test, with an empty store.
 
+use std::collections::BTreeSet;
 use std::io::Write;
 use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use std::{env, io};
 
@@ -24,6 +26,17 @@ pub(crate) fn is_installed(program: &str, package: &str) -> bool {
         eprintln!("skipped: {why}");
     }
     found
+}
+
+/// A loopback address that is free, and that no other test of this process gets.
+pub(crate) fn free_address() -> String {
+    static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+    loop {
+        let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+        if GIVEN.lock().unwrap().insert(address.port()) {
+            return address.to_string();
+        }
+    }
 }
 
 /// A process that does not outlive its test.
@@ -72,7 +85,13 @@ impl Server {
             // One ends at once if another process has taken one of its ports meanwhile.
             while servers.iter_mut().all(|server| server.process.0.try_wait().unwrap().is_none()) {
                 let endpoints = servers.iter().map(|server| &server.endpoint);
-                if let Ok(etcd) = Etcd::connect_with(endpoints, options.clone()).await {
+                // A majority answers even if one member is about to end.
+                let mut are_up = true;
+                for endpoint in endpoints.clone() {
+                    are_up =
+                        are_up && Etcd::connect_with([endpoint], options.clone()).await.is_ok();
+                }
+                if are_up && let Ok(etcd) = Etcd::connect_with(endpoints, options.clone()).await {
                     return Some((servers, etcd));
                 }
                 assert!(began.elapsed() < START, "etcd does not answer");
@@ -83,12 +102,7 @@ impl Server {
     }
 
     fn spawn(size: usize, flags: &[&str]) -> io::Result<Vec<Self>> {
-        // All ports are taken before the first one is free again, so that they differ.
-        let ports = (0..2 * size).map(|_| TcpListener::bind("127.0.0.1:0"));
-        let ports = ports.collect::<io::Result<Vec<_>>>()?;
-        let addresses = ports.iter().map(|port| format!("http://{}", port.local_addr().unwrap()));
-        let addresses: Vec<_> = addresses.collect();
-        drop(ports);
+        let addresses = Vec::from_iter((0..2 * size).map(|_| format!("http://{}", free_address())));
         let (endpoints, peers) = addresses.split_at(size);
         let cluster: Vec<_> = peers.iter().map(|peer| format!("{}={peer}", name(peer))).collect();
         let members = endpoints.iter().zip(peers);
@@ -130,12 +144,9 @@ impl Server {
 
     /// Adds a learner to a single server.
     pub(crate) async fn learner(&self) -> Self {
-        let ports = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
-        let [endpoint, peer] =
-            ports.each_ref().map(|port| format!("http://{}", port.local_addr().unwrap()));
+        let [endpoint, peer] = [(); 2].map(|()| format!("http://{}", free_address()));
         self.etcdctl(&format!("member add {} --learner --peer-urls={peer}", name(&peer))).await;
         let cluster = [&self.peer, &peer].map(|peer| format!("{}={peer}", name(peer))).join(",");
-        drop(ports);
         Self::member(&endpoint, &peer, &cluster, &["--initial-cluster-state=existing"]).unwrap()
     }
 
