@@ -1,5 +1,7 @@
 //! A client of a lock on etcd: a waiter watches its predecessor, and a holder its own key.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bisim::lock::lease_lock::{Client, Phase, Reply, Request};
@@ -10,7 +12,7 @@ use bisim::store::{
 use tokio::time::{sleep, timeout};
 
 use crate::binding::{Alarm, Binding};
-use crate::etcd::Outcome;
+use crate::etcd::{Found, Outcome};
 use crate::proto::RangeRequest;
 use crate::retry::{Backoff, Call, jitter};
 use crate::watch::RECHECK;
@@ -24,12 +26,17 @@ const SHORT_HOLD: Duration = Duration::from_millis(250);
 pub(super) struct Contender {
     prefix: Bytes,
     key: Bytes,
+    has_entered: Arc<AtomicBool>,
 }
 
 impl Contender {
     pub(super) fn new(name: &str, lease: LeaseId) -> Self {
         let [prefix, key] = [format!("{name}/"), format!("{name}/{:x}", lease.0)];
-        Self { prefix: prefix.as_str().into(), key: key.as_str().into() }
+        Self {
+            prefix: prefix.as_str().into(),
+            key: key.as_str().into(),
+            has_entered: Arc::default(),
+        }
     }
 
     /// The keys of the lock `db/users` lie under `db/`, but do not wait for the lock `db`.
@@ -58,6 +65,27 @@ impl Contender {
         }
     }
 
+    /// Puts the client's key unless it exists, and answers with the oldest contender.
+    async fn enter(&self, etcd: &Etcd, request: &store::Request, oldest: &Range) -> Outcome {
+        if self.has_entered.swap(true, Ordering::Relaxed) {
+            // If the key is the oldest, the transaction would only read. A read needs no log entry.
+            let Found { kvs, count, revision } = etcd.range(oldest.into()).await?;
+            if kvs.first().is_some_and(|kv| kv.key == self.key) {
+                let answers = vec![Answer::Range { kvs, count }];
+                let answer = Answer::Txn { succeeded: false, answers };
+                return Ok(Ok(Response { revision, answer }));
+            }
+        }
+        let mut result = Call::new(request).send(etcd).await?;
+        if let Ok(Response { revision, answer: Answer::Txn { answers, .. } }) = &mut result
+            && let Some(Answer::Range { kvs, .. }) = answers.last_mut()
+            && !kvs.iter().all(|kv| self.is_contender(kv))
+        {
+            *kvs = Vec::from_iter(self.first(etcd, Direction::Ascending, *revision).await?);
+        }
+        Ok(result)
+    }
+
     async fn wait_for_predecessor(&self, etcd: &Etcd) -> Result<(), Error> {
         let Some(Revision(own)) = created(etcd, &self.key).await? else { return Ok(()) };
         match self.first(etcd, Direction::Descending, Revision(own - 1)).await? {
@@ -80,18 +108,13 @@ impl Binding for Contender {
         client.calls().waits_for(id)
     }
 
-    /// Hides the keys that are no contenders from a client that asks whose turn it is.
     async fn call(&self, etcd: &Etcd, request: store::Request) -> Outcome {
-        let mut result = Call::new(&request).send(etcd).await?;
         if let store::Request::Operation(Operation::Txn(txn)) = &request
-            && let [Operation::Range(_)] = txn.failure[..]
-            && let Ok(Response { revision, answer: Answer::Txn { answers, .. } }) = &mut result
-            && let Some(Answer::Range { kvs, .. }) = answers.last_mut()
-            && !kvs.iter().all(|kv| self.is_contender(kv))
+            && let [Operation::Range(oldest)] = &txn.failure[..]
         {
-            *kvs = Vec::from_iter(self.first(etcd, Direction::Ascending, *revision).await?);
+            return self.enter(etcd, &request, oldest).await;
         }
-        Ok(result)
+        Call::new(&request).send(etcd).await
     }
 
     fn look(&self, etcd: &Etcd) -> Option<Alarm<Timer>> {
