@@ -140,8 +140,9 @@ fn collision(first: &Untyped, second: &Untyped) -> Fault {
     let difference = changes(&to_value(first), &to_value(second));
     let difference = difference.first().map(|it| format!(" ({it})")).unwrap_or_default();
     let message = format!(
-        "unequal states have one hash{difference}, so the search has lost states; let `Hash` cover \
-         the whole state, or use `Classes::comparing_states` (`trusting_hash` if this is intended)"
+        "states that look different have one hash{difference}, so the search may have lost states; \
+         let `Hash` cover the whole state, or use `Classes::comparing_states` (`trusting_hash` if \
+         this is intended)"
     );
     Fault::new(FaultKind::Collision, &message)
 }

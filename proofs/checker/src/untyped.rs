@@ -93,7 +93,10 @@ where
     }
 
     fn same(&self, a: &Untyped, b: &Untyped) -> bool {
+        // A hand-written `Debug` may hide a difference that a property sees.
+        let agree = |property| self.holds(property, a) == self.holds(property, b);
         self.identity.same.is_none_or(|same| same(a.get(), b.get()))
+            && (!self.identity.relies_on_debug() || (0..self.properties.len()).all(agree))
     }
 }
 

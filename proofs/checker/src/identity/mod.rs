@@ -73,6 +73,11 @@ impl<S> Identity<S> {
         Self { keying: Keying::Compared(key), same: None }
     }
 
+    /// Returns whether `same` sees only what `Debug` shows.
+    pub(crate) fn relies_on_debug(&self) -> bool {
+        self.same.is_some() && !matches!(self.keying, Keying::Hash)
+    }
+
     /// The function whose result is hashed in place of a state, if there is one. Only the results
     /// of one such function can be compared.
     pub(crate) fn key(&self) -> Option<Arc<Key<S>>>

@@ -44,6 +44,23 @@ fn the_order_of_insertion_makes_no_difference() {
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 2), "{report}");
 }
 
+#[test]
+fn sets_that_debug_hides_are_noticed_by_a_property() {
+    #[derive(Clone, Hash)]
+    struct Hidden(Set, Set);
+
+    impl std::fmt::Debug for Hidden {
+        fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+            f.write_str("hidden")
+        }
+    }
+
+    let initial = Hidden(Set::from_iter([7]), Set::new());
+    let model = Small::new(initial, |sets, _| Some(Hidden(sets.1.clone(), sets.0.clone())));
+    let report = model.always(|_, sets| sets.1.is_empty()).report(&Options::default());
+    assert_eq!(report.verdict, Verdict::Truncated, "{report}");
+}
+
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Forgetful {
     pub(super) hashed: u8,
