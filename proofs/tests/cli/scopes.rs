@@ -118,3 +118,10 @@ fn wrong_arguments_get_one_line() {
         assert!(said.contains(cure), "{args}: {said}");
     }
 }
+
+#[test]
+fn a_mutant_of_a_temporal_property_is_no_survivor_of_walks() {
+    let output = bisim(&folder("temporal-mutant"), "check mutex --walks 200 --mutants");
+    assert_eq!(exit(&output), 0);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("skipped lock/late-sleeper"));
+}

@@ -28,8 +28,13 @@ pub(super) fn run(plans: &[Plan<'_>], prints: bool, interrupt: &AtomicBool) -> (
     for plans in plans.chunk_by(|a, b| a.subject.target.name() == b.subject.target.name()) {
         let target = plans[0].subject.target;
         let mutants = target.bugs.iter().flat_map(|bug| bug.mutants.iter().map(|m| (bug.slug, m)));
+        let properties = target.model.properties();
         for (slug, mutant) in mutants {
             let Some(model) = mutant.system.model() else { continue };
+            if properties.iter().any(|it| it.name == mutant.check && it.fairness.is_some()) {
+                say(&format!("skipped {slug}: walks do not examine {:?}", mutant.check));
+                continue;
+            }
             let kill = kill(plans, (slug, model), mutant.check);
             if interrupt.load(Ordering::Relaxed) {
                 say(&format!("interrupted: {killed} of {} mutants were killed", results.len()));
