@@ -12,8 +12,8 @@ use super::{Small, classes, counter, searches};
 /// The kind of the fault, and the number of steps to it.
 fn fault(report: &CheckReport) -> (FaultKind, usize) {
     assert_eq!(report.verdict, Verdict::Violated, "{report}");
-    let trace = report.properties.last().unwrap().trace.as_ref();
-    (report.fault().unwrap().kind, trace.unwrap().len())
+    let trace = report.properties.last().expect("the fault is listed").trace.as_ref();
+    (report.fault().expect("there is a fault").kind, trace.expect("it has a trace").len())
 }
 
 /// Counts up, and panics in action 1 of state 5.
