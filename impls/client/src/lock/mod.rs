@@ -66,6 +66,9 @@ pub struct Guard {
     user: Mutex<User<Contender>>,
 }
 
+// The driver's task changes the shared state, so a panic of the holder leaves none half changed.
+impl std::panic::UnwindSafe for Guard {}
+
 impl Guard {
     /// The fencing token: every later holder has a greater one.
     pub fn token(&self) -> Token {
