@@ -35,7 +35,7 @@ where
                 self.take_snapshot(out);
             }
         }
-        if !leads && !self.proposed.is_empty() {
+        if !leads && (self.undecided > 0 || !self.proposed.is_empty()) {
             self.refuse_the_rest(out);
         }
     }
