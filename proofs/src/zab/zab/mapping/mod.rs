@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use bisim::consensus::Request;
 use bisim::protocol::NodeId;
-use bisim::zab::{LogIndex, Members, Message, Node, Role, Server, Step};
+use bisim::zab::{LogIndex, Members, Message, Node, Phase, Role, Server, Step};
 use bisim_models::zab::{self as model, Action, Constants, State, Zab};
 use proptest::prop_oneof;
 use proptest::strategy::Strategy;
@@ -162,7 +162,8 @@ impl NodeMapping for ZabNodes {
                          the model it may at any time",
                 applies: |_, state, action| {
                     matches!(*action, Action::GiveUp { i }
-                        if running(state, NodeId(i.into())).is_some_and(Server::is_established))
+                        if running(state, NodeId(i.into()))
+                            .is_some_and(|server| server.phase() != Phase::Discovery))
                 },
             },
             Exception {
