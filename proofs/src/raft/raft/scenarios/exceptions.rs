@@ -58,10 +58,9 @@ impl Implementation {
         if scope.window > 1 || scope.fast_backtracking {
             classes.push(class(
                 "nextIndex follows requests and answers",
-                "the model may set it to any value above matchIndex at any time",
-                |this, state, action| {
-                    matches!(action, Action::SetNextIndex { .. }) && !this.is_busy(state, action)
-                },
+                "no answer under way calls for this value, or the leader takes the step right \
+                 after it receives that answer",
+                Self::sets_next_index_when_due,
             ));
         }
         if scope.snapshots > 0 {

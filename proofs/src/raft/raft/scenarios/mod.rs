@@ -2,6 +2,7 @@
 
 mod compaction;
 mod exceptions;
+mod next_index;
 mod prepared;
 mod property;
 mod scope;
