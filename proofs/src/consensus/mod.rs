@@ -27,6 +27,9 @@ pub(crate) trait Core: Consensus + 'static {
     /// Returns the same of a disk.
     fn stored(disk: &Self::Durable) -> (Term, &Log<Self::Command>);
 
+    /// Returns the last index of the snapshot that a record writes.
+    fn snapshot_in(record: &Self::Record) -> Option<LogIndex>;
+
     /// Returns the index up to which a leader counts a peer's acknowledgment.
     fn acknowledged(&self, peer: NodeId) -> LogIndex;
 

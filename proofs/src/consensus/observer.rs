@@ -103,7 +103,11 @@ impl Outputs {
         let mut writes = scene.unsynced;
         for effect in effects {
             match effect {
-                Effect::Write { .. } => writes += 1,
+                Effect::Write { record, .. } => {
+                    let is_stale = C::snapshot_in(record).is_some_and(|at| at.0 < before.decided);
+                    require(!is_stale, "it installs a snapshot behind what it had decided")?;
+                    writes += 1;
+                }
                 Effect::Ignore(Ignored::Core(why)) => trusts_peer::<C>(why).map_err(|no| no.why)?,
                 _ => {}
             }

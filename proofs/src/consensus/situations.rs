@@ -44,6 +44,13 @@ pub(crate) fn of_replicas<C: Core<Command = LoggedOf<Store>>>() -> Vec<Situation
             matches!(scene.event, Some(Event::Request(Request::Propose(command)))
                 if scene.node.core().leads() && scene.node.knows(command.client, command.sequence))
         }),
+        new("a leader gets the first command of its term", |scene| {
+            let core = scene.node.core();
+            matches!(scene.event, Some(Event::Request(_)))
+                && core.leads()
+                && core.memory().is_some_and(|(_, log)| !core.is_own(log.last_index().0))
+        })
+        .critical(),
         new("a node restarts from a snapshot with expired sessions", |scene| {
             let Some(Event::Recover(disk)) = scene.event else { return false };
             let mut parts = C::stored(disk).1.snapshot().into_iter().flat_map(|of| &of.state);

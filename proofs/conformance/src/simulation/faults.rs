@@ -38,6 +38,8 @@ pub(super) enum Fault {
     FullDisk,
     /// A timer fires early.
     Timeout,
+    /// The busiest node, which is probably a leader, is muted.
+    Depose,
 }
 
 impl<S: Simulated> World<S> {
@@ -89,6 +91,7 @@ impl<S: Simulated> World<S> {
                 self.count("slow disks");
             }
             Fault::Timeout => self.fire_early(node)?,
+            Fault::Depose => self.depose(),
             Fault::FullDisk => {
                 self.hosts[node].disk_free_at = self.now + lasts;
                 self.count("full disks");

@@ -28,6 +28,12 @@ pub(super) struct Swarm {
     holds: u64,
     /// For each situation, the chance that a fault follows it, in thousandths.
     aims: Vec<u64>,
+    /// For each situation, the chance that its node is muted, in thousandths.
+    mutes: Vec<u64>,
+    /// The number of each node's events since a leader was last deposed.
+    events: Vec<u64>,
+    /// The nodes that get only some of their messages, late and in any order; one bit each.
+    laggards: u64,
 }
 
 impl Swarm {
@@ -44,7 +50,7 @@ impl Swarm {
         let slowest = rng.one_of([1, 1, 4, 12]);
         let hastiest = if asynchronous { rng.one_of([1, 2, 4]) } else { 1 };
         let aim = rng.one_of([0, 150, 500]);
-        Self {
+        let mut swarm = Self {
             faults,
             interval,
             duration,
@@ -53,6 +59,30 @@ impl Swarm {
             stormy: rng.permille(300),
             holds: rng.one_of([0, 50, 500]),
             aims: (0..situations).map(|_| rng.one_of([0, aim])).collect(),
+            mutes: vec![0; situations],
+            events: vec![0; nodes as usize],
+            laggards: 0,
+        };
+        if asynchronous && rng.permille(500) {
+            swarm.churn(rng, nodes);
+        }
+        swarm
+    }
+
+    /// Aims at many short reigns whose messages reach few nodes. Other faults become rare, because
+    /// each reign needs a majority.
+    fn churn(&mut self, rng: &mut Rng, nodes: u32) {
+        (self.interval, self.duration, self.stormy) = (200_000, 200_000, false);
+        self.faults.extend(std::iter::repeat_n(Fault::Depose, 30));
+        self.haste.fill(rng.one_of([2, 3]));
+        self.slowness.fill(1);
+        self.holds = rng.one_of([50, 500]);
+        self.aims.fill(rng.one_of([0, 100]));
+        self.mutes.fill_with(|| rng.one_of([0, 300, 700]));
+        for _ in 0..rng.one_of([0, 1, 2, 2]) {
+            let node = rng.below(nodes.into());
+            self.laggards |= 1 << node;
+            self.haste[node as usize] = 1;
         }
     }
 }
@@ -64,6 +94,7 @@ impl<S: Simulated> World<S> {
     /// Notes the situations that an event or a crash is an instance of, and aims faults at them.
     pub(super) fn note(&mut self, node: usize, event: Option<&Event<S::Node>>) {
         let Some(scene) = scene(&self.hosts, node, event) else { return };
+        self.swarm.events[node] += 1;
         for situation in scene.among(&self.situations) {
             self.reached[situation] = true;
             if self.situations[situation].is_critical && self.healed.is_none() {
@@ -75,7 +106,36 @@ impl<S: Simulated> World<S> {
                     let later = self.rng.within(0..=later);
                     self.schedule(later, What::Strikes { node });
                 }
+                if self.rng.permille(self.swarm.mutes[situation]) {
+                    self.mute(node);
+                }
             }
+        }
+    }
+
+    /// Mutes the busiest node.
+    pub(super) fn depose(&mut self) {
+        let busiest = (0..self.hosts.len()).max_by_key(|&node| self.swarm.events[node]);
+        self.swarm.events.fill(0);
+        self.mute(busiest.unwrap_or_default());
+    }
+
+    /// Lets at most one peer hear a node, from the event that it handles until another node is
+    /// muted or a partition ends. Links cannot lose messages, so some of them break instead.
+    fn mute(&mut self, node: usize) {
+        self.count("aimed faults");
+        if S::LINKS {
+            let peers = self.rng.below(1 << self.hosts.len());
+            self.network.cut(1 << node, peers);
+            self.break_cut_links();
+            return self.network.heal();
+        }
+        let peer = self.rng.below(self.hosts.len() as u64);
+        let hears = self.rng.one_of([0, 1 << peer]);
+        self.network.heal();
+        self.network.cut(1 << node, !hears);
+        if self.rng.permille(500) {
+            self.network.cut(!hears, 1 << node);
         }
     }
 
@@ -105,10 +165,31 @@ impl<S: Simulated> World<S> {
         to: NodeId,
         message: &<S::Node as Protocol>::Message,
     ) {
-        if self.rng.permille(self.swarm.holds) {
+        let keeps = match self.swarm.laggards >> to.0 & 1 == 1 && self.healed.is_none() {
+            true => self.lag(from, to, message),
+            false => self.rng.permille(self.swarm.holds),
+        };
+        if keeps {
             let slot = self.rng.below(Self::HELD);
             self.hosts[to.0 as usize].held.insert(slot, (from, message.clone()));
         }
+    }
+
+    /// Loses or delays a message to a laggard. Returns whether to hold it back instead: a message
+    /// that would cause a critical situation may wait for the next one, so that the two meet.
+    fn lag(&mut self, from: NodeId, to: NodeId, message: &<S::Node as Protocol>::Message) -> bool {
+        self.network.cut(1 << from.0, 1 << to.0);
+        let (to, message) = (to.0 as usize, message.clone());
+        if self.rng.permille(250) {
+            self.count("messages held back");
+            let later = self.rng.one_of([5_000, 600_000]);
+            let later = self.rng.below(later);
+            self.schedule(later, What::Arrives { from, to, message });
+            return false;
+        }
+        scene(&self.hosts, to, Some(&Event::Message { from, message })).is_some_and(|scene| {
+            self.situations.iter().any(|of| of.is_critical && (of.holds)(&scene))
+        })
     }
 
     /// Delivers about half of the messages that were held back for a node.

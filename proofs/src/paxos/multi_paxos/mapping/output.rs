@@ -59,6 +59,10 @@ impl<C: Opaque + 'static> Core for Node<C> {
         (disk.hard, &disk.log)
     }
 
+    fn snapshot_in(record: &Self::Record) -> Option<LogIndex> {
+        Some(record.compaction.as_ref()?.snapshot.last_included_index)
+    }
+
     fn acknowledged(&self, peer: NodeId) -> LogIndex {
         self.server().map_or(LogIndex(0), |server| server.peers()[peer.0 as usize].accepted())
     }

@@ -89,6 +89,19 @@ pub(super) fn snapshots<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situatio
                 of.ballot > server.log().last_term() && of.after < server.log().discarded()
             })
         }),
+        new("a leader sends a snapshot to an acceptor that has not voted", |scene| {
+            matches!(arrival(scene), Some((server, Message::Behind(ballot, decided)))
+                if (server.role(), server.promised()) == (Role::Leader, *ballot)
+                    && *decided < server.log().discarded())
+        })
+        .critical(),
+        new("an acceptor's first proposals of a ballot carry a stale snapshot", |scene| {
+            accept(scene).is_some_and(|(server, of)| {
+                of.ballot > server.log().last_term()
+                    && of.snapshot.is_some()
+                    && of.after < server.decided()
+            })
+        }),
         new("a late snapshot is behind the acceptor's decisions", |scene| {
             accept(scene)
                 .is_some_and(|(server, of)| of.snapshot.is_some() && of.after < server.decided())
