@@ -9,15 +9,17 @@
 mod admission;
 mod apply;
 mod inner;
+pub(crate) mod proposals;
 
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
 
 use crate::consensus::{Consensus, Request};
 use crate::protocol::{Event, NodeId, Out, Protocol};
-use crate::session::{ClientId, Limits, SequenceNumber, Sessions};
+use crate::session::{ClientId, Limits, SequenceNumber};
 use crate::state_machine::{Applied, Command, LoggedOf, Replicated, Snapshot, StateMachine};
 use inner::Inner;
+use proposals::Proposals;
 
 /// A node of a consensus algorithm `C` with a copy of the state machine `M`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -40,7 +42,7 @@ pub struct Replica<C, M: StateMachine> {
     snapshot_every: u64,
     kept: u64,
     /// The last commands of each client that this node has proposed since it leads.
-    proposed: Sessions<()>,
+    proposed: Proposals,
     /// The size of the commands that it has proposed and that are not decided yet, in bytes.
     undecided: usize,
     /// With so much undecided, the node takes no further command.
@@ -85,7 +87,8 @@ pub enum Reply<O> {
         client: ClientId,
         /// Which of its commands.
         sequence: SequenceNumber,
-        /// The new id must be greater than this one.
+        /// The greatest id in use. The new id must be greater, and no other client may take it:
+        /// where several clients can expire, each adds a large random number.
         last: ClientId,
     },
 }
@@ -110,7 +113,7 @@ impl<C, M: Snapshot> Replica<C, M> {
             next_snapshot: Self::SNAPSHOT_EVERY,
             snapshot_every: Self::SNAPSHOT_EVERY,
             kept: Self::SNAPSHOT_EVERY,
-            proposed: Sessions::new(Self::of_proposals(Limits::default())),
+            proposed: Proposals::new(Limits::default()),
             undecided: 0,
             most_undecided: Self::MOST_UNDECIDED,
         }
@@ -138,13 +141,8 @@ impl<C, M: Snapshot> Replica<C, M> {
     #[must_use]
     pub fn with_sessions(mut self, limits: Limits) -> Self {
         self.replicated = Replicated::new(limits);
-        self.proposed = Sessions::new(Self::of_proposals(limits));
+        self.proposed = Proposals::new(limits);
         self
-    }
-
-    /// Proposals are forgotten when a snapshot is taken, not when many clients come.
-    fn of_proposals(limits: Limits) -> Limits {
-        Limits { clients: usize::MAX, ..limits }
     }
 
     /// The default of [`with_most_undecided`](Self::with_most_undecided): 64 MiB.
@@ -176,7 +174,8 @@ impl<C, M: Snapshot> Replica<C, M> {
     /// Returns whether a command was carried out, or proposed here and is not decided yet. The
     /// replica does not propose it again.
     pub fn knows(&self, client: ClientId, sequence: SequenceNumber) -> bool {
-        self.replicated.sessions().knows(client, sequence) || self.proposed.knows(client, sequence)
+        self.replicated.sessions().knows(client, sequence)
+            || self.proposed.knows((client, sequence))
     }
 }
 
@@ -207,7 +206,7 @@ where
             Event::Recover(durable) => {
                 self.replicated = Replicated::new(self.replicated.sessions().limits());
                 (self.last_applied, self.next_snapshot) = (0, self.snapshot_every);
-                self.proposed = Sessions::new(self.proposed.limits());
+                self.proposed = Proposals::new(self.replicated.sessions().limits());
                 self.undecided = 0;
                 Event::Recover(durable)
             }

@@ -180,6 +180,11 @@ impl<O> Sessions<O> {
         self.expired
     }
 
+    /// The greatest client that has or had a session.
+    pub(crate) fn greatest(&self) -> Option<ClientId> {
+        self.last.last().max(self.expired)
+    }
+
     /// Takes note that the sessions up to this client were forgotten.
     pub(crate) fn expire(&mut self, client: ClientId) {
         self.expired = self.expired.max(Some(client));

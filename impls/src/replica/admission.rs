@@ -3,21 +3,11 @@
 use alloc::vec::Vec;
 
 use super::inner::Inner;
-use super::{Ignored, Replica, Reply};
+use super::proposals::{Admission, Intake};
+use super::{Ignored, Replica};
 use crate::consensus::{Consensus, Request, Size as _};
 use crate::protocol::{Event, Out};
-use crate::session::{ClientId, Seen, SequenceNumber};
-use crate::state_machine::{Applied, Command, Logged, LoggedOf, Snapshot};
-
-/// The treatment of a client's command.
-enum Admission<O> {
-    /// It is to be proposed.
-    New,
-    /// It was proposed, and its answer will come.
-    UnderWay,
-    /// This is its answer.
-    Answered(Reply<O>),
-}
+use crate::state_machine::{Command, Logged, LoggedOf, Snapshot};
 
 impl<C, M> Replica<C, M>
 where
@@ -37,7 +27,7 @@ where
                 self.undecided += command.size();
                 true
             }
-            Admission::UnderWay => false,
+            Admission::InFlight => false,
             Admission::Answered(reply) => {
                 out.reply(out.latest_write(), reply);
                 answered = true;
@@ -65,37 +55,11 @@ where
 
     /// Judges a command.
     fn admit(&mut self, command: &Command<M::Command>) -> Admission<M::Output> {
-        let Command { client, sequence, .. } = *command;
-        let has_room = self.undecided < self.most_undecided;
-        // A node that does not lead has proposed nothing.
-        if has_room && self.proposed.advance(client, sequence, ()) {
-            return Admission::New;
-        }
-        let sessions = self.replicated.sessions();
-        let seen = (sessions.seen(client, sequence), self.proposed.seen(client, sequence));
-        Admission::Answered(match seen {
-            (Seen::Answered(output), _) => {
-                Reply::Applied(Applied { client, sequence, output: output.clone() })
-            }
-            (Seen::Old, _) => Reply::Superseded { client, sequence },
-            (Seen::Expired, _) => self.expired(client, sequence),
-            _ if !self.core.leads() => self.refusal(client, sequence),
-            (_, Seen::Answered(())) => return Admission::UnderWay,
-            (_, Seen::Old) => Reply::Superseded { client, sequence },
-            _ if !has_room => Reply::Busy { client, sequence },
-            _ => {
-                self.proposed.once(client, sequence, || ());
-                return Admission::New;
-            }
-        })
-    }
-
-    pub(super) fn refusal(&self, client: ClientId, sequence: SequenceNumber) -> Reply<M::Output> {
-        Reply::NotLeader { client, sequence, leader: self.core.leader() }
-    }
-
-    pub(super) fn expired(&self, client: ClientId, sequence: SequenceNumber) -> Reply<M::Output> {
-        let last = self.replicated.sessions().expired().unwrap_or(client);
-        Reply::Expired { client, sequence, last }
+        let intake = match self.core.leads() {
+            true if self.undecided < self.most_undecided => Intake::Open,
+            true => Intake::Busy,
+            false => Intake::Redirect(self.core.leader()),
+        };
+        self.proposed.admit((command.client, command.sequence), self.replicated.sessions(), intake)
     }
 }

@@ -1,11 +1,10 @@
 //! The decided commands: each replica carries them out in order, and takes snapshots.
 
 use super::inner::Inner;
-use super::{Replica, Reply};
+use super::{Replica, proposals};
 use crate::consensus::{Consensus, Size as _};
 use crate::protocol::Out;
-use crate::session::{Seen, Sessions};
-use crate::state_machine::{Applied, Command, Logged, LoggedOf, Replicated, Snapshot};
+use crate::state_machine::{Logged, LoggedOf, Replicated, Snapshot};
 
 impl<C, M> Replica<C, M>
 where
@@ -44,50 +43,32 @@ where
     /// led.
     fn refuse_the_rest<O: Out<Self>>(&mut self, out: &mut O) {
         self.undecided = 0;
-        let none = Sessions::new(self.proposed.limits());
-        let proposed = core::mem::replace(&mut self.proposed, none);
-        for (client, sequence, ()) in proposed.iter() {
-            let reply = match self.replicated.sessions().seen(client, sequence) {
-                Seen::New | Seen::NewClient => self.refusal(client, sequence),
-                Seen::Expired => self.expired(client, sequence),
-                Seen::Answered(_) | Seen::Old => continue,
-            };
-            out.reply(out.latest_write(), reply);
-        }
+        let reply = |reply| out.reply(out.latest_write(), reply);
+        self.proposed.refuse(self.replicated.sessions(), self.core.leader(), reply);
     }
 
     /// Carries out the command at the last applied place, if there is one. Its client has asked
     /// this node if the node leads, or has led until this event.
     fn carry_out_next<O: Out<Self>>(&mut self, leads: bool, out: &mut O) {
         let Some(Logged::Command(command)) = self.core.command(self.last_applied) else { return };
-        let Command { client, sequence, .. } = *command;
+        let name = (command.client, command.sequence);
         let is_own = leads && self.core.is_own(self.last_applied);
         if is_own {
             self.undecided = self.undecided.saturating_sub(command.size());
         }
         let output = self.replicated.apply(command);
         // The client may have repeated here a command that an earlier leader had proposed.
-        if !is_own && self.proposed.seen(client, sequence) != Seen::Answered(&()) {
+        if !is_own && !self.proposed.contains(name) {
             return;
         }
-        if let Some(output) = output {
-            let applied = Applied { client, sequence, output: output.clone() };
-            out.reply(out.latest_write(), Reply::Applied(applied));
-        } else if self.replicated.sessions().seen(client, sequence) == Seen::Expired {
-            out.reply(out.latest_write(), self.expired(client, sequence));
+        if let Some(reply) = proposals::answer(name, output.cloned(), self.replicated.sessions()) {
+            out.reply(out.latest_write(), reply);
         }
     }
 
     fn take_snapshot<O: Out<Self>>(&mut self, out: &mut O) {
         // What was carried out needs no refusal any more.
-        let sessions = self.replicated.sessions();
-        let mut rest = Sessions::new(self.proposed.limits());
-        for (client, sequence, ()) in self.proposed.iter() {
-            if !sessions.knows(client, sequence) {
-                rest.once(client, sequence, || ());
-            }
-        }
-        self.proposed = rest;
+        self.proposed.prune(self.replicated.sessions());
         let state = self.replicated.snapshot();
         let interval = self.interval(state.len());
         let kept = self.kept.saturating_mul(interval) / self.snapshot_every;

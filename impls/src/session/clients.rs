@@ -46,6 +46,10 @@ impl<V> Clients<V> {
         self.order.first().copied()
     }
 
+    pub(super) fn last(&self) -> Option<ClientId> {
+        self.order.last().copied()
+    }
+
     pub(super) fn remove(&mut self, client: ClientId) {
         self.order.remove(&client);
         self.values.remove(&client);
