@@ -7,6 +7,7 @@ mod durable;
 mod entries;
 mod ids;
 mod log;
+mod managed;
 mod members;
 pub mod quorum;
 mod snapshot;
@@ -15,6 +16,7 @@ pub use durable::{Durable, Record};
 pub use entries::Entries;
 pub use ids::{LogIndex, Term};
 pub use log::{Comparison, Entry, Log};
+pub use managed::{Managed, Timeout};
 pub use members::Members;
 pub use snapshot::{Compaction, Snapshot, Suffix};
 

@@ -3,6 +3,7 @@
 mod config;
 mod core;
 mod durable;
+mod managed;
 mod message;
 mod node;
 mod server;

@@ -39,7 +39,7 @@ impl<C> Node<C> {
         &self.config
     }
 
-    fn turn<'t, O>(&'t mut self, out: &'t mut O) -> Option<Turn<'t, C, O>> {
+    pub(super) fn turn<'t, O>(&'t mut self, out: &'t mut O) -> Option<Turn<'t, C, O>> {
         Some(Turn { me: self.me, config: &self.config, server: self.server.as_mut()?, out })
     }
 

@@ -1,6 +1,7 @@
 #![doc = include_str!("README.md")]
 
 mod core;
+mod managed;
 mod message;
 mod node;
 mod server;

@@ -15,6 +15,7 @@
 //! and one number acknowledges all of them.
 
 mod accept;
+mod managed;
 mod message;
 mod node;
 mod prepare;

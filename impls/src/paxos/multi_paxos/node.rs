@@ -19,7 +19,7 @@ use crate::protocol::{Event, NodeId, Out, Protocol, WriteId};
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 pub struct Node<C> {
     me: NodeId,
-    members: Arc<Members>,
+    pub(super) members: Arc<Members>,
     server: Option<Server<C>>,
 }
 
@@ -49,7 +49,7 @@ impl<C> Node<C> {
         self.server.as_ref()
     }
 
-    fn turn<'t, O>(&'t mut self, out: &'t mut O) -> Option<Turn<'t, C, O>> {
+    pub(super) fn turn<'t, O>(&'t mut self, out: &'t mut O) -> Option<Turn<'t, C, O>> {
         Some(Turn { me: self.me, members: &self.members, server: self.server.as_mut()?, out })
     }
 }

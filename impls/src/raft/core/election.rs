@@ -22,7 +22,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// "On conversion to candidate, start election: increment currentTerm, vote for self, reset
     /// election timer, send RequestVote RPCs to all other servers".
-    fn start_election(&mut self, term: Term) {
+    pub(in crate::raft) fn start_election(&mut self, term: Term) {
         let me = self.me;
         self.become_follower(None);
         self.server.role = Role::Candidate;

@@ -267,7 +267,13 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             self.server.peers.iter_mut().for_each(|peer| peer.active = false);
             return self.out.arm(Timer::Lease);
         }
+        self.step_down();
+    }
+
+    /// The leader becomes a follower in its own term.
+    pub(in crate::raft) fn step_down(&mut self) {
+        let server = self.me;
         self.become_follower(None);
-        self.record(|| Step::StepDown { server: me });
+        self.record(|| Step::StepDown { server });
     }
 }

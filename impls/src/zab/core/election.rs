@@ -87,7 +87,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     }
 
     /// A leader gives up, and leaves its followers.
-    pub(super) fn give_up(&mut self) {
+    pub(in crate::zab) fn give_up(&mut self) {
         self.record(|| Step::GiveUp);
         self.leave_followers();
     }
