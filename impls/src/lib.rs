@@ -51,6 +51,8 @@ pub mod rpc;
 #[cfg(feature = "std")]
 #[expect(unsafe_code, reason = "shared memory; each block says why it is sound")]
 pub mod scheduler;
+#[cfg(all(feature = "service", not(any(model_loom, model_shuttle))))]
+pub mod service;
 #[cfg(not(any(model_loom, model_shuttle)))]
 pub mod session;
 #[cfg(not(any(model_loom, model_shuttle)))]

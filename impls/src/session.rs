@@ -167,6 +167,14 @@ impl<O> Sessions<O> {
         self.expired = self.expired.max(Some(gone));
     }
 
+    /// Forgets the sessions of all clients up to this one.
+    #[cfg(feature = "service")]
+    pub(crate) fn forget_up_to(&mut self, client: ClientId) {
+        while self.last.first().is_some_and(|least| least <= client) {
+            self.make_room(client);
+        }
+    }
+
     /// The answers, each with its client and command. Those of a client are in order.
     pub fn iter(&self) -> impl Iterator<Item = (ClientId, SequenceNumber, &O)> {
         let earlier =

@@ -1,0 +1,322 @@
+//! A member of a service: its state, and the one entry point.
+
+mod apply;
+mod calls;
+mod checkpoints;
+mod core_io;
+mod donor;
+mod fetch;
+mod leadership;
+mod outbox;
+mod reads;
+mod reconfiguration;
+mod recovery;
+mod status;
+
+use alloc::collections::BTreeMap;
+use alloc::sync::Arc;
+use core::fmt;
+use core::hash::{Hash, Hasher};
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::history::History;
+use super::machine::BySnapshot;
+use super::peer::Peer;
+use super::state::State;
+use super::{
+    Body, Configuration, Core, Fault, Ignored, Journal, Machine, Membership, Message, Record,
+    Reply, Request, Role, Settings, Step, Timer,
+};
+use crate::protocol::{Event, NodeId, Out, Protocol};
+use crate::session::Sessions;
+
+/// A member of a replicated service, with the consensus algorithm `C` and the state machine `M`.
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(transparent, bound(serialize = "C: Serialize", deserialize = "C: Deserialize<'de>"))]
+pub struct Member<C, M: Machine>(Server<C, M>);
+
+/// The inside of a [`Member`]. `Fields` derives traits that it must not ask of `M`.
+type Server<C, M> = Fields<C, BySnapshot<M>>;
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Fields<C, S> {
+    me: NodeId,
+    settings: Settings,
+    founders: Option<Arc<Membership>>,
+    fault: Option<Fault>,
+    state: State<S>,
+    history: History,
+    /// The last configuration that the member has begun.
+    started: u64,
+    /// The core of the present configuration, if the member votes in it.
+    core: Option<C>,
+    peers: BTreeMap<NodeId, Peer>,
+    outbox: outbox::Outbox,
+    calls: calls::Calls,
+    reads: reads::Reads,
+    checkpoints: checkpoints::Checkpoints<S>,
+    fetch: fetch::Fetch,
+    election: leadership::Election,
+    transfer: Option<leadership::Transfer>,
+    change: Option<reconfiguration::Change>,
+    /// The configuration that has invited this member, while it joins.
+    hosts: Option<Arc<Configuration>>,
+}
+
+impl<C: Core, M: Machine> Member<C, M> {
+    /// Creates a founder of a cluster. All founders must be given the same `founders` and session
+    /// limits. Once the journal holds the first entry, the member goes by that.
+    pub fn founding(me: NodeId, founders: Membership, settings: Settings) -> Self {
+        Self(Server::new(me, Some(Arc::new(founders)), settings))
+    }
+
+    /// Creates a member that is no founder. With an empty journal, it waits until a
+    /// [`Request::Reconfigure`] names it, and its id must be one that the cluster has never had.
+    pub fn joining(me: NodeId, settings: Settings) -> Self {
+        Self(Server::new(me, None, settings))
+    }
+
+    /// Returns the member's id.
+    pub fn id(&self) -> NodeId {
+        self.0.me
+    }
+
+    /// Returns the reason why the member has stopped, if it has.
+    pub fn fault(&self) -> Option<Fault> {
+        self.0.fault
+    }
+
+    /// Returns the member's role.
+    pub fn role(&self) -> Role {
+        self.0.role()
+    }
+
+    /// Returns the member that leads or is about to, as far as this one knows.
+    pub fn leader(&self) -> Option<NodeId> {
+        self.0.leader()
+    }
+
+    /// Returns the configuration after the last applied entry.
+    pub fn configuration(&self) -> &Configuration {
+        &self.0.state.configuration
+    }
+
+    /// Returns the index of the stop entry that began the configuration. The core's index `i` is
+    /// the service's `base + i`.
+    pub fn base(&self) -> u64 {
+        self.0.state.base
+    }
+
+    /// Returns the index of the last applied entry.
+    pub fn applied(&self) -> u64 {
+        self.0.state.index
+    }
+
+    /// Returns the core of the configuration, if the member votes in it.
+    pub fn core(&self) -> Option<&C> {
+        self.0.core.as_ref()
+    }
+
+    /// Returns the state machine. It may be stale; [`Request::Read`] never is.
+    pub fn machine(&self) -> &M {
+        &self.0.state.machine.0
+    }
+
+    /// Returns the answers that clients may lack.
+    pub fn sessions(&self) -> &Sessions<Bytes> {
+        &self.0.state.sessions
+    }
+
+    /// Returns the nodes that the member writes to unasked, with their addresses. It also answers
+    /// any node that writes to it.
+    pub fn contacts(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        self.0.contacts().chain(self.0.guests())
+    }
+
+    /// Returns whether a leader would answer "busy" to commands of this total size, with
+    /// [`Entry::OVERHEAD`](super::Entry::OVERHEAD) for each. A driver may hold them back instead.
+    pub fn is_busy(&self, bytes: usize) -> bool {
+        self.0.is_busy(bytes)
+    }
+
+    /// Returns the size of the entries, snapshots and answers in memory, without the machine. Bytes
+    /// that several of them share count for each. It visits them all.
+    pub fn held_bytes(&self) -> u64 {
+        self.0.held_bytes()
+    }
+}
+
+impl<C: Core, M: Machine> Protocol for Member<C, M> {
+    type Durable = Journal<C::Hard>;
+    type Record = Record<C::Hard>;
+    type Message = Message<C::Message>;
+    type Request = Request;
+    type Reply = Reply;
+    type Timer = Timer;
+    type Step = Step<C::Step>;
+    type Ignored = Ignored<C::Ignored>;
+
+    fn apply(journal: &mut Self::Durable, record: &Self::Record) {
+        journal.push(record.clone());
+    }
+
+    fn handle<O: Out<Self>>(&mut self, event: Event<Self>, out: &mut O) {
+        let server = &mut self.0;
+        match event {
+            Event::Recover(journal) => server.recover(&journal, out),
+            _ if !server.is_running() => out.ignore(Ignored::NotRunning),
+            Event::Message { from, message } => server.receive(from, message, out),
+            Event::Request(request) => server.request(request, out),
+            Event::Durable(record) => server.durable(&record, out),
+            Event::Fired(Timer::Tick) => server.tick(out),
+            Event::Fired(Timer::Core(timeout)) => server.timeout(timeout, out),
+            Event::Disconnected(peer) => server.give_core(Event::Disconnected(peer), out),
+        }
+        if server.is_running() {
+            server.advance(out);
+        }
+    }
+}
+
+impl<C: Core, M: Machine> Server<C, M> {
+    fn new(me: NodeId, founders: Option<Arc<Membership>>, settings: Settings) -> Self {
+        Self {
+            me,
+            settings,
+            founders,
+            fault: None,
+            state: State::new(),
+            history: History::default(),
+            started: 0,
+            core: None,
+            peers: BTreeMap::new(),
+            outbox: outbox::Outbox::default(),
+            calls: calls::Calls::new(settings.sessions),
+            reads: reads::Reads::default(),
+            checkpoints: checkpoints::Checkpoints::default(),
+            fetch: fetch::Fetch::default(),
+            election: leadership::Election::default(),
+            transfer: None,
+            change: None,
+            hosts: None,
+        }
+    }
+
+    fn is_running(&self) -> bool {
+        self.outbox.incarnation != 0 && self.fault.is_none()
+    }
+
+    fn halt(&mut self, fault: Fault) {
+        (self.fault, self.core) = (Some(fault), None);
+    }
+
+    fn number(&self) -> u64 {
+        self.state.configuration.number
+    }
+
+    fn members(&self) -> &Membership {
+        &self.state.configuration.members
+    }
+
+    fn role(&self) -> Role {
+        match &self.core {
+            Some(core) if core.leads() => Role::Leader,
+            Some(_) => Role::Follower,
+            None if self.members().contains(self.me) => Role::Learner,
+            None if self.state.configuration.removed.contains(&self.me) => Role::Removed,
+            None => Role::Joining,
+        }
+    }
+
+    fn request(&mut self, request: Request, out: &mut impl Out<Member<C, M>>) {
+        match request {
+            Request::Call(call) => self.call(call, out),
+            Request::CallAll(calls) => self.call_all(calls, out),
+            Request::Read(id, query) => self.read(id, query, out),
+            Request::Reconfigure { id, from, members } => self.reconfigure(id, from, members, out),
+            Request::Transfer(id, successor) => self.begin_transfer(id, successor, out),
+        }
+    }
+
+    fn receive(
+        &mut self,
+        from: NodeId,
+        message: Message<C::Message>,
+        out: &mut impl Out<Member<C, M>>,
+    ) {
+        let Message { incarnation, index, body } = message;
+        let is_new = self.hear(from, incarnation, index, out);
+        match body {
+            Body::Core(number, _)
+            | Body::Part(number, _)
+            | Body::PreVote(number)
+            | Body::PreVoteGranted(number)
+            | Body::TimeoutNow(number, _)
+            | Body::Confirm(number, ..)
+                if number != self.number() || self.core.is_none() =>
+            {
+                out.ignore(Ignored::Stale);
+            }
+            Body::Core(_, message) => self.deliver(from, message, out),
+            Body::Part(_, part) => self.deliver_part(from, *part, out),
+            Body::Status(status) => self.note_status(from, status, is_new, out),
+            Body::Invite(hosts) => self.accept_invitation(hosts, out),
+            Body::Fetch(ticket, resume) => self.serve(from, ticket, index, resume, out),
+            Body::Entries(ticket, after, all) => self.take_entries(from, ticket, after, all, out),
+            Body::Chunk(ticket, manifest, chunk) => self.take_chunk(ticket, manifest, chunk, out),
+            Body::PreVote(_) => self.answer_pre_vote(from, out),
+            Body::PreVoteGranted(_) => self.count_pre_vote(from, out),
+            Body::TimeoutNow(_, term) => self.timeout_now(term, out),
+            Body::AskIndex(ticket) => self.reads.note_question(from, ticket),
+            Body::ReadIndex(ticket, index) => self.take_read_index(ticket, index),
+            Body::Confirm(_, term, round) => self.confirm(from, term, round, out),
+            Body::Confirmed(round) => self.reads.count(from, round),
+        }
+    }
+
+    fn tick(&mut self, out: &mut impl Out<Member<C, M>>) {
+        out.arm(Timer::Tick);
+        self.tick_peers(out);
+        self.compact_core(out);
+        self.trim_history();
+        self.broadcast_status(out);
+        self.tick_fetch();
+        self.tick_leadership(out);
+        self.tick_change(out);
+        self.tick_reads(out);
+    }
+
+    /// Takes every step that the last event has enabled.
+    fn advance(&mut self, out: &mut impl Out<Member<C, M>>) {
+        self.apply_decided(out);
+        self.advance_checkpoint(out);
+        self.start_configuration(out);
+        self.advance_leadership(out);
+        self.advance_calls(out);
+        self.advance_change(out);
+        self.advance_reads(out);
+        self.advance_fetch(out);
+    }
+}
+
+impl<C: PartialEq, M: Machine> PartialEq for Member<C, M> {
+    fn eq(&self, other: &Self) -> bool {
+        self.0 == other.0
+    }
+}
+
+impl<C: Eq, M: Machine> Eq for Member<C, M> {}
+
+impl<C: Hash, M: Machine> Hash for Member<C, M> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.hash(state);
+    }
+}
+
+impl<C: fmt::Debug, M: Machine> fmt::Debug for Member<C, M> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Member").field(&self.0).finish()
+    }
+}

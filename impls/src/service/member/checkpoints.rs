@@ -1,0 +1,146 @@
+//! Snapshots on the disk. A member writes one chunk at a time, so a commit waits for one at most.
+
+use alloc::boxed::Box;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Member, Server};
+use crate::protocol::Out;
+use crate::service::entry::total_size;
+use crate::service::history::History;
+use crate::service::machine::BySnapshot;
+use crate::service::snapshot::Snapshot;
+use crate::service::state::State;
+use crate::service::{Change, Checkpoint, Core, Machine, Step};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Checkpoints<S> {
+    /// The latest snapshot. The history holds all entries after it.
+    latest: Option<Arc<Snapshot>>,
+    /// Its size.
+    bytes: u64,
+    writer: Option<Writer<S>>,
+}
+
+/// A snapshot on its way to the disk.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Writer<S> {
+    snapshot: Arc<Snapshot>,
+    /// The state in it, if it came from another member.
+    fetched: Option<Box<State<S>>>,
+    /// The serial of its checkpoint, once that is written.
+    checkpoint: Option<u64>,
+    next_chunk: u64,
+    /// The serial of its last record.
+    written: u64,
+}
+
+impl<S> Checkpoints<S> {
+    pub(super) fn latest(&self) -> Option<&Arc<Snapshot>> {
+        self.latest.as_ref()
+    }
+
+    pub(super) fn index(&self) -> u64 {
+        self.latest.as_deref().map_or(0, Snapshot::index)
+    }
+
+    pub(super) fn is_installing(&self) -> bool {
+        self.writer.as_ref().is_some_and(|writer| writer.fetched.is_some())
+    }
+
+    /// Begins to write a snapshot, in place of any other.
+    pub(super) fn write(&mut self, snapshot: Arc<Snapshot>, fetched: Option<State<S>>) {
+        let fetched = fetched.map(Box::new);
+        self.writer =
+            Some(Writer { snapshot, fetched, checkpoint: None, next_chunk: 0, written: 0 });
+    }
+
+    fn keep(&mut self, snapshot: Arc<Snapshot>) {
+        (self.bytes, self.latest) = (snapshot.size(), Some(snapshot));
+    }
+}
+
+impl<C: Core, M: Machine> Server<C, M> {
+    /// Returns the size of the entries between two snapshots. It grows with the state, so that
+    /// snapshots take a bounded share of the disk's time.
+    pub(super) fn snapshot_interval(&self) -> u64 {
+        self.checkpoints.bytes.max(self.settings.snapshot_bytes as u64)
+    }
+
+    /// Takes a snapshot if it is due. Members whose disks keep up take theirs at the same indices.
+    #[inline]
+    pub(super) fn snapshot_if_due(&mut self) {
+        let logged = self.history.bytes_after(self.checkpoints.index());
+        if logged >= self.snapshot_interval() && self.checkpoints.writer.is_none() {
+            self.take_snapshot();
+        }
+    }
+
+    fn take_snapshot(&mut self) {
+        self.checkpoints.latest = None;
+        let snapshot = Arc::new(self.state.snapshot(self.settings.message_bytes));
+        self.checkpoints.keep(Arc::clone(&snapshot));
+        self.checkpoints.write(snapshot, None);
+        self.calls.proposals.prune(&self.state.sessions);
+        self.trim_history();
+    }
+
+    /// Writes the next record of a snapshot, if the last one is durable.
+    #[inline]
+    pub(super) fn advance_checkpoint(&mut self, out: &mut impl Out<Member<C, M>>) {
+        let durable = self.outbox.durable;
+        let Some(mut writer) = self.checkpoints.writer.take_if(|it| it.written <= durable) else {
+            return;
+        };
+        let checkpoint =
+            *writer.checkpoint.get_or_insert_with(|| self.checkpoint(&writer.snapshot, out));
+        if let Some(chunk) = writer.snapshot.chunk(writer.next_chunk) {
+            writer.written = self.write_behind(Change::Chunk(chunk.clone()), out);
+            writer.next_chunk += 1;
+            self.checkpoints.writer = Some(writer);
+            return;
+        }
+        // A fetched state counts only from the seal on: recovery ignores an unsealed checkpoint.
+        if let Some(state) = writer.fetched.filter(|state| state.index > self.state.index) {
+            self.refuse_calls(out);
+            out.step(None, || Step::Install(state.index));
+            self.install(*state, writer.snapshot);
+        }
+        self.write_behind(Change::Seal(checkpoint), out);
+    }
+
+    fn checkpoint(&mut self, snapshot: &Snapshot, out: &mut impl Out<Member<C, M>>) -> u64 {
+        self.compact_core(out);
+        let checkpoint = Checkpoint {
+            manifest: Arc::clone(&snapshot.manifest),
+            entries: self.history.batch_after(snapshot.index(), usize::MAX),
+            configuration: self.number(),
+            core: self.core.as_ref().map(C::durable).unwrap_or_default(),
+        };
+        self.write_behind(Change::Checkpoint(Arc::new(checkpoint)), out)
+    }
+
+    /// Replaces the state by the later one of a snapshot. The core keeps its promises and votes.
+    pub(super) fn install(&mut self, state: State<BySnapshot<M>>, snapshot: Arc<Snapshot>) {
+        self.history = History::after(state.index);
+        self.checkpoints.keep(snapshot);
+        self.state = state;
+    }
+
+    pub(super) fn held_bytes(&self) -> u64 {
+        let Checkpoints { latest, writer, .. } = &self.checkpoints;
+        let pinned = self.peers.values().filter_map(|peer| peer.pinned.as_ref());
+        let mut snapshots: Vec<_> =
+            pinned.chain(latest).chain(writer.as_ref().map(|it| &it.snapshot)).collect();
+        snapshots.sort_by_key(|snapshot| snapshot.index());
+        snapshots.dedup_by_key(|snapshot| snapshot.index());
+        let snapshots = snapshots.into_iter().map(Arc::as_ref).chain(&self.fetch.partial);
+        let core = self.core.as_ref().map_or(0, |core| total_size(core.durable().log.entries()));
+        let answers: usize = self.state.sessions.iter().map(|(.., answer)| answer.len()).sum();
+        snapshots.map(Snapshot::size).sum::<u64>()
+            + self.history.bytes_after(self.history.discarded())
+            + (core + answers) as u64
+    }
+}

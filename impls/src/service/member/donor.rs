@@ -1,0 +1,56 @@
+//! State transfer at the sender. A decided prefix is the same everywhere, so any member serves it.
+
+use alloc::sync::Arc;
+
+use super::status::GONE_TICKS;
+use super::{Member, Server};
+use crate::protocol::{NodeId, Out};
+use crate::service::snapshot::Snapshot;
+use crate::service::{Body, Core, Machine, Ticket};
+
+impl<C: Core, M: Machine> Server<C, M> {
+    /// Sends the next entries, or a chunk if they are discarded. The first chunk pins its snapshot,
+    /// so a newer one does not restart the transfer.
+    pub(super) fn serve(
+        &mut self,
+        to: NodeId,
+        ticket: Ticket,
+        after: u64,
+        resume: Option<(u64, u64)>,
+        out: &mut impl Out<Member<C, M>>,
+    ) {
+        if after >= self.history.discarded() {
+            let entries = self.history.batch_after(after, self.settings.message_bytes);
+            return self.send(to, Body::Entries(ticket, after, entries), out);
+        }
+        let Some(latest) = self.checkpoints.latest() else { return };
+        let pinned = &mut self.peers.entry(to).or_default().pinned;
+        let snapshot = pinned.get_or_insert_with(|| Arc::clone(latest));
+        let resume = resume.filter(|(digest, _)| *digest == snapshot.manifest.digest);
+        if let Some(chunk) = snapshot.chunk(resume.map_or(0, |(_, number)| number)) {
+            let body = Body::Chunk(ticket, Arc::clone(&snapshot.manifest), chunk.clone());
+            self.send(to, body, out);
+        }
+    }
+
+    /// Discards old entries and pins.
+    ///
+    /// The history keeps 4/3 of a snapshot interval. A member that lacks more gets a snapshot and
+    /// the entries after it: at most two intervals, or 1.5 times what it lacks. For a member that
+    /// is catching up, the history grows to four intervals.
+    pub(super) fn trim_history(&mut self) {
+        let (interval, tail) = (self.snapshot_interval(), self.settings.tail_bytes());
+        let usual = self.history.index_before_last(interval.saturating_add(interval / 3).max(tail));
+        let oldest = self.history.index_before_last(interval.max(tail).saturating_mul(4));
+        let oldest = oldest.min(self.checkpoints.index());
+        let mut index = usual.min(self.checkpoints.index());
+        for peer in self.peers.values_mut() {
+            let is_gone = peer.silence >= GONE_TICKS;
+            peer.pinned.take_if(|it| is_gone || it.index() <= peer.index || it.index() < oldest);
+            let needs_after = peer.pinned.as_deref().map(Snapshot::index);
+            let needs_after = needs_after.or(peer.is_live().then_some(peer.index));
+            index = index.min(needs_after.filter(|after| *after >= oldest).unwrap_or(index));
+        }
+        self.history.discard_up_to(index);
+    }
+}

@@ -1,0 +1,202 @@
+//! Pre-vote and transfer of leadership (Ongaro's dissertation, sections 9.6 and 3.10).
+
+use alloc::vec::Vec;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Member, Server};
+use crate::consensus::{Term, Timeout};
+use crate::protocol::{Event, NodeId, Out};
+use crate::service::{
+    Body, Core, ELECTION_TICKS, Ignored, Machine, Refusal, Reply, RequestId, Timer,
+};
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Election {
+    /// The ticks since the core armed its election timer, while that runs.
+    waited: Option<u32>,
+    /// The voters that have granted the pre-vote in progress.
+    granted: Option<Vec<NodeId>>,
+    /// The configuration's first leader, and the ticks that it has left to campaign.
+    expected: Option<(NodeId, u32)>,
+}
+
+impl Election {
+    pub(super) fn expecting(leader: Option<NodeId>) -> Self {
+        Self { expected: leader.map(|id| (id, ELECTION_TICKS)), ..Self::default() }
+    }
+
+    /// Notes that the core arms or cancels a timer. For the election timer, that ends a pre-vote.
+    #[inline]
+    pub(super) fn note_timer(&mut self, timeout: Timeout, runs: bool) {
+        if timeout == Timeout::Election {
+            (self.waited, self.granted) = (runs.then_some(0), None);
+        }
+    }
+}
+
+/// A transfer of leadership. The leader takes no command meanwhile.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Transfer {
+    id: RequestId,
+    successor: NodeId,
+    /// The configuration and term that the leader has given up.
+    resigned: Option<(u64, Term)>,
+    ticks: u32,
+}
+
+impl<C: Core, M: Machine> Server<C, M> {
+    /// Returns the core, if it leads.
+    #[inline]
+    pub(super) fn leading(&self) -> Option<&C> {
+        self.core.as_ref().filter(|core| core.leads())
+    }
+
+    /// Returns the core's leader, unless that has been silent for an election timeout.
+    fn heard_leader(&self) -> Option<NodeId> {
+        let leader = self.core.as_ref()?.leader()?;
+        (leader == self.me || self.election.waited != Some(ELECTION_TICKS)).then_some(leader)
+    }
+
+    /// Returns a peer whose status says that it leads, in this configuration or a later one.
+    fn reported_leader(&self) -> Option<NodeId> {
+        let mut leaders = self.peers.iter().filter(|(_, peer)| peer.leads());
+        let is_current = |configuration| configuration >= self.number();
+        let leader = leaders.find(|(_, it)| it.status.is_some_and(|s| is_current(s.configuration)));
+        leader.map(|(id, _)| *id)
+    }
+
+    pub(super) fn leader(&self) -> Option<NodeId> {
+        self.heard_leader()
+            .or(self.transfer.map(|transfer| transfer.successor))
+            .or_else(|| self.reported_leader())
+            .or(self.election.expected.map(|(id, _)| id))
+    }
+
+    /// Passes a timeout to the core. One that would start a campaign starts a pre-vote instead.
+    pub(super) fn timeout(&mut self, timeout: Timeout, out: &mut impl Out<Member<C, M>>) {
+        if timeout == Timeout::Election && self.core.as_ref().is_some_and(C::needs_pre_vote) {
+            (self.election.waited, self.election.granted) =
+                (Some(ELECTION_TICKS), Some(Vec::new()));
+            out.arm(Timer::Core(timeout));
+            self.send_to_voters(&Body::PreVote(self.number()), out);
+            self.count_pre_vote(self.me, out);
+        } else if let Some((timer, _)) = C::timers().find(|(_, purpose)| *purpose == timeout) {
+            self.give_core(Event::Fired(timer), out);
+        }
+    }
+
+    /// Grants a pre-vote if this voter has no leader either, and the candidate has caught up.
+    pub(super) fn answer_pre_vote(&self, candidate: NodeId, out: &mut impl Out<Member<C, M>>) {
+        if self.heard_leader().is_none() && self.is_in_step(candidate) {
+            self.send(candidate, Body::PreVoteGranted(self.number()), out);
+        }
+    }
+
+    pub(super) fn count_pre_vote(&mut self, voter: NodeId, out: &mut impl Out<Member<C, M>>) {
+        // A voter that is still catching up could not take part in the campaign.
+        let counts = voter == self.me || self.is_in_step(voter);
+        let granted = self.election.granted.as_mut();
+        let Some(granted) = granted.filter(|granted| counts && !granted.contains(&voter)) else {
+            return out.ignore(Ignored::Stale);
+        };
+        granted.push(voter);
+        if self.state.configuration.members.has_majority(|id| granted.contains(&id)) {
+            self.campaign(out);
+        }
+    }
+
+    fn campaign(&mut self, out: &mut impl Out<Member<C, M>>) {
+        self.with_core(out, |core, out| core.campaign(out));
+    }
+
+    pub(super) fn timeout_now(&mut self, term: Term, out: &mut impl Out<Member<C, M>>) {
+        if self.core.as_ref().is_some_and(|core| core.promised() == term) {
+            self.campaign(out);
+        } else {
+            out.ignore(Ignored::Stale);
+        }
+    }
+
+    pub(super) fn begin_transfer(
+        &mut self,
+        id: RequestId,
+        successor: NodeId,
+        out: &mut impl Out<Member<C, M>>,
+    ) {
+        let refusal = match self.transfer {
+            Some(transfer) if transfer.id == id => return,
+            Some(_) => Refusal::Busy,
+            None if self.leading().is_none() => Refusal::NotLeader(self.leader()),
+            None if !self.members().is_voter(successor) => Refusal::NotAVoter(successor),
+            None if !self.has_caught_up(successor) => Refusal::Unreachable(successor),
+            None => {
+                return self.transfer = Some(Transfer { id, successor, resigned: None, ticks: 0 });
+            }
+        };
+        out.reply(None, Reply::Refused(id, refusal));
+    }
+
+    #[inline]
+    pub(super) fn advance_leadership(&mut self, out: &mut impl Out<Member<C, M>>) {
+        if let Some((first_leader, _)) = self.election.expected {
+            self.open_configuration(first_leader, out);
+        }
+        if let Some(transfer) = self.transfer {
+            self.advance_transfer(transfer, out);
+        }
+    }
+
+    /// Lets the first leader campaign as soon as a majority has reached the configuration.
+    fn open_configuration(&mut self, first_leader: NodeId, out: &mut impl Out<Member<C, M>>) {
+        if self.state.index > self.state.base || self.reported_leader().is_some() {
+            self.election.expected = None;
+        } else if first_leader == self.me
+            && self.outbox.stored >= self.state.base
+            && self.core.as_ref().is_some_and(|core| core.promised() == Term(0))
+            && self.members().has_majority(|id| id == self.me || self.is_in_step(id))
+        {
+            self.election.expected = None;
+            self.campaign(out);
+        }
+    }
+
+    /// Resigns once everything is decided and the successor has it.
+    fn advance_transfer(&mut self, transfer: Transfer, out: &mut impl Out<Member<C, M>>) {
+        let Transfer { id, successor, resigned, ticks } = transfer;
+        self.count_decided();
+        let reply = if self.heard_leader() == Some(successor) {
+            Reply::Transferred(id)
+        } else if ticks >= ELECTION_TICKS {
+            Reply::Refused(id, Refusal::Unreachable(successor))
+        } else if resigned.is_some() {
+            return;
+        } else if let Some(core) = self.leading() {
+            if self.calls.undecided == 0 && core.has_replicated_to(successor) {
+                let (number, term) = (self.number(), core.promised());
+                self.transfer =
+                    Some(Transfer { resigned: Some((number, term)), ticks: 0, ..transfer });
+                self.with_core(out, |core, out| core.resign(out));
+                self.broadcast_status(out);
+                self.send(successor, Body::TimeoutNow(number, term), out);
+            }
+            return;
+        } else {
+            Reply::Refused(id, Refusal::NotLeader(self.heard_leader()))
+        };
+        self.transfer = None;
+        out.reply(None, reply);
+    }
+
+    pub(super) fn tick_leadership(&mut self, out: &mut impl Out<Member<C, M>>) {
+        let Election { waited, expected, .. } = &mut self.election;
+        *waited = waited.map(|ticks| ELECTION_TICKS.min(ticks + 1));
+        *expected = expected.and_then(|(id, ticks)| Some((id, ticks.checked_sub(1)?)));
+        if let Some(transfer) = &mut self.transfer {
+            transfer.ticks += 1;
+            if let Transfer { successor, resigned: Some((number, term)), .. } = *transfer {
+                self.send(successor, Body::TimeoutNow(number, term), out);
+            }
+        }
+    }
+}

@@ -1,0 +1,200 @@
+//! Linearizable reads without a log entry or a clock (Ongaro's dissertation, section 6.4).
+//!
+//! The reader asks the leader for an index. The leader notes its own, and a majority then confirms
+//! that it has promised no later term. So when the round began, no other leader had decided
+//! anything later, and no later configuration existed. The reader answers from that index on.
+
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::{Member, Server};
+use crate::consensus::Term;
+use crate::protocol::{NodeId, Out};
+use crate::service::{
+    Body, Core, ELECTION_TICKS, Ignored, Machine, Refusal, Reply, RequestId, Step, Ticket,
+};
+
+/// The most reads that wait at one member.
+const MAX_READS: usize = 4096;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Reads {
+    /// Reader: the reads, oldest first. Those with an index come first.
+    waiting: VecDeque<Read>,
+    /// The size of their queries.
+    bytes: u64,
+    /// Reader: the leader that it has asked since the last tick, and that has not answered.
+    asked: Option<NodeId>,
+    /// Leader: each reader's latest question, for the next round.
+    questions: BTreeMap<NodeId, Ticket>,
+    round: Option<Round>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Read {
+    id: RequestId,
+    query: Bytes,
+    /// A question with this ticket or a later one was asked after the read began.
+    ticket: Ticket,
+    index: Option<u64>,
+    ticks: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Round {
+    ticket: Ticket,
+    configuration: u64,
+    term: Term,
+    index: u64,
+    /// The questions that had arrived when it began.
+    questions: BTreeMap<NodeId, Ticket>,
+    confirmed: BTreeSet<NodeId>,
+}
+
+impl Reads {
+    pub(super) fn note_question(&mut self, reader: NodeId, ticket: Ticket) {
+        let latest = self.questions.entry(reader).or_default();
+        *latest = ticket.max(*latest);
+    }
+
+    pub(super) fn count(&mut self, voter: NodeId, ticket: Ticket) {
+        if let Some(round) = self.round.as_mut().filter(|round| round.ticket == ticket) {
+            round.confirmed.insert(voter);
+        }
+    }
+
+    fn pop_if(&mut self, condition: impl FnOnce(&mut Read) -> bool) -> Option<Read> {
+        self.waiting.pop_front_if(condition).inspect(|read| self.bytes -= read.query.len() as u64)
+    }
+}
+
+impl<C: Core, M: Machine> Server<C, M> {
+    pub(super) fn read(&mut self, id: RequestId, query: Bytes, out: &mut impl Out<Member<C, M>>) {
+        let bytes = self.reads.bytes + query.len() as u64;
+        let refusal = if query.len() > self.settings.message_bytes {
+            Refusal::TooLarge
+        } else if self.leader().is_none() || !self.members().contains(self.me) {
+            Refusal::NotLeader(self.leader())
+        } else if self.reads.waiting.len() >= MAX_READS || bytes > self.settings.step_bytes() {
+            Refusal::Busy
+        } else {
+            let ticket = self.outbox.next_ticket();
+            out.step(None, || Step::Read(id, ticket));
+            self.reads.bytes = bytes;
+            return self.reads.waiting.push_back(Read { id, query, ticket, index: None, ticks: 0 });
+        };
+        out.reply(None, Reply::Refused(id, refusal));
+    }
+
+    #[inline]
+    pub(super) fn advance_reads(&mut self, out: &mut impl Out<Member<C, M>>) {
+        let Reads { waiting, questions, round, .. } = &self.reads;
+        if waiting.is_empty() && questions.is_empty() && round.is_none() {
+            return;
+        }
+        self.end_round(out);
+        self.ask_leader(out);
+        self.begin_round(out);
+        // A single voter is its own majority.
+        self.end_round(out);
+        let applied = self.state.index;
+        while let Some(read) = self.reads.pop_if(|it| it.index.is_some_and(|i| i <= applied)) {
+            out.step(None, || Step::Answer(read.id, applied));
+            out.reply(None, Reply::Read(read.id, self.state.machine.0.query(&read.query)));
+        }
+    }
+
+    /// Asks once for all reads that have no index.
+    fn ask_leader(&mut self, out: &mut impl Out<Member<C, M>>) {
+        if self.reads.waiting.back().is_some_and(|read| read.index.is_none())
+            && let Some(leader) = self.leader()
+            && self.reads.asked.replace(leader) != Some(leader)
+        {
+            let ticket = self.outbox.ticket();
+            out.step(None, || Step::Ask(leader, ticket));
+            if leader == self.me {
+                self.reads.note_question(leader, ticket);
+            } else {
+                self.send(leader, Body::AskIndex(ticket), out);
+            }
+        }
+    }
+
+    fn begin_round(&mut self, out: &mut impl Out<Member<C, M>>) {
+        if self.reads.round.is_none()
+            && !self.reads.questions.is_empty()
+            && let Some(core) = self.core.as_ref().filter(|core| core.is_ready())
+            && self.state.index >= self.state.base + core.decided()
+        {
+            let (configuration, term, index) = (self.number(), core.promised(), self.state.index);
+            let ticket = self.outbox.ticket();
+            out.step(None, || Step::BeginRound { round: ticket, configuration, term, index });
+            let questions = core::mem::take(&mut self.reads.questions);
+            let confirmed = BTreeSet::from([self.me]);
+            self.reads.round =
+                Some(Round { ticket, configuration, term, index, questions, confirmed });
+            self.send_to_voters(&Body::Confirm(configuration, term, ticket), out);
+        }
+    }
+
+    pub(super) fn confirm(
+        &self,
+        leader: NodeId,
+        term: Term,
+        round: Ticket,
+        out: &mut impl Out<Member<C, M>>,
+    ) {
+        if self.core.as_ref().is_some_and(|core| core.promised() <= term) {
+            out.step(None, || Step::Confirm(leader, round));
+            self.send(leader, Body::Confirmed(round), out);
+        } else {
+            out.ignore(Ignored::Stale);
+        }
+    }
+
+    /// Ends the round if a majority has confirmed it, or if the leader's term is over.
+    fn end_round(&mut self, out: &mut impl Out<Member<C, M>>) {
+        let Some(round) = self.reads.round.take() else { return };
+        let term = self.leading().map(C::promised);
+        if round.configuration != self.number() || term != Some(round.term) {
+            round.questions.into_iter().for_each(|(id, it)| self.reads.note_question(id, it));
+        } else if self.members().has_majority(|id| round.confirmed.contains(&id)) {
+            out.step(None, || Step::EndRound(round.ticket));
+            for (reader, ticket) in round.questions {
+                if reader == self.me {
+                    self.take_read_index(ticket, round.index);
+                } else {
+                    self.send(reader, Body::ReadIndex(ticket, round.index), out);
+                }
+            }
+        } else {
+            self.reads.round = Some(round);
+        }
+    }
+
+    /// Gives an index to the reads that began before the question was asked.
+    pub(super) fn take_read_index(&mut self, ticket: Ticket, index: u64) {
+        let covered = self.reads.waiting.iter_mut().take_while(|read| read.ticket <= ticket);
+        for read in covered.filter(|read| read.index.is_none()) {
+            read.index = Some(index);
+            self.reads.asked = None;
+        }
+    }
+
+    /// Repeats what may be lost, and refuses the reads that have waited for an election timeout.
+    pub(super) fn tick_reads(&mut self, out: &mut impl Out<Member<C, M>>) {
+        self.reads.asked = None;
+        if let Some(Round { configuration, term, ticket, .. }) = self.reads.round {
+            self.send_to_voters(&Body::Confirm(configuration, term, ticket), out);
+        } else if self.leading().is_none() {
+            self.reads.questions.clear();
+        }
+        self.reads.waiting.iter_mut().for_each(|read| read.ticks += 1);
+        while let Some(read) = self.reads.pop_if(|read| read.ticks > ELECTION_TICKS) {
+            let leader = self.leader().filter(|leader| *leader != self.me);
+            out.reply(None, Reply::Refused(read.id, Refusal::NotLeader(leader)));
+        }
+    }
+}

@@ -1,0 +1,159 @@
+//! A change of members at the leader: the new voters catch up, and then it proposes the stop.
+
+use alloc::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Member, Server};
+use crate::consensus::{Request, Size as _};
+use crate::protocol::{Event, NodeId, Out};
+use crate::service::{
+    Body, Configuration, Core, ELECTION_TICKS, Entry, Machine, Membership, Refusal, Reply,
+    RequestId, Role,
+};
+
+/// The silence of a needed voter after which the leader refuses a change.
+const PATIENCE_TICKS: u32 = 5 * ELECTION_TICKS;
+
+/// A request that has no answer yet.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Change {
+    id: RequestId,
+    from: u64,
+    members: Membership,
+    is_proposed: bool,
+    /// Its age, up to [`PATIENCE_TICKS`].
+    ticks: u32,
+}
+
+impl<C: Core, M: Machine> Server<C, M> {
+    /// Takes a request in place of the last one, which may wait for a node that is too slow.
+    pub(super) fn reconfigure(
+        &mut self,
+        id: RequestId,
+        from: u64,
+        members: Membership,
+        out: &mut impl Out<Member<C, M>>,
+    ) {
+        if !members.is_valid() {
+            return out.reply(None, Reply::Refused(id, Refusal::InvalidMembers));
+        }
+        let earlier = self.change.take();
+        let mut change = Change { id, from, members, is_proposed: false, ticks: 0 };
+        if let Some(same) =
+            earlier.as_ref().filter(|it| it.from == from && it.members == change.members)
+        {
+            (change.is_proposed, change.ticks) = (same.is_proposed, same.ticks);
+        }
+        if let Some(reply) = self.pursue(&mut change, out) {
+            self.change = earlier.filter(|earlier| earlier.id != id);
+            return out.reply(None, reply);
+        }
+        if let Some(earlier) = earlier.filter(|earlier| earlier.id != id) {
+            out.reply(None, Reply::Refused(earlier.id, Refusal::Busy));
+        }
+        self.change = Some(change);
+        self.invite_guests(out);
+    }
+
+    #[inline]
+    pub(super) fn advance_change(&mut self, out: &mut impl Out<Member<C, M>>) {
+        if let Some(mut change) = self.change.take() {
+            match self.pursue(&mut change, out) {
+                Some(reply) => out.reply(None, reply),
+                None => self.change = Some(change),
+            }
+        }
+    }
+
+    /// Takes the next step of a change, and returns its answer if it has one.
+    fn pursue(&mut self, change: &mut Change, out: &mut impl Out<Member<C, M>>) -> Option<Reply> {
+        let (number, leads) = (self.number(), self.leading().is_some());
+        let removed = &self.state.configuration.removed;
+        let refusal = if number <= change.from && !leads {
+            Refusal::NotLeader(self.leader())
+        } else if number >= change.from && *self.members() == change.members {
+            return self.is_established().then_some(Reply::Reconfigured(change.id, number));
+        } else if number != change.from {
+            Refusal::Conflict(number)
+        } else if change.is_proposed || self.transfer.is_some() {
+            return None;
+        } else if let Some((id, _)) = change.members.iter().find(|(id, _)| removed.contains(id)) {
+            Refusal::Removed(id)
+        } else if self.lacking(&change.members, |id| self.has_caught_up(id)).is_none() {
+            change.is_proposed = true;
+            self.propose_stop(&change.members, out);
+            return None;
+        } else {
+            let answers = |id| {
+                let silence = self.peers.get(&id).map_or(PATIENCE_TICKS, |peer| peer.silence);
+                id == self.me || silence.min(change.ticks) < PATIENCE_TICKS
+            };
+            Refusal::Unreachable(self.lacking(&change.members, answers)?)
+        };
+        Some(Reply::Refused(change.id, refusal))
+    }
+
+    /// Returns a voter that a change needs and that fails a condition. It needs each new voter, and
+    /// a majority: otherwise the next configuration could not even undo the change.
+    fn lacking(&self, next: &Membership, condition: impl Fn(NodeId) -> bool) -> Option<NodeId> {
+        let failing = || next.voters().filter(|id| !condition(*id));
+        let new = failing().find(|id| !self.members().is_voter(*id));
+        new.or_else(|| failing().next().filter(|_| !next.has_majority(&condition)))
+    }
+
+    pub(super) fn has_caught_up(&self, id: NodeId) -> bool {
+        id == self.me
+            || self.peers.get(&id).is_some_and(|peer| {
+                let lacks = self.history.bytes_after(peer.index);
+                peer.is_live() && peer.stored > 0 && lacks <= self.settings.tail_bytes()
+            })
+    }
+
+    fn propose_stop(&mut self, members: &Membership, out: &mut impl Out<Member<C, M>>) {
+        let progress = |id: &NodeId| (*id == self.me, self.peers.get(id).map(|peer| peer.index));
+        let leader = members.voters().filter(|id| self.has_caught_up(*id)).max_by_key(progress);
+        let stop = Entry::Stop(Arc::new(self.state.configuration.next(members, leader)));
+        self.calls.undecided += stop.size();
+        self.give_core(Event::Request(Request::Propose(stop)), out);
+    }
+
+    /// Returns whether a majority of the voters has stored the configuration's starting state.
+    pub(super) fn is_established(&self) -> bool {
+        let stored = |id| self.peers.get(&id).map_or(0, |peer| peer.stored);
+        let stored = |id| if id == self.me { self.outbox.stored } else { stored(id) };
+        self.members().has_majority(|id| stored(id) >= self.state.base)
+    }
+
+    /// Returns the nodes that the pending change adds.
+    pub(super) fn guests(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        let next = self.change.iter().flat_map(|change| change.members.iter());
+        next.filter(|(id, _)| !self.members().contains(*id))
+    }
+
+    fn invite_guests(&self, out: &mut impl Out<Member<C, M>>) {
+        for (id, _) in self.guests() {
+            self.send(id, Body::Invite(Arc::clone(&self.state.configuration)), out);
+        }
+    }
+
+    pub(super) fn tick_change(&mut self, out: &mut impl Out<Member<C, M>>) {
+        if let Some(change) = &mut self.change {
+            change.ticks = PATIENCE_TICKS.min(change.ticks + 1);
+        }
+        self.invite_guests(out);
+    }
+
+    /// Lets a joining member learn from all members, so that it does not depend on the leader.
+    pub(super) fn accept_invitation(
+        &mut self,
+        hosts: Arc<Configuration>,
+        out: &mut impl Out<Member<C, M>>,
+    ) {
+        let is_news = self.hosts.as_ref().is_none_or(|known| known.number < hosts.number);
+        if self.role() == Role::Joining && is_news {
+            self.hosts = Some(hosts);
+            self.broadcast_status(out);
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! The exchange of progress between members.
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+
+use super::{Member, Server};
+use crate::protocol::{NodeId, Out};
+use crate::service::{Body, Core, ELECTION_TICKS, Fault, Machine, Role, Status};
+
+/// The silence after which a member keeps nothing for a peer.
+pub(super) const GONE_TICKS: u32 = 10 * ELECTION_TICKS;
+
+impl<C: Core, M: Machine> Server<C, M> {
+    /// Returns the nodes that get a status at each tick. A removed member may be the only one to
+    /// know of the stop, so it goes on until a majority of the new voters does.
+    pub(super) fn contacts(&self) -> impl Iterator<Item = (NodeId, &str)> {
+        let members = match self.role() {
+            Role::Joining => self.hosts.as_ref().map(|hosts| &hosts.members),
+            Role::Removed if self.is_established() => None,
+            _ => Some(self.members()),
+        };
+        members.into_iter().flat_map(|members| members.iter()).filter(|(id, _)| *id != self.me)
+    }
+
+    pub(super) fn broadcast_status(&self, out: &mut impl Out<Member<C, M>>) {
+        self.contacts().for_each(|(id, _)| self.send_status(id, false, out));
+    }
+
+    /// Tells the old members and the new that this one has stored a stop entry.
+    pub(super) fn announce(&self, out: &mut impl Out<Member<C, M>>) {
+        let live = self.peers.iter().filter(|(_, peer)| peer.is_live()).map(|(id, _)| *id);
+        for id in self.contacts().map(|(id, _)| id).chain(live).collect::<BTreeSet<_>>() {
+            self.send_status(id, false, out);
+        }
+    }
+
+    pub(super) fn send_status(
+        &self,
+        to: NodeId,
+        is_answer: bool,
+        out: &mut impl Out<Member<C, M>>,
+    ) {
+        let peer = self.peers.get(&to);
+        // Every voter has had the first entry: it was a founder, or has caught up.
+        let at_least = u64::from(self.members().is_voter(to));
+        let status = Status {
+            configuration: self.number(),
+            floor: self.floor(),
+            stored: self.outbox.stored,
+            receiver_stored: peer.map_or(0, |peer| peer.stored).max(at_least),
+            leads: self.leading().is_some(),
+            hears: peer.is_some_and(|peer| peer.is_live()),
+            is_answer,
+        };
+        self.send(to, Body::Status(status), out);
+    }
+
+    /// Reads the envelope of a message. Returns whether its sender was silent, or has restarted.
+    #[inline]
+    pub(super) fn hear(
+        &mut self,
+        from: NodeId,
+        incarnation: u64,
+        index: u64,
+        out: &mut impl Out<Member<C, M>>,
+    ) -> bool {
+        let floor = self.floor();
+        let peer = self.peers.entry(from).or_default();
+        let is_new = !peer.is_live() || incarnation > peer.incarnation;
+        let lagged = peer.lags || peer.index < floor;
+        (peer.incarnation, peer.index) = (peer.incarnation, peer.index).max((incarnation, index));
+        peer.silence = 0;
+        if lagged {
+            // A peer that has only just passed the floor would soon fall below it again.
+            peer.lags = peer.index < floor
+                || self.history.bytes_after(peer.index) > self.settings.step_bytes();
+            if !peer.lags {
+                self.compact_core(out);
+            }
+        }
+        is_new
+    }
+
+    pub(super) fn note_status(
+        &mut self,
+        from: NodeId,
+        status: Status,
+        is_new: bool,
+        out: &mut impl Out<Member<C, M>>,
+    ) {
+        if status.receiver_stored > self.state.index {
+            return self.halt(Fault::LostState);
+        }
+        let peer = self.peers.entry(from).or_default();
+        (peer.status, peer.stored) = (Some(status), peer.stored.max(status.stored));
+        if !status.is_answer && (is_new || self.contacts().all(|(id, _)| id != from)) {
+            self.send_status(from, true, out);
+        }
+        self.fetch.note_status(from, status.floor > self.state.index);
+    }
+
+    /// Ages the peers. A core on links has no heartbeat, and learns of silence by a broken link.
+    pub(super) fn tick_peers(&mut self, out: &mut impl Out<Member<C, M>>) {
+        let (members, mut lost) = (&self.state.configuration.members, Vec::new());
+        self.peers.retain(|id, peer| {
+            peer.silence = GONE_TICKS.min(peer.silence + 1);
+            peer.presence = if peer.is_live() { ELECTION_TICKS.min(peer.presence + 1) } else { 0 };
+            if C::LINKS && peer.silence == ELECTION_TICKS && members.is_voter(*id) {
+                lost.push(*id);
+            }
+            peer.silence < GONE_TICKS || members.contains(*id)
+        });
+        if self.core.is_some() {
+            lost.into_iter().for_each(|id| self.break_link(id, out));
+        }
+    }
+}
