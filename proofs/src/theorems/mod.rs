@@ -50,6 +50,8 @@ pub struct Theorem {
     text: &'static str,
     model: TargetModel,
     tie: UntypedTie,
+    /// The tie of the target's own model, which `model` may extend.
+    own_tie: UntypedTie,
     run: Run,
 }
 
@@ -58,7 +60,13 @@ const PATIENCE: u64 = 50;
 
 impl Theorem {
     pub(crate) fn new<T: Tie>(text: &'static str, run: Run) -> Self {
-        Self { text, model: TargetModel::of::<T>(), tie: UntypedTie::of::<T>(), run }
+        let tie = UntypedTie::of::<T>();
+        Self { text, model: TargetModel::of::<T>(), tie, own_tie: tie, run }
+    }
+
+    /// Names the target's own model, if the theorem is about an extension of it.
+    pub(crate) fn extending<T: Tie>(self) -> Self {
+        Self { own_tie: UntypedTie::of::<T>(), ..self }
     }
 
     /// The name of the target.
@@ -110,7 +118,8 @@ impl Theorem {
     /// If the instance is of another model.
     pub fn divergence(&self, model: &Instance, edges: u64) -> Option<Divergence> {
         let (spec, interrupt) = (self.specification(), AtomicBool::new(false));
-        let mut search = Search::new(self, &spec, &interrupt);
+        let own = Self { tie: self.own_tie, ..*self };
+        let mut search = Search::new(&own, &spec, &interrupt);
         search.explore(model, edges).and_then(|()| search.walk(model, edges)).err()
     }
 
