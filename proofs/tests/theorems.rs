@@ -66,6 +66,10 @@ fn a_wrong_update_breaks_the_tie() {
         ("hash-ring", "wle(needs(P), w)", "needs(P) = w"),
         ("paxos", "then !le(b, B)", "then le(B, b)"),
         ("multi-paxos", "N = n & S = s then B = b", "N = n then B = b"),
+        ("multi-paxos", "in_snapshot(N, S) | N = n & S = s", "in_snapshot(N, S) | N = n"),
+        ("multi-paxos", "B = b & in_snapshot(n, S)", "B = b & !in_snapshot(n, S)"),
+        ("zab", "then snapshot(l, I, U, E)", "then snapshot(n, I, U, E)"),
+        ("zab", "then snapshot(n, I, U, E) else", "then false else"),
         ("raft", "log(N, I, U) & !(N = n & unsynced(n, I))", "log(N, I, U)"),
         ("zab", "offered(e, I, U) & ile(I, i)", "offered(e, I, U)"),
     ] {

@@ -5,6 +5,7 @@ mod decisions;
 mod observer;
 mod settings;
 pub(crate) mod situations;
+pub(crate) mod snapshots;
 
 use bisim::consensus::{Consensus, Log, LogIndex, Term};
 use bisim::protocol::{NodeId, Protocol};
@@ -28,7 +29,7 @@ pub(crate) trait Core: Consensus + 'static {
     fn stored(disk: &Self::Durable) -> (Term, &Log<Self::Command>);
 
     /// Returns the last index of the snapshot that a record writes.
-    fn snapshot_in(record: &Self::Record) -> Option<LogIndex>;
+    fn written_snapshot(record: &Self::Record) -> Option<LogIndex>;
 
     /// Returns the index up to which a leader counts a peer's acknowledgment.
     fn acknowledged(&self, peer: NodeId) -> LogIndex;

@@ -104,7 +104,8 @@ impl Outputs {
         for effect in effects {
             match effect {
                 Effect::Write { record, .. } => {
-                    let is_stale = C::snapshot_in(record).is_some_and(|at| at.0 < before.decided);
+                    let is_stale =
+                        C::written_snapshot(record).is_some_and(|at| at.0 < before.decided);
                     require(!is_stale, "it installs a snapshot behind what it had decided")?;
                     writes += 1;
                 }

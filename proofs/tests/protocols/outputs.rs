@@ -20,7 +20,7 @@ use bisim_proofs::counter::replicated_counter::CounterNodes;
 use bisim_proofs::evidence::{BugOptions, ConformOptions, ConformReport, Conformance};
 use bisim_proofs::lock::lease_lock::LeaseLockNodes;
 use bisim_proofs::paxos::multi_paxos::{FaultyMultiPaxos, SimulatedMultiPaxos, leader_changes};
-use bisim_proofs::raft::raft::Implementation;
+use bisim_proofs::raft::raft::{Implementation, SimulatedRaft};
 use bisim_proofs::refinement::{Failure, refine};
 use bisim_proofs::rpc::rpc::RpcNodes;
 use bisim_proofs::sampling::Scheduled;
@@ -180,6 +180,14 @@ fn the_simulator_checks_the_output_of_replicas() {
             _ => vec![event],
         }),
     );
+}
+
+#[test]
+fn the_simulator_reaches_the_overwrite_of_figure_8_often() {
+    let summary =
+        simulate::<SimulatedRaft>(&Simulation::of(0, 50, 5), None, &AtomicBool::new(false));
+    let (_, seeds) = summary.situations().find(|(name, _)| name.contains("Figure 8 (d)")).unwrap();
+    assert!(seeds >= 3, "{seeds}");
 }
 
 #[test]

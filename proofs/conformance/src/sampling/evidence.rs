@@ -28,7 +28,7 @@ pub struct Schedules<I: Scheduled>(
 );
 
 impl<I: Scheduled> Schedules<I> {
-    const NAME: &'static str = "nodes on schedules";
+    const NAME: &'static str = I::TRACED_AS;
 
     /// The shipped nodes.
     pub fn boxed() -> Box<dyn Conformance> {

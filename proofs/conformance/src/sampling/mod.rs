@@ -42,6 +42,8 @@ pub trait Scheduled: NodeRefinement {
     const KINDS: &'static [(&'static str, u32)];
     /// The length of the longest schedule, in choices. A quick run keeps to the default.
     const LONGEST: usize = LONGEST;
+    /// The name in trace files. Two sampled systems of one target need different names.
+    const TRACED_AS: &'static str = "nodes on schedules";
 
     /// The kind of an action: an index into [`KINDS`](Scheduled::KINDS).
     fn kind_of(action: &ConcreteAction<Self>) -> usize;

@@ -1,5 +1,6 @@
 //! Exhaustive refinement from a prepared state, where the search from the start is too large.
 
+use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bisim::protocol::NodeId;
@@ -17,8 +18,9 @@ use crate::refinement::{Claim, ConcreteAction, ConcreteState, MOST_STATES, repla
 use crate::report::{Replayed, TraceError, TraceFile};
 
 /// A part of the script that prepares a state.
-enum Cue<P: Checked> {
-    Take(ClusterAction<P>),
+enum Cue<I: Scheduled> {
+    Take(ClusterAction<I::Node>),
+    TakeOwn(ConcreteAction<I>),
     Settle(Vec<NodeId>),
     LoseAll,
 }
@@ -30,10 +32,11 @@ enum Cue<P: Checked> {
 /// against the model, and a counterexample starts at the initial state. The search is part of an
 /// exhaustive run, and of a sample of 1,000 cases or more.
 pub struct Prepared<I: Scheduled> {
+    name: &'static str,
     title: &'static str,
     scope: I::Scope,
     goal: fn(&ConcreteState<I>) -> bool,
-    script: Vec<Cue<I::Node>>,
+    script: Vec<Cue<I>>,
     events: Vec<ClusterAction<I::Node>>,
     bug: Option<NodeMutation<I::Node>>,
 }
@@ -62,7 +65,15 @@ impl<I: Scheduled> Prepared<I> {
 
     /// Creates an empty script. The search is vacuous unless it reaches the `goal`.
     pub fn new(title: &'static str, scope: I::Scope, goal: fn(&ConcreteState<I>) -> bool) -> Self {
-        Self { title, scope, goal, script: Vec::new(), events: Vec::new(), bug: None }
+        Self {
+            name: Self::NAME,
+            title,
+            scope,
+            goal,
+            script: Vec::new(),
+            events: Vec::new(),
+            bug: None,
+        }
     }
 
     /// Appends an action to the script.
@@ -70,6 +81,19 @@ impl<I: Scheduled> Prepared<I> {
     pub fn take(mut self, action: ClusterAction<I::Node>) -> Self {
         self.script.push(Cue::Take(action));
         self
+    }
+
+    /// Appends an action that the system has besides those of its cluster.
+    #[must_use]
+    pub fn take_own(mut self, action: ConcreteAction<I>) -> Self {
+        self.script.push(Cue::TakeOwn(action));
+        self
+    }
+
+    /// Sets the name in trace files. Searches of different systems of a target need different ones.
+    #[must_use]
+    pub fn traced_as(self, name: &'static str) -> Self {
+        Self { name, ..self }
     }
 
     /// Appends the writes of these nodes and the deliveries among them, until none is left.
@@ -102,7 +126,7 @@ impl<I: Scheduled> Prepared<I> {
     fn prepare<'r>(&self, nodes: &'r I) -> Result<Walk<'r, I>, Stop<ConcreteAction<I>>> {
         let mut walk = Walk::begin(nodes).map_err(|_| Stop::Failed(Vec::new()))?;
         for cue in &self.script {
-            if let Cue::Take(action) = cue {
+            if let Some(action) = cue.single_action() {
                 if !Self::take_first(nodes, &mut walk, cue)? {
                     return Err(Stop::Unprepared(format!("the script cannot take {action:?}")));
                 }
@@ -121,10 +145,10 @@ impl<I: Scheduled> Prepared<I> {
     fn take_first(
         nodes: &I,
         walk: &mut Walk<'_, I>,
-        cue: &Cue<I::Node>,
+        cue: &Cue<I>,
     ) -> Result<bool, Stop<ConcreteAction<I>>> {
         for action in offered(nodes, walk.state()) {
-            if I::cluster_action(&action).is_some_and(|action| cue.matches(action))
+            if cue.matches(&action)
                 && walk.take(action).map_err(|_| Stop::Failed(walk.actions().to_vec()))?
             {
                 return Ok(true);
@@ -191,7 +215,7 @@ impl<I: Scheduled> Prepared<I> {
 
 impl<I: Scheduled> Conformance for Prepared<I> {
     fn name(&self) -> &'static str {
-        Self::NAME
+        self.name
     }
 
     fn evidence(&self) -> &'static [Evidence] {
@@ -222,7 +246,7 @@ impl<I: Scheduled> Conformance for Prepared<I> {
             }
             Err(Stop::Failed(actions)) => {
                 let claim = Claim::new(&nodes, &self.scope.params(), None);
-                let claim = Claim { system: Self::NAME, ..claim };
+                let claim = Claim { system: self.name, ..claim };
                 claim.add(&mut report, divergence(&nodes, &actions).as_ref());
                 Verdict::Violated
             }
@@ -235,14 +259,24 @@ impl<I: Scheduled> Conformance for Prepared<I> {
     }
 }
 
-impl<P: Checked> Cue<P> {
-    fn matches(&self, action: &ClusterAction<P>) -> bool {
+impl<I: Scheduled> Cue<I> {
+    fn single_action(&self) -> Option<&dyn Debug> {
         match self {
-            Self::Take(wanted) => action == wanted,
-            Self::Settle(nodes) => {
-                progress(action).is_some_and(|ends| ends.iter().all(|end| nodes.contains(end)))
-            }
-            Self::LoseAll => matches!(action, ClusterAction::Network(Move::Drop(_))),
+            Self::Take(action) => Some(action),
+            Self::TakeOwn(action) => Some(action),
+            Self::Settle(_) | Self::LoseAll => None,
+        }
+    }
+
+    fn matches(&self, own: &ConcreteAction<I>) -> bool {
+        let action = I::cluster_action(own);
+        match self {
+            Self::Take(wanted) => action == Some(wanted),
+            Self::TakeOwn(wanted) => fingerprint(own) == fingerprint(wanted),
+            Self::Settle(nodes) => action
+                .and_then(progress)
+                .is_some_and(|ends| ends.iter().all(|end| nodes.contains(end))),
+            Self::LoseAll => matches!(action, Some(ClusterAction::Network(Move::Drop(_)))),
         }
     }
 }

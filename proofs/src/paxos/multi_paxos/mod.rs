@@ -3,11 +3,13 @@
 mod bugs;
 mod mapping;
 mod scenarios;
+mod snapshots;
 pub(crate) mod tie;
 
 use bisim_models::paxos::multi_paxos::MultiPaxos;
 
 use crate::cluster::{Nodes, Schedules};
+use crate::consensus::snapshots::Compacting;
 use crate::evidence::Target;
 use crate::refinement::Edges;
 use crate::simulation::shipped;
@@ -37,6 +39,8 @@ pub fn target() -> Target {
             Edges::<SlotRefinesPaxos>::boxed(),
             Box::new(in_flight),
             Box::new(again),
+            Box::new(scenarios::prepared::stale_snapshot()),
+            Schedules::<Compacting<FaultyMultiPaxos>>::boxed(),
         ],
         simulation: Some(shipped::<SimulatedMultiPaxos>),
         bugs: bugs::bugs(),

@@ -5,15 +5,16 @@ use bisim_models::paxos::{Ballot, Constants};
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::FaultyMultiPaxos;
-use crate::cluster::Nodes;
+use crate::consensus::snapshots::{Compacting, WithSnapshots};
 use crate::paxos::paxos::tie::{Promise, propose};
 use crate::theorems::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 
 pub(crate) fn theorem() -> Theorem {
-    Theorem::new::<MultiPaxos>(
+    Theorem::new::<WithSnapshots<MultiPaxos>>(
         include_str!("specification.pyv"),
-        runs::of_nodes::<Nodes<FaultyMultiPaxos>>,
+        runs::of_nodes::<Compacting<FaultyMultiPaxos>>,
     )
+    .extending::<MultiPaxos>()
 }
 
 fn promises(state: &State, ballot: Ballot, slot: Slot) -> Vec<Promise> {

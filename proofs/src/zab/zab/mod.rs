@@ -3,9 +3,11 @@
 mod bugs;
 mod mapping;
 mod scenarios;
+mod snapshots;
 pub(crate) mod tie;
 
-use crate::cluster::Nodes;
+use crate::cluster::{Nodes, Schedules};
+use crate::consensus::snapshots::Compacting;
 use crate::evidence::Target;
 use crate::simulation::shipped;
 
@@ -17,6 +19,7 @@ pub use scenarios::prepared::leader_changes;
 pub fn target() -> Target {
     let mut nodes = Nodes::<ZabNodes>::target("zab");
     leader_changes().into_iter().for_each(|search| nodes.systems.push(Box::new(search)));
+    nodes.systems.push(Schedules::<Compacting<ZabNodes>>::boxed());
     Target {
         title: "a leader broadcasts transactions in one order",
         papers: &[

@@ -4,11 +4,15 @@ use bisim_models::zab::{Action, Constants, Phase, Role, ServerId, State, Zab, Zx
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::ZabNodes;
-use crate::cluster::Nodes;
+use crate::consensus::snapshots::{Compacting, WithSnapshots};
 use crate::theorems::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 
 pub(crate) fn theorem() -> Theorem {
-    Theorem::new::<Zab>(include_str!("specification.pyv"), runs::of_nodes::<Nodes<ZabNodes>>)
+    Theorem::new::<WithSnapshots<Zab>>(
+        include_str!("specification.pyv"),
+        runs::of_nodes::<Compacting<ZabNodes>>,
+    )
+    .extending::<Zab>()
 }
 
 impl Tie for Zab {

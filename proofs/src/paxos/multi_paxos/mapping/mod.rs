@@ -23,6 +23,7 @@ use crate::cluster::{
     Bag, Bounds, Cluster, ClusterAction, Network, NodeMapping, Nodes, NodesOf, Output, SentSet,
     Site, Situation, StateOf, small,
 };
+use crate::consensus::snapshots::{SnapshotMapping, Snapshots};
 use crate::refinement::{Exception, Mismatch, Refinement as _};
 
 pub use paxos::SlotRefinesPaxos;
@@ -165,6 +166,29 @@ impl<N: Network<Message<u64>> + Sync> NodeMapping for MultiPaxosNodes<N> {
         servers.any(|server| {
             matches!(server.role(), Role::Follower(_)) && server.decided() > LogIndex(0)
         })
+    }
+}
+
+impl SnapshotMapping for FaultyMultiPaxos {
+    const INSTALLS_FIRST: bool = true;
+
+    /// The entries that a log keeps before the end of its snapshot are still votes.
+    fn snapshot(log: &Log<u64>) -> LogIndex {
+        log.discarded()
+    }
+
+    fn reports(state: &StateOf<Self>) -> <MultiPaxos as Snapshots>::Reports {
+        let promises = state.taken.iter().filter_map(|step| match step {
+            Step::Phase1b(acceptor, ballot, log) => {
+                Some((small(acceptor.0), small(ballot.0), small(Self::snapshot(log).0)))
+            }
+            _ => None,
+        });
+        promises.collect()
+    }
+
+    fn snapshot_situations() -> Vec<Situation<Self::Node>> {
+        situations::snapshots()
     }
 }
 

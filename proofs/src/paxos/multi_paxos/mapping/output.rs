@@ -5,6 +5,7 @@ use bisim::paxos::multi_paxos::{Ballot, Durable, Ignored, Log, LogIndex, Message
 use bisim::protocol::NodeId;
 
 use crate::cluster::{ClusterState, Output};
+use crate::consensus::snapshots::whole;
 use crate::consensus::{Core, trusts_peer};
 use crate::refinement::Mismatch;
 
@@ -22,9 +23,11 @@ pub(super) fn observe<N>(
     Mismatch::unless(known <= node.decided(), "a decision is final", || {
         format!("{id} had decided {known} slots, and has decided {}", node.decided())
     })?;
+    let logs = [earlier, Some(node)].map(|node| Some(whole(node?.memory()?.1)));
     for slot in 1..=node.decided() {
-        let value = node.command(slot);
-        let is_old = slot <= known && earlier.is_some_and(|node| node.command(slot) == value);
+        let [old, value] =
+            logs.each_ref().map(|log| Some(&log.as_ref()?.get(LogIndex(slot))?.command));
+        let is_old = slot <= known && old == value;
         let holds = is_old || value.is_some_and(|value| is_chosen(after, LogIndex(slot), *value));
         Mismatch::unless(holds, "a decided value is chosen", || {
             format!("{id} decides {value:?} in slot {slot}; no ballot has a majority for it")
@@ -59,7 +62,7 @@ impl<C: Opaque + 'static> Core for Node<C> {
         (disk.hard, &disk.log)
     }
 
-    fn snapshot_in(record: &Self::Record) -> Option<LogIndex> {
+    fn written_snapshot(record: &Self::Record) -> Option<LogIndex> {
         Some(record.compaction.as_ref()?.snapshot.last_included_index)
     }
 

@@ -42,7 +42,7 @@ impl Algorithm for Node<LoggedOf<Store>> {
     }
 
     fn situations() -> Vec<Situation<Replica<Self, Store>>> {
-        [situations::sampled(), situations::snapshots(), of_replicas()]
+        [situations::sampled(), situations::snapshots(), situations::rare(), of_replicas()]
             .into_iter()
             .flatten()
             .collect()

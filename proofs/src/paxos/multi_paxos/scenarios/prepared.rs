@@ -1,10 +1,12 @@
 //! Changes of leader among three Multi-Paxos nodes, explored from prepared states.
 
 use bisim::consensus::{Consensus as _, Request};
-use bisim::paxos::multi_paxos::Timer;
+use bisim::paxos::multi_paxos::{Message, Timer};
 
+use super::situations::opens_with_stale_snapshot;
 use crate::cluster::{Bounds, ClusterAction, Nodes, StateOf};
 use crate::consensus::THREE_NODES;
+use crate::consensus::snapshots::{Compact, Compacting};
 use crate::paxos::multi_paxos::FaultyMultiPaxos;
 use crate::sampling::Prepared;
 
@@ -29,6 +31,33 @@ pub fn leader_changes() -> [Prepared<Nodes<FaultyMultiPaxos>>; 2] {
             .take(ClusterAction::Restart { node: a })
             .exploring([timeout(a)]),
     ]
+}
+
+/// Returns the search in which a follower catches up from two leaders at once.
+pub(in crate::paxos::multi_paxos) fn stale_snapshot() -> Prepared<Compacting<FaultyMultiPaxos>> {
+    let [a, b, _] = THREE_NODES;
+    let timeout = |node| ClusterAction::Fire { node, timer: Timer::Election };
+    let propose = |command| ClusterAction::Request { node: a, request: Request::Propose(command) };
+    let title = "3 nodes, an old leader's decisions overtake a new leader's snapshot";
+    Prepared::new(title, SCOPE, has_stale_snapshot)
+        .traced_as("prepared nodes with snapshots")
+        .take(timeout(a))
+        .settle(&THREE_NODES)
+        .take(propose(1))
+        .take(propose(2))
+        .settle(&[a, b])
+        .take_own(Compact { node: b, last: 2, kept: 0 })
+        .take(timeout(b))
+        .settle(&[a, b])
+        .take(ClusterAction::Crash { node: a })
+}
+
+fn has_stale_snapshot(state: &StateOf<FaultyMultiPaxos>) -> bool {
+    state.network.under_way().iter().any(|envelope| {
+        let receiver = state.sites[envelope.to.0 as usize].node.as_ref();
+        matches!((receiver.and_then(|node| node.server()), &envelope.message),
+            (Some(server), Message::Accept(accept)) if opens_with_stale_snapshot(server, accept))
+    })
 }
 
 /// Returns whether a leader has decided a slot in a later ballot than the first, which is 3.

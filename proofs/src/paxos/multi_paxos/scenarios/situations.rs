@@ -64,8 +64,9 @@ fn phase_2<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
     ]
 }
 
-/// Returns the situations that need snapshots, which only the simulated nodes take.
-pub(super) fn snapshots<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
+/// Returns the situations that need snapshots.
+pub(in crate::paxos::multi_paxos) fn snapshots<C: Opaque + 'static, P: Host<Node<C>>>()
+-> Vec<Situation<P>> {
     let new = Situation::<P>::new;
     vec![
         new("a promise carries a snapshot", |scene| {
@@ -95,18 +96,26 @@ pub(super) fn snapshots<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situatio
                     && *decided < server.log().discarded())
         })
         .critical(),
-        new("an acceptor's first proposals of a ballot carry a stale snapshot", |scene| {
-            accept(scene).is_some_and(|(server, of)| {
-                of.ballot > server.log().last_term()
-                    && of.snapshot.is_some()
-                    && of.after < server.decided()
-            })
-        }),
         new("a late snapshot is behind the acceptor's decisions", |scene| {
             accept(scene)
                 .is_some_and(|(server, of)| of.snapshot.is_some() && of.after < server.decided())
         }),
     ]
+}
+
+/// Returns the situations that only the longer runs of the simulator reach reliably.
+pub(super) fn rare<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
+    let new = Situation::<P>::new;
+    vec![new("an acceptor's first proposals of a ballot carry a stale snapshot", |scene| {
+        accept(scene).is_some_and(|(server, accept)| opens_with_stale_snapshot(server, accept))
+    })]
+}
+
+/// Returns whether an acceptor has not voted in a ballot, and has decided beyond its snapshot.
+pub(super) fn opens_with_stale_snapshot<C>(server: &Server<C>, accept: &Accept<C>) -> bool {
+    accept.ballot > server.log().last_term()
+        && accept.snapshot.is_some()
+        && accept.after < server.decided()
 }
 
 fn arrival<'a, C: Opaque + 'static, P: Host<Node<C>>>(

@@ -63,7 +63,7 @@ impl<C: Opaque + 'static> Core for Node<C> {
         (disk.hard.current_term, &disk.log)
     }
 
-    fn snapshot_in(record: &Self::Record) -> Option<LogIndex> {
+    fn written_snapshot(record: &Self::Record) -> Option<LogIndex> {
         Some(record.compaction.as_ref()?.snapshot.last_included_index)
     }
 

@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use bisim::consensus::Request;
 use bisim::protocol::NodeId;
-use bisim::zab::{LogIndex, Members, Message, Node, Phase, Role, Server, Step};
+use bisim::zab::{Log, LogIndex, Members, Message, Node, Phase, Role, Server, Step};
 use bisim_models::zab::{self as model, Action, Constants, State, Zab};
 use proptest::prop_oneof;
 use proptest::strategy::Strategy;
@@ -26,6 +26,7 @@ use crate::cluster::{
     Situation, StateOf, small,
 };
 use crate::consensus;
+use crate::consensus::snapshots::{SnapshotMapping, included};
 use crate::refinement::{Exception, Mismatch};
 
 /// The nodes of a Zab cluster.
@@ -195,6 +196,20 @@ impl NodeMapping for ZabNodes {
         servers.any(|server| {
             matches!(server.role(), Role::Following(_)) && server.committed() > LogIndex(0)
         })
+    }
+}
+
+impl SnapshotMapping for ZabNodes {
+    const INSTALLS_FIRST: bool = false;
+
+    fn snapshot(log: &Log<u64>) -> LogIndex {
+        included(log)
+    }
+
+    fn reports(_: &StateOf<Self>) {}
+
+    fn snapshot_situations() -> Vec<Situation<Self::Node>> {
+        situations::snapshots()
     }
 }
 

@@ -7,6 +7,7 @@ use bisim_models::zab::{self as model, Txn};
 
 use super::ZabNodes;
 use crate::cluster::{OnLink, StateOf, small};
+use crate::consensus::snapshots::{included, whole};
 
 pub(super) fn running(state: &StateOf<ZabNodes>, id: NodeId) -> Option<&Server<u64>> {
     state.sites[id.0 as usize].node.as_ref()?.server()
@@ -40,6 +41,10 @@ fn history(of: &Log<u64>, length: usize, ack_sid: impl Fn(LogIndex) -> SmallSet)
     txns.map(txn).collect()
 }
 
+fn committed(history: &Log<u64>, last: LogIndex) -> model::Committed {
+    model::Committed { index: small(last.0).into(), zxid: zxid_at(history, last) }
+}
+
 fn past(current: Epoch, last: Zxid) -> model::Past {
     let last = (last != Zxid::default()).then(|| Txn { zxid: zxid(last), ..Txn::default() });
     model::Past { current_epoch: epoch(current), history: last.into_iter().collect() }
@@ -48,16 +53,17 @@ fn past(current: Epoch, last: Zxid) -> model::Past {
 pub(super) fn server(state: &StateOf<ZabNodes>, id: NodeId) -> model::Server {
     let disk = &state.sites[id.0 as usize].disk;
     let Some(server) = running(state, id) else {
+        let log = &whole(&disk.log);
         return model::Server {
             accepted_epoch: epoch(disk.hard.accepted),
             current_epoch: epoch(disk.hard.current),
-            history: history(&disk.log, usize::MAX, |_| SmallSet::EMPTY),
+            history: history(log, usize::MAX, |_| SmallSet::EMPTY),
+            last_committed: committed(log, included(&disk.log)),
             ..model::Server::default()
         };
     };
-    let (epochs, log) = (server.epochs(), server.history());
+    let (epochs, log) = (server.epochs(), &whole(server.history()));
     let looks = server.role() == Role::Looking;
-    let committed = server.committed();
     let image = model::Server {
         state: match server.role() {
             Role::Looking => model::Role::Looking,
@@ -73,10 +79,7 @@ pub(super) fn server(state: &StateOf<ZabNodes>, id: NodeId) -> model::Server {
         accepted_epoch: epoch(epochs.accepted),
         current_epoch: epoch(epochs.current),
         history: history(log, usize::MAX, |_| SmallSet::EMPTY),
-        last_committed: model::Committed {
-            index: small(committed.0).into(),
-            zxid: zxid_at(log, committed),
-        },
+        last_committed: committed(log, server.committed()),
         connect_info: match server.role() {
             Role::Following(leader) => Some(small(leader.0)),
             _ => None,
@@ -92,7 +95,7 @@ fn leader(server: &Server<u64>, id: NodeId, image: model::Server) -> model::Serv
     let members = |is: &dyn Fn(&Learner) -> bool| -> SmallSet {
         learners().filter(|(_, learner)| is(learner)).map(|(place, _)| place).collect()
     };
-    let log = server.history();
+    let log = &whole(server.history());
     let history = history(log, usize::MAX, |place| match server.phase() {
         Phase::Discovery => SmallSet::EMPTY,
         _ => members(&|learner| learner.acked >= place).with(id.0 as usize),
@@ -134,12 +137,13 @@ pub(super) fn channel(state: &StateOf<ZabNodes>, from: NodeId, to: NodeId) -> Ve
     let learner = receiver.and_then(|server| server.learners().get(from.0 as usize));
     let mut acked = learner.map_or(LogIndex(0), |learner| learner.acked);
     let mut committed = receiver.map_or(LogIndex(0), Server::committed);
-    for next in state.network.queue(from, to) {
-        let (OnLink::Message(message), Some(sender)) = (next, running(state, from)) else {
+    let queue = state.network.queue(from, to);
+    let sender = running(state, from).filter(|_| !queue.is_empty()).map(|of| whole(of.history()));
+    for next in queue {
+        let (OnLink::Message(message), Some(log)) = (next, &sender) else {
             messages.push(model::Message::Broken);
             continue;
         };
-        let log = sender.history();
         let each = |known: LogIndex, last: LogIndex| (known.0 + 1..=last.0).map(LogIndex);
         match message {
             Message::Invite(..) => {}

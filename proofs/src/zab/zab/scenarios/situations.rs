@@ -1,7 +1,7 @@
 //! The situations that sampling and simulation of Zab must reach.
 
-use bisim::consensus::Opaque;
-use bisim::zab::{Learner, Message, Node, Phase, Role, Server};
+use bisim::consensus::{Consensus as _, Opaque};
+use bisim::zab::{Learner, LogIndex, Message, Node, Phase, Role, Server};
 
 use crate::cluster::{Scene, Situation};
 use crate::consensus::{Host, situations};
@@ -80,26 +80,46 @@ fn synchronization<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>>
     ]
 }
 
-/// Returns the situations that need snapshots or slow writes, which only the simulated nodes have.
+/// Returns the situations that need snapshots.
+pub(in crate::zab::zab) fn snapshots<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
+    let new = Situation::<P>::new;
+    vec![
+        new("a follower gets a snapshot", |scene| snapshot(scene).is_some()).critical(),
+        new("a snapshot comes from a leader that is not established", |scene| {
+            snapshot(scene).is_some() && !scene.nodes().any(|node| node.core().leads())
+        }),
+        new("a snapshot ends within the follower's history", |scene| {
+            snapshot(scene).is_some_and(|(server, last)| last <= server.last_zxid().counter)
+        }),
+        new("a follower's last epoch is before all that the leader keeps", |scene| {
+            matches!(arrival(scene), Some((server, Message::AckEpoch(_, last)))
+                if server.history().term_at(server.history().discarded()) > Some(last.epoch))
+        }),
+    ]
+}
+
+/// Returns the situations that need snapshots or slow writes. Only simulated nodes write slowly.
 pub(super) fn storage<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
     let new = Situation::<P>::new;
-    let own = [
-        new("a follower gets a snapshot", |scene| {
-            matches!(arrival(scene), Some((_, Message::NewLeader(new))) if new.snapshot.is_some())
-        })
-        .critical(),
-        new("a server crashes before its new epoch is durable", |scene| {
-            let server = scene.node.core().server().filter(|_| scene.event.is_none());
-            server.is_some_and(|server| server.epochs() != scene.disk(scene.id).hard)
-        }),
-    ];
-    situations::of_disks().into_iter().chain(own).collect()
+    let own = [new("a server crashes before its new epoch is durable", |scene| {
+        let server = scene.node.core().server().filter(|_| scene.event.is_none());
+        server.is_some_and(|server| server.epochs() != scene.disk(scene.id).hard)
+    })];
+    situations::of_disks().into_iter().chain(snapshots()).chain(own).collect()
 }
 
 fn arrival<'a, C: Opaque + 'static, P: Host<Node<C>>>(
     scene: &Scene<'a, P>,
 ) -> Option<(&'a Server<C>, &'a Message<C>)> {
     Some((scene.node.core().server()?, scene.message()?.1))
+}
+
+/// Returns the last index of a snapshot that arrives.
+fn snapshot<'a, C: Opaque + 'static, P: Host<Node<C>>>(
+    scene: &Scene<'a, P>,
+) -> Option<(&'a Server<C>, LogIndex)> {
+    let (server, Message::NewLeader(new)) = arrival(scene)? else { return None };
+    Some((server, new.snapshot.as_ref()?.last_included_index))
 }
 
 /// Returns the follower whose ACKEPOCH reaches a leader during discovery.
