@@ -24,6 +24,8 @@ pub(crate) struct Site<P: Protocol> {
     pub(crate) armed: BTreeSet<P::Timer>,
     /// All timers that it ever armed, in order.
     pub(crate) arms: Vec<P::Timer>,
+    /// All records that it ever wrote, in order.
+    pub(crate) records: Vec<P::Record>,
 }
 
 /// The nodes and the network.
@@ -45,7 +47,7 @@ impl<P: Protocol> Cluster<P> {
     ) -> Self {
         let site = |(node, disk)| {
             let (buffer, armed, arms) = (Effects::new(), BTreeSet::new(), Vec::new());
-            Site { node, buffer, disk, armed, arms }
+            Site { node, buffer, disk, armed, arms, records: Vec::new() }
         };
         let sites: Vec<_> = sites.into_iter().map(site).collect();
         let ids = 0..u32::try_from(sites.len()).unwrap();
@@ -73,6 +75,7 @@ impl<P: Protocol> Cluster<P> {
             match effect.clone() {
                 Effect::Write { record, .. } => {
                     P::apply(&mut site.disk, &record);
+                    site.records.push(record.clone());
                     written = Some(record);
                 }
                 Effect::Send { to, message, .. } => {

@@ -1,0 +1,134 @@
+//! The journal, and state transfer.
+
+use super::*;
+use crate::protocol::{Effects, Protocol as _};
+use crate::service::{Body, Change, Fault, Record};
+
+for_each_core!(
+    a_member_recovers_from_every_prefix_of_its_journal,
+    a_damaged_journal_stops_the_member,
+    a_transfer_outlives_newer_snapshots_and_a_damaged_chunk,
+    another_donor_continues_a_transfer,
+    a_core_installs_no_prefix_that_its_member_lacks,
+    journal_and_memory_stay_bounded,
+);
+
+fn recovered<C: Core>(records: &[Record<C::Hard>]) -> Member<C, Text> {
+    let mut journal = Journal::default();
+    records.iter().for_each(|record| journal.push(record.clone()));
+    let mut member = Member::joining(NodeId(0), Settings::default());
+    member.handle(Event::Recover(journal), &mut Effects::<_>::new());
+    member
+}
+
+fn a_member_recovers_from_every_prefix_of_its_journal<C: Core>() {
+    let (mut service, _) = interrupted_transfer::<C>();
+    service.wait(ELECTION_TICKS);
+    service.reconfigure(1, voters(&[0, 2, 3]), 3);
+    service.fill(60);
+    for id in [0, 2, 3] {
+        let written = &service.cluster.sites[id].records;
+        assert!(written.iter().filter_map(Record::obsoletes).count() >= 2);
+        for (end, last) in written.iter().enumerate() {
+            let member = recovered::<C>(&written[..=end]);
+            assert_eq!((member.fault(), member.applied()), (None, last.stored()));
+            assert!(service.member(0).machine().0.starts_with(&member.machine().0));
+        }
+    }
+}
+
+fn a_damaged_journal_stops_the_member<C: Core>() {
+    let mut service = Service::<C>::new();
+    service.fill(25);
+    let intact = service.cluster.sites[0].disk.records();
+    assert!(matches!(intact[1].change, Change::Chunk(_)));
+    for at in 0..intact.len() - 1 {
+        let mut records = intact.to_vec();
+        if let Change::Chunk(chunk) = &mut records[at].change {
+            chunk.parts = [Bytes::from("other bytes")].into();
+        } else {
+            records.remove(at);
+        }
+        assert_eq!(recovered::<C>(&records).fault(), Some(Fault::DamagedJournal), "record {at}");
+    }
+}
+
+/// Lets member 2 fall behind, and then fetch three chunks. Returns the fourth, which is lost.
+fn interrupted_transfer<C: Core>() -> (Service<C>, Letter<Message<C::Message>>) {
+    let mut service = Service::<C>::new();
+    service.pause(2);
+    service.fill(100);
+    service.wait(1);
+    service.restart(2);
+    let mut lost = None;
+    service.wait_with(1, |letter| {
+        let is_lost = chunk_number(letter) == Some(3);
+        lost = lost.take().or(is_lost.then(|| letter.clone()));
+        !is_lost
+    });
+    (service, lost.expect("a fourth chunk"))
+}
+
+fn chunk_number<T>(letter: &Letter<Message<T>>) -> Option<u64> {
+    let Body::Chunk(_, _, chunk) = &letter.message.body else { return None };
+    Some(chunk.number)
+}
+
+fn assert_resumes<C: Core>(service: &mut Service<C>) {
+    let mut numbers = Vec::new();
+    service.wait_with(4 * ELECTION_TICKS, |letter| {
+        numbers.extend(chunk_number(letter));
+        true
+    });
+    assert!(numbers.len() > 10 && numbers.iter().zip(3..).all(|(a, b)| *a == b), "{numbers:?}");
+    service.pause(1);
+    service.write("member 2 votes again");
+    service.restart(2);
+    service.wait(4 * ELECTION_TICKS);
+    service.assert_equal(0, 2);
+}
+
+fn a_transfer_outlives_newer_snapshots_and_a_damaged_chunk<C: Core>() {
+    let (mut service, mut lost) = interrupted_transfer::<C>();
+    assert_eq!(lost.from, 1, "a follower is the donor");
+    let checkpoint = service.cluster.sites[1].disk.records()[0].serial;
+    service.fill(100);
+    assert_ne!(service.cluster.sites[1].disk.records()[0].serial, checkpoint);
+    if let Body::Chunk(_, _, chunk) = &mut lost.message.body {
+        chunk.parts = [Bytes::from("other bytes")].into();
+    }
+    service.cluster.hear(lost.to, lost.from, lost.message);
+    assert_resumes(&mut service);
+}
+
+fn another_donor_continues_a_transfer<C: Core>() {
+    let (mut service, lost) = interrupted_transfer::<C>();
+    service.paused.push(lost.from);
+    assert_resumes(&mut service);
+}
+
+fn a_core_installs_no_prefix_that_its_member_lacks<C: Core>() {
+    let (mut service, _) = interrupted_transfer::<C>();
+    // The leader overrates member 2, as it does when that has crashed before a write.
+    let (incarnation, index) = (u64::MAX, service.member(0).applied());
+    service.cluster.hear(0, 2, Message { incarnation, index, body: Body::PreVote(0) });
+    let mut offered = false;
+    service.wait_with(ELECTION_TICKS, |letter| {
+        offered |=
+            matches!(&letter.message.body, Body::Core(_, it) if C::snapshot_in(it).is_some());
+        chunk_number(letter).is_none()
+    });
+    assert!(offered);
+    assert!(service.member(2).core().is_some_and(|core| core.decided() <= 1));
+}
+
+fn journal_and_memory_stay_bounded<C: Core>() {
+    let mut service = Service::<C>::new();
+    service.pause(2);
+    for _ in 0..1_000 {
+        service.write("");
+        let records = service.cluster.sites[0].disk.records();
+        assert!(records.iter().map(Record::size).sum::<usize>() < 6_000);
+        assert!(service.member(0).held_bytes() < 8_000);
+    }
+}
