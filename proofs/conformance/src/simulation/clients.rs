@@ -30,8 +30,8 @@ struct Client {
 /// The clients of a replicated key-value store, and the answers that they saw.
 #[derive(Default)]
 pub struct Clients {
-    all: [Client; 4],
-    history: History,
+    all: [Client; Self::USERS],
+    pub(super) history: History,
     /// The operations so far.
     operations: u64,
     /// See [`varied`](Self::varied).
@@ -39,8 +39,10 @@ pub struct Clients {
 }
 
 impl Clients {
+    pub(super) const USERS: usize = 4;
+
     /// The keys: few, so that the clients meet.
-    const KEYS: u64 = 2;
+    pub(super) const KEYS: u64 = 2;
 
     /// A client compares with a value of one of the last operations.
     const RECENT: u64 = 24;
@@ -57,9 +59,33 @@ impl Clients {
     }
 
     /// Returns the user who waits for the answer to a command.
-    fn waiting_for(&self, client: ClientId, sequence: SequenceNumber) -> Option<usize> {
+    pub(super) fn waiting_for(&self, client: ClientId, sequence: SequenceNumber) -> Option<usize> {
         let is_it = |of: Command<Operation>| (of.client, of.sequence) == (client, sequence);
         self.all.iter().position(|user| user.waiting.is_some_and(is_it))
+    }
+
+    /// Returns the request of a user: a new one, unless it waits for an answer.
+    pub(super) fn ask(&mut self, user: usize, rng: &mut Rng) -> Request<Command<Operation>> {
+        let command = self.all[user].waiting.unwrap_or_else(|| self.command(user, rng));
+        self.all[user].waiting = Some(command);
+        if self.varied && rng.permille(100) {
+            let waiting = self.all.iter().filter_map(|client| client.waiting);
+            return Request::ProposeAll(waiting.collect());
+        }
+        Request::Propose(command)
+    }
+
+    /// Takes a reply, and returns the user that it serves.
+    pub(super) fn take(&mut self, reply: Reply<Outcome>) -> Option<usize> {
+        if let Reply::Expired { client, sequence, .. } = reply {
+            // The outcome stays unknown. The user goes on at its next retry.
+            self.begin_session(self.waiting_for(client, sequence)?);
+        }
+        let Reply::Applied(Applied { client, sequence, output }) = reply else { return None };
+        let user = self.waiting_for(client, sequence)?;
+        self.all[user].waiting = None;
+        self.history.complete(client.0, output);
+        Some(user)
     }
 
     /// A new command of a client.
@@ -108,13 +134,7 @@ where
         _again: bool,
         rng: &mut Rng,
     ) -> Option<P::Request> {
-        let command = self.all[user].waiting.unwrap_or_else(|| self.command(user, rng));
-        self.all[user].waiting = Some(command);
-        if self.varied && rng.permille(100) {
-            let waiting = self.all.iter().filter_map(|client| client.waiting);
-            return Some(Request::ProposeAll(waiting.collect()));
-        }
-        Some(Request::Propose(command))
+        Some(self.ask(user, rng))
     }
 
     fn refusal(&self, reply: &Reply<Outcome>) -> Option<(usize, Option<NodeId>)> {
@@ -123,15 +143,7 @@ where
     }
 
     fn reply(&mut self, _from: NodeId, reply: Reply<Outcome>) -> Option<usize> {
-        if let Reply::Expired { client, sequence, .. } = reply {
-            // The outcome stays unknown. The user goes on at its next retry.
-            self.begin_session(self.waiting_for(client, sequence)?);
-        }
-        let Reply::Applied(Applied { client, sequence, output }) = reply else { return None };
-        let user = self.waiting_for(client, sequence)?;
-        self.all[user].waiting = None;
-        self.history.complete(client.0, output);
-        Some(user)
+        self.take(reply)
     }
 
     fn judge(&self, _nodes: &[&P]) -> Result<(), String> {

@@ -17,12 +17,12 @@ impl<S: Simulated> World<S> {
     /// Gives a node an event, and checks the node after it.
     pub(super) fn give(&mut self, node: usize, event: Event<S::Node>) -> Result<(), String> {
         let id = NodeId(node as u32);
-        let told = fingerprint(&(self.hash, self.now, id, &event));
+        let told = self.hashes.then(|| fingerprint(&(self.hash, self.now, id, &event)));
         let line = (self.lines > 0).then(|| (to_value(&event), received(id, &event)));
         self.note(node, Some(&event));
         let observed = self.observer.is_some().then(|| event.clone());
         let (effects, steps) = self.hosts[node].react(event, self.mutation.as_ref());
-        self.hash = fingerprint(&(told, &steps, effects.len()));
+        self.hash = told.map_or(0, |told| fingerprint(&(told, &steps, effects.len())));
         if let Some((event, received)) = line {
             let steps = steps.iter().map(|taken| short(&taken.step)).collect();
             let sent = effects.iter().filter_map(|effect| match effect {
@@ -34,8 +34,10 @@ impl<S: Simulated> World<S> {
         }
         let scene = scene(&self.hosts, node, observed.as_ref());
         let observer = self.observer.as_mut().zip(scene);
-        let observed =
-            observer.map_or(Ok(()), |(observer, scene)| observer.handled(&scene, &effects));
+        let observed = observer.map_or(Ok(()), |(observer, scene)| {
+            observer.stepped(&scene, &steps)?;
+            observer.handled(&scene, &effects)
+        });
         effects.into_iter().try_for_each(|effect| self.carry_out(node, effect))?;
         self.look(node)?;
         observed.or_else(|why| self.violates(why))
@@ -49,6 +51,7 @@ impl<S: Simulated> World<S> {
 
     /// Shows a node to the invariants.
     pub(super) fn look(&mut self, node: usize) -> Result<(), String> {
+        self.sketch(node);
         let host = &self.hosts[node];
         self.invariants.look(&View {
             id: NodeId(node as u32),
@@ -71,9 +74,12 @@ impl<S: Simulated> World<S> {
         }
         match effect {
             Effect::Write { id, record, behind } => {
-                let begins = host.disk_free_at.max(self.now);
-                host.disk_free_at =
-                    begins + self.rng.within(Self::WRITE) * self.swarm.slowness[node];
+                let sync = self.rng.within(Self::WRITE) * self.swarm.slowness[node];
+                host.disk_free_at = match self.hardware.as_ref().and_then(|it| it.writing(&record))
+                {
+                    Some(writing) => host.disk_free_at.max(self.now + sync) + writing,
+                    None => host.disk_free_at.max(self.now) + sync,
+                };
                 host.pending.push_back(Pending { id, record, behind, waiting: Vec::new() });
                 let (life, later) = (host.life, host.disk_free_at - self.now);
                 self.schedule(later, What::Written { node, life, id });
@@ -83,7 +89,7 @@ impl<S: Simulated> World<S> {
                     let checked = observer.sent(sender, &host.disk, &message);
                     checked.or_else(|why| self.violates(format!("n{node}: {why}")))?;
                 }
-                self.send(node, to, message);
+                self.transmit(NodeId(node as u32), to, message)?;
             }
             Effect::Reply { reply, .. } if S::Workload::LOCAL => return self.answers(node, reply),
             Effect::Reply { reply, .. } => {
@@ -117,13 +123,12 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    fn send(
+    pub(super) fn send(
         &mut self,
-        node: usize,
+        from: NodeId,
         to: NodeId,
         message: <S::Node as bisim::protocol::Protocol>::Message,
     ) {
-        let from = NodeId(node as u32);
         if S::LINKS {
             return self.send_on_link(from, to, message);
         }
@@ -149,6 +154,10 @@ impl<S: Simulated> World<S> {
     fn write_down(&mut self, moment: Moment) {
         if self.transcript.len() == self.lines {
             self.transcript.pop_front();
+        }
+        self.sketch(moment.node.0 as usize);
+        if let Some(timeline) = &mut self.timeline {
+            timeline.keep_state(self.lines);
         }
         self.transcript.push_back(moment);
     }

@@ -11,6 +11,8 @@ use crate::report::{brief, to_value};
 pub(super) enum What<P: Protocol> {
     /// A message arrives.
     Arrives { from: NodeId, to: usize, message: P::Message },
+    /// The last byte of a message has left its sender, unless the wire was cleared since.
+    Transmitted { from: NodeId, to: NodeId, epoch: u64, message: P::Message },
     /// The next message on a link arrives, or the end of the link is noticed.
     OnLink { from: NodeId, to: NodeId },
     /// A disk has written something.

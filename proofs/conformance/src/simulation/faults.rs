@@ -133,6 +133,7 @@ impl<S: Simulated> World<S> {
         let lost = self.hosts[node].crash(kept, self.mutation.as_ref());
         self.count("crashes");
         self.add("writes lost", lost as u64);
+        self.wires.clear_from(NodeId(node as u32));
         if S::LINKS {
             let peers = (0..self.hosts.len()).filter(|&peer| peer != node);
             peers.for_each(|peer| self.end_link(NodeId(node as u32), NodeId(peer as u32)));
@@ -156,13 +157,14 @@ impl<S: Simulated> World<S> {
             self.rng.choose(some, users).into_iter().chain(users..count).collect()
         } else if self.second_phase != Healed::Majority {
             (0..count).collect()
+        } else if let Some(survivors) = self.workload.survivors(&mut self.rng) {
+            survivors.iter().map(|id| id.0.into()).collect()
         } else {
             self.rng.choose(count / 2 + 1, count)
         };
         let healed = whole.iter().fold(0_u64, |set, node| set | 1 << node);
         let all = (1_u64 << count) - 1;
-        self.swarm.slowness.fill(1);
-        self.swarm.haste.fill(1);
+        self.swarm.calm();
         self.network.calm();
         self.network.heal();
         for node in 0..self.hosts.len() {

@@ -13,7 +13,7 @@ use crate::cluster::{Checked, Envelope, Links, Network as _, OnLink};
 
 /// The links, with the time at which the last message on each will have arrived.
 pub(super) struct Timetable<P: Checked> {
-    links: Links<<P as Protocol>::Message>,
+    pub(super) links: Links<<P as Protocol>::Message>,
     last: BTreeMap<(NodeId, NodeId), Micros>,
 }
 
@@ -55,6 +55,7 @@ impl<S: Simulated> World<S> {
 
     fn break_link(&mut self, one: NodeId, other: NodeId) {
         self.links.links.break_link(one, other);
+        self.wires.clear_between(one, other);
         self.count("links broken");
         for (from, to) in [(one, other), (other, one)] {
             let slowness = self.swarm.slowness[to.0 as usize].min(3);
@@ -67,6 +68,7 @@ impl<S: Simulated> World<S> {
     pub(super) fn end_link(&mut self, by: NodeId, peer: NodeId) {
         self.hosts[by.0 as usize].forget_messages_to(peer);
         self.links.links.end_link(by, peer);
+        self.wires.clear_between(by, peer);
         let noticed = self.rng.within(Self::NOTICED);
         self.schedule_on_link(by, peer, noticed);
     }

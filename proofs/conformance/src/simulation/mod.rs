@@ -16,6 +16,8 @@
 //! The users of some protocols sit at client nodes ([`Workload::LOCAL`]). There all servers and
 //! some of the clients are healed.
 //!
+//! With [`Hardware`], bytes cost time. A [`Script`] chooses its own requests and faults.
+//!
 //! One seed decides everything, from the features that are on to the last delay: the same seed
 //! gives the same run, event for event, on every machine, and a hash of all events shows it. No
 //! clock of the machine is read.
@@ -25,6 +27,7 @@ mod clients;
 mod effects;
 mod event;
 mod faults;
+mod hardware;
 mod healed;
 mod history;
 mod host;
@@ -34,8 +37,11 @@ mod mutant;
 mod network;
 mod observer;
 mod rng;
+mod script;
+pub mod service;
 mod summary;
 mod swarm;
+mod timeline;
 mod users;
 mod world;
 
@@ -49,13 +55,16 @@ use crate::cluster::{Checked, NodeMutation, Situation};
 pub use agreement::{Agreement, Store};
 pub use clients::{Clients, Operation, Outcome};
 pub use event::Moment;
+pub use hardware::{Hardware, Usage};
 pub use healed::Healed;
 pub use local::{Answers, FROM_SLEEPERS, Follows, Local, Turn, lease_timer};
 pub use mutant::simulated;
 pub use observer::Observer;
 pub use rng::Rng;
+pub use script::{Replies, Script};
 pub(crate) use summary::Run;
 pub use summary::{Failed, Summary};
+pub use timeline::{Sketch, Timeline};
 use world::World;
 
 /// Virtual time, in microseconds.
@@ -117,6 +126,17 @@ pub trait Simulated {
     fn situations() -> Vec<Situation<Self::Node>> {
         Vec::new()
     }
+
+    /// The number of further nodes, which may join the cluster; none by default. They exist only
+    /// with [`Healed::Majority`], and [`workload`](Self::workload) counts them.
+    fn spares(&self) -> u32 {
+        0
+    }
+
+    /// The bandwidths and the bounds on sizes. By default bytes cost nothing.
+    fn hardware(&self) -> Option<Hardware<Self::Node>> {
+        None
+    }
 }
 
 /// The users of a cluster. Each asks for one thing at a time, and after each answer for the next.
@@ -139,6 +159,17 @@ pub trait Workload<P: Checked> {
         again: bool,
         rng: &mut Rng,
     ) -> Option<P::Request>;
+
+    /// The node that an outside user asks next. By default it stays with a node that has answered,
+    /// and asks any node `again`.
+    fn route(&mut self, _user: usize, _again: bool, _rng: &mut Rng) -> Option<NodeId> {
+        None
+    }
+
+    /// Chooses the nodes that [`Healed::Majority`] heals, if the members change.
+    fn survivors(&mut self, _rng: &mut Rng) -> Option<Vec<NodeId>> {
+        None
+    }
 
     /// The user whose request a reply refuses, and the node to ask instead, if it is known.
     fn refusal(&self, _reply: &P::Reply) -> Option<(usize, Option<NodeId>)> {
@@ -192,6 +223,13 @@ pub trait Invariants<P: Checked> {
     /// The number of events of each kind: leaders, commits, and the like.
     fn counts(&self) -> Vec<(&'static str, u64)> {
         Vec::new()
+    }
+}
+
+/// No invariants.
+impl<P: Checked> Invariants<P> for () {
+    fn look(&mut self, _view: &View<'_, P>) -> Result<(), String> {
+        Ok(())
     }
 }
 

@@ -12,8 +12,10 @@ pub(super) struct Network {
     pub(super) duplicates: u64,
     /// and so many are much later than the others, which overtake them.
     pub(super) stragglers: u64,
+    /// The usual time in flight.
+    pub(super) delay: std::ops::RangeInclusive<Micros>,
     /// For each node, the nodes that it cannot reach, one bit each.
-    cut: Vec<u64>,
+    pub(super) cut: Vec<u64>,
 }
 
 impl Network {
@@ -24,8 +26,13 @@ impl Network {
 
     /// All nodes reach each other.
     pub(super) fn new(nodes: u32) -> Self {
-        let mut network =
-            Self { loss: 0, duplicates: 0, stragglers: 0, cut: vec![0; nodes as usize] };
+        let mut network = Self {
+            loss: 0,
+            duplicates: 0,
+            stragglers: 0,
+            delay: Self::DELAY,
+            cut: vec![0; nodes as usize],
+        };
         network.calm();
         network
     }
@@ -69,7 +76,7 @@ impl Network {
         let copies = 1 + usize::from(rng.permille(self.duplicates));
         for copy in &mut delays[..copies] {
             let late = rng.permille(self.stragglers);
-            *copy = Some((rng.within(if late { Self::LATE } else { Self::DELAY }), late));
+            *copy = Some((rng.within(if late { Self::LATE } else { self.delay.clone() }), late));
         }
         delays
     }

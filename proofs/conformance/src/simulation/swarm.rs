@@ -69,6 +69,12 @@ impl Swarm {
         swarm
     }
 
+    /// Ends the faults that last for a whole run.
+    pub(super) fn calm(&mut self) {
+        self.slowness.fill(1);
+        self.haste.fill(1);
+    }
+
     /// Aims at many short reigns whose messages reach few nodes. Other faults become rare, because
     /// each reign needs a majority.
     fn churn(&mut self, rng: &mut Rng, nodes: u32) {

@@ -45,7 +45,9 @@ impl<S: Simulated> World<S> {
             self.schedule(later, What::Asks { user, turn, again });
             return Ok(());
         }
-        if again && !S::Workload::LOCAL {
+        if let Some(node) = self.workload.route(user, again, &mut self.rng) {
+            self.users[user].target = node.0 as usize;
+        } else if again && !S::Workload::LOCAL {
             self.users[user].target = self.rng.below(self.hosts.len() as u64) as usize;
         }
         self.sends(user, again)?;

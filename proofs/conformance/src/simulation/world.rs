@@ -1,17 +1,20 @@
 //! The world of a simulation: its events, in the order of their times.
 
 use std::cmp::Reverse;
+use std::collections::binary_heap::PeekMut;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bisim::protocol::{Event, NodeId, Protocol};
 
 use super::event::{Scheduled, What};
+use super::hardware::{Hardware, Usage, Wires};
 use super::host::Host;
 use super::links::Timetable;
 use super::network::Network;
 use super::summary::count_of;
 use super::swarm::Swarm;
+use super::timeline::{RECORDING, Timeline};
 use super::users::User;
 use super::{
     FAULTY, Failed, Healed, Invariants, Micros, Moment, Observer, PATIENCE, Rng, Run, SECOND,
@@ -46,6 +49,9 @@ pub(super) struct World<S: Simulated> {
     pub(super) hosts: Vec<Host<S::Node>>,
     pub(super) network: Network,
     pub(super) links: Timetable<S::Node>,
+    pub(super) hardware: Option<Hardware<S::Node>>,
+    pub(super) wires: Wires,
+    pub(super) usage: Usage,
     pub(super) users: Vec<User>,
     pub(super) workload: S::Workload,
     pub(super) invariants: S::Invariants,
@@ -60,6 +66,8 @@ pub(super) struct World<S: Simulated> {
     pub(super) reached: Vec<bool>,
     pub(super) mutation: Option<NodeMutation<S::Node>>,
     counts: BTreeMap<&'static str, u64>,
+    /// True if events are hashed, which reads their payloads.
+    pub(super) hashes: bool,
     pub(super) hash: u64,
     /// The time at which the second phase began, and the nodes that were healed.
     pub(super) healed: Option<(Micros, Vec<usize>)>,
@@ -67,6 +75,7 @@ pub(super) struct World<S: Simulated> {
     pub(super) unserved: Vec<(usize, u64)>,
     /// The time at which all of them had been served again.
     pub(super) served: Option<Micros>,
+    pub(super) timeline: Option<Timeline>,
     pub(super) transcript: VecDeque<Moment>,
     /// The number of lines that are kept.
     pub(super) lines: usize,
@@ -79,9 +88,17 @@ impl<S: Simulated> World<S> {
         mutation: Option<NodeMutation<S::Node>>,
         lines: usize,
     ) -> Self {
-        let nodes = simulation.nodes;
         let mut rng = Rng::new(seed);
-        let subject = S::draw(&mut rng, nodes);
+        let subject = S::draw(&mut rng, simulation.nodes);
+        let world = Self::of(subject, rng, simulation);
+        let timeline = RECORDING.take().map(|_| Timeline::of(world.hosts.len()));
+        Self { seed, mutation, timeline, lines, ..world }
+    }
+
+    /// Creates the world of a cluster without a bug, and without a transcript.
+    pub(super) fn of(subject: S, mut rng: Rng, simulation: &Simulation) -> Self {
+        let spares = if simulation.healed == Healed::Majority { subject.spares() } else { 0 };
+        let nodes = simulation.nodes + spares;
         // Clocks are up to a tenth faster or slower than the time.
         let hosts = (0..nodes).map(|_| Host::new(rng.within(900..=1100))).collect();
         let (workload, invariants) = (subject.workload(nodes), subject.invariants());
@@ -92,12 +109,15 @@ impl<S: Simulated> World<S> {
         let situations = S::situations();
         let mut world = Self {
             observer: subject.observer(),
+            hardware: subject.hardware(),
+            wires: Wires::default(),
+            usage: Usage::default(),
             wanted: "",
             unstable: 0,
             swarm: Swarm::draw(&mut rng, nodes, situations.len(), S::ASYNCHRONOUS),
             reached: vec![false; situations.len()],
             situations,
-            seed,
+            seed: simulation.first,
             patience: simulation.patience,
             second_phase: simulation.healed,
             rng,
@@ -111,14 +131,16 @@ impl<S: Simulated> World<S> {
             users,
             workload,
             invariants,
-            mutation,
+            mutation: None,
             counts: BTreeMap::new(),
+            hashes: true,
             hash: 0,
             healed: None,
             unserved: Vec::new(),
             served: None,
+            timeline: None,
             transcript: VecDeque::new(),
-            lines,
+            lines: 0,
         };
         for node in 0..world.hosts.len() {
             let life = world.hosts[node].life;
@@ -151,6 +173,17 @@ impl<S: Simulated> World<S> {
             }
         }
         Err("nothing happens any more: no timer runs".to_owned())
+    }
+
+    /// Lets the next event happen, if it is due by `end`. Returns whether one was.
+    pub(super) fn step(&mut self, end: Micros) -> Result<bool, String> {
+        let Some(next) = self.queue.peek_mut().filter(|next| next.0.at <= end).map(PeekMut::pop)
+        else {
+            self.now = end;
+            return Ok(false);
+        };
+        self.now = next.0.at;
+        self.happens(*next.0.what).map(|()| true)
     }
 
     /// Returns whether the second phase is over: the users have been served, and a while later all
@@ -195,6 +228,7 @@ impl<S: Simulated> World<S> {
 
     /// Ends the run and returns its result.
     pub(super) fn end(mut self, ended: Result<bool, String>) -> Run {
+        RECORDING.set(self.timeline.take());
         for (name, count) in self.invariants.counts() {
             self.add(name, count);
         }
@@ -250,6 +284,11 @@ impl<S: Simulated> World<S> {
                 let later = self.hosts[to].paused_until.saturating_sub(self.now);
                 if later > 0 {
                     self.schedule(later, What::Arrives { from, to, message });
+                }
+            }
+            What::Transmitted { from, to, epoch, message } => {
+                if self.wires.epoch(from, to) == epoch {
+                    self.send(from, to, message);
                 }
             }
             What::OnLink { from, to } => return self.comes_on_link(from, to),
@@ -312,6 +351,7 @@ impl<S: Simulated> World<S> {
             return Ok(());
         }
         host.timers.remove(&timer);
+        self.weigh(node)?;
         due.map_or(Ok(()), |_| self.give(node, Event::Fired(timer)))
     }
 

@@ -1,0 +1,148 @@
+//! The cost of bytes: links and disks with a bandwidth, and bounds on messages and memory.
+
+use std::collections::BTreeMap;
+
+use bisim::protocol::{NodeId, Protocol};
+
+use super::event::What;
+use super::world::World;
+use super::{Micros, SECOND, Simulated};
+
+/// The links, disks and memory of a cluster. The simulator only asks for sizes, so payloads may
+/// share their memory, or be mere numbers.
+#[non_exhaustive]
+pub struct Hardware<P: Protocol> {
+    /// The bytes a second from each node to each other. A message waits for those before it.
+    pub link: Option<u64>,
+    /// The bytes a second of each disk. Writes that wait together then share one sync.
+    pub disk: Option<u64>,
+    /// A larger message fails the run.
+    pub max_message: Option<u64>,
+    /// A node that holds more bytes when one of its timers is due fails the run.
+    pub max_held: Option<u64>,
+    message_size: fn(&P::Message) -> u64,
+    record_size: fn(&P::Record) -> u64,
+    held_bytes: fn(&P) -> u64,
+}
+
+impl<P: Protocol> Hardware<P> {
+    /// Creates hardware without limits, for messages, records and nodes of these sizes in bytes.
+    pub fn new(
+        message_size: fn(&P::Message) -> u64,
+        record_size: fn(&P::Record) -> u64,
+        held_bytes: fn(&P) -> u64,
+    ) -> Self {
+        let (link, disk, max_message, max_held) = Default::default();
+        Self { link, disk, max_message, max_held, message_size, record_size, held_bytes }
+    }
+
+    /// Returns the time for which a record occupies a disk with a bandwidth.
+    pub(super) fn writing(&self, record: &P::Record) -> Option<Micros> {
+        self.disk.map(|rate| duration((self.record_size)(record), rate))
+    }
+}
+
+fn duration(bytes: u64, rate: u64) -> Micros {
+    bytes.saturating_mul(SECOND).div_ceil(rate.max(1))
+}
+
+/// The use that a run has made of its [`Hardware`].
+#[derive(Clone, Debug, Default)]
+#[non_exhaustive]
+pub struct Usage {
+    /// The bytes that were sent to each node, whether or not they arrived.
+    pub sent_to: BTreeMap<NodeId, u64>,
+    /// The size of the largest message.
+    pub largest_message: u64,
+    /// The most bytes that a node has held. It is measured only under [`Hardware::max_held`].
+    pub most_held: u64,
+}
+
+/// The send queue from each node to each other.
+#[derive(Default)]
+pub(super) struct Wires(BTreeMap<(NodeId, NodeId), Wire>);
+
+#[derive(Default)]
+struct Wire {
+    /// The time at which the last message will have left.
+    free_at: Micros,
+    /// The number of times that the queue was cleared.
+    epoch: u64,
+}
+
+impl Wire {
+    fn clear(&mut self) {
+        *self = Self { free_at: 0, epoch: self.epoch + 1 };
+    }
+}
+
+impl Wires {
+    pub(super) fn epoch(&self, from: NodeId, to: NodeId) -> u64 {
+        self.0.get(&(from, to)).map_or(0, |wire| wire.epoch)
+    }
+
+    /// Loses the messages that have not left a node.
+    pub(super) fn clear_from(&mut self, node: NodeId) {
+        self.0.iter_mut().filter(|((from, _), _)| *from == node).for_each(|(_, it)| it.clear());
+    }
+
+    /// Loses the messages that wait at either end of a link.
+    pub(super) fn clear_between(&mut self, one: NodeId, other: NodeId) {
+        for ends in [(one, other), (other, one)] {
+            self.0.entry(ends).and_modify(Wire::clear);
+        }
+    }
+}
+
+impl<S: Simulated> World<S> {
+    /// Hands a message to the network once its bytes have left.
+    pub(super) fn transmit(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: <S::Node as Protocol>::Message,
+    ) -> Result<(), String> {
+        let Some(lasts) = self.measure(from, to, &message)? else {
+            self.send(from, to, message);
+            return Ok(());
+        };
+        // A message for a broken link must not reach the next one.
+        if !self.links.links.is_unaware(from, to) {
+            let wire = self.wires.0.entry((from, to)).or_default();
+            wire.free_at = wire.free_at.max(self.now).saturating_add(lasts);
+            let (later, epoch) = (wire.free_at - self.now, wire.epoch);
+            self.schedule(later, What::Transmitted { from, to, epoch, message });
+        }
+        Ok(())
+    }
+
+    /// Checks and counts a message. Returns the time for which it occupies a link with a bandwidth.
+    fn measure(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: &<S::Node as Protocol>::Message,
+    ) -> Result<Option<Micros>, String> {
+        let Some(hardware) = &self.hardware else { return Ok(None) };
+        let size = (hardware.message_size)(message);
+        if let Some(max) = hardware.max_message.filter(|max| size > *max) {
+            return Err(format!("{from} sends {to} a message of {size} bytes; the bound is {max}"));
+        }
+        self.usage.largest_message = self.usage.largest_message.max(size);
+        *self.usage.sent_to.entry(to).or_default() += size;
+        Ok(hardware.link.map(|rate| duration(size, rate)))
+    }
+
+    /// Checks the bytes that a node holds.
+    pub(super) fn weigh(&mut self, node: usize) -> Result<(), String> {
+        if let Some(Hardware { max_held: Some(max), held_bytes, .. }) = self.hardware
+            && let Some(held) = self.hosts[node].node.as_ref().map(held_bytes)
+        {
+            self.usage.most_held = self.usage.most_held.max(held);
+            if held > max {
+                return Err(format!("n{node} holds {held} bytes; the bound is {max}"));
+            }
+        }
+        Ok(())
+    }
+}

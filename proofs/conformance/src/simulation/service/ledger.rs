@@ -1,0 +1,170 @@
+//! The one log of a simulated service, against which each member's steps are checked.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::Arc;
+
+use bisim::consensus::Term;
+use bisim::protocol::NodeId;
+use bisim::service::{Configuration, Entry, Membership, RequestId};
+
+use crate::simulation::summary::count_of;
+
+/// The checks write the ledger, and the operator reads the configurations in it.
+pub(super) type SharedLedger = Rc<RefCell<Ledger>>;
+
+// The situations that no single event shows.
+const ALL_REPLACED: &str = "one change replaces all members";
+const LEADER_REMOVED: &str = "a change removes the leader";
+const RETURNS: &str = "a removed member returns as a voter";
+const OUTLIVES_LEADER: &str = "a state transfer outlives its leader";
+const OTHER_DONOR: &str = "another donor continues a state transfer";
+const OTHER_ORDER: &str = "another donor has the same snapshot in another order";
+
+#[derive(Default)]
+pub(super) struct Ledger {
+    log: Vec<Entry>,
+    /// Each configuration, with the index of the stop entry that began it.
+    configurations: Vec<(u64, Arc<Configuration>)>,
+    /// The last configuration that a member has reported as begun.
+    reported: u64,
+    /// The fingerprint of the state at each index where a member has ended an event.
+    states: BTreeMap<u64, u64>,
+    leaders: BTreeMap<(u64, Term), NodeId>,
+    /// The length of the log when each read began.
+    reads: BTreeMap<RequestId, u64>,
+    /// The snapshot that each member receives, and the number of leaders before its first chunk.
+    transfers: BTreeMap<NodeId, (Transfer, usize)>,
+    installed: u64,
+    reached: BTreeSet<&'static str>,
+}
+
+/// A snapshot on its way to a member.
+#[derive(Clone, Copy)]
+pub(super) struct Transfer {
+    pub(super) donor: NodeId,
+    pub(super) index: u64,
+    pub(super) digest: u64,
+}
+
+impl Ledger {
+    pub(super) fn last_index(&self) -> u64 {
+        self.log.len() as u64
+    }
+
+    pub(super) fn latest(&self) -> Arc<Configuration> {
+        self.configurations.last().map(|(_, latest)| Arc::clone(latest)).unwrap_or_default()
+    }
+
+    /// Returns the members of each configuration that an operator must still keep running.
+    pub(super) fn needed(&self) -> impl Iterator<Item = &Membership> {
+        let first = self.reported.max(self.latest().number.saturating_sub(1));
+        self.configurations.iter().filter(move |it| it.1.number >= first).map(|it| &it.1.members)
+    }
+
+    fn reach(&mut self, situation: &'static str, holds: bool) {
+        self.reached.extend(holds.then_some(situation));
+    }
+
+    /// Checks an entry that a member applies as a decision of this configuration.
+    pub(super) fn apply(&mut self, number: u64, index: u64, entry: &Entry) -> Result<(), String> {
+        let owner = self.configurations.partition_point(|(base, _)| *base < index) as u64;
+        if number != owner {
+            return Err(format!("it applies index {index} in configuration {number}, not {owner}"));
+        }
+        if index == self.last_index() + 1 {
+            self.append(entry);
+        }
+        match self.log.get((index as usize).wrapping_sub(1)) {
+            Some(first) if first == entry => Ok(()),
+            first => Err(format!("Agreement: it applies {entry:?} at {index}, not {first:?}")),
+        }
+    }
+
+    fn append(&mut self, entry: &Entry) {
+        self.log.push(entry.clone());
+        let Entry::Stop(next) = entry else { return };
+        if let Some(&leader) = self.leaders.values().next_back() {
+            let leaves = |id| !next.members.contains(id);
+            self.reach(LEADER_REMOVED, leaves(leader));
+            self.reach(ALL_REPLACED, self.latest().members.iter().all(|(id, _)| leaves(id)));
+        }
+        self.configurations.push((self.last_index(), Arc::clone(next)));
+    }
+
+    /// Checks the fingerprint of a member's state at an index.
+    pub(super) fn compare(&mut self, index: u64, state: u64) -> Result<(), String> {
+        match index <= self.last_index() && *self.states.entry(index).or_insert(state) == state {
+            true => Ok(()),
+            false => Err(format!("its state at index {index} differs from another member's")),
+        }
+    }
+
+    pub(super) fn lead(&mut self, id: NodeId, number: u64, term: Term) -> Result<(), String> {
+        match *self.leaders.entry((number, term)).or_insert(id) {
+            first if first == id => Ok(()),
+            first => Err(format!("Election Safety: {first} has led in its term")),
+        }
+    }
+
+    pub(super) fn begin_read(&mut self, read: RequestId) {
+        self.reads.entry(read).or_insert(self.log.len() as u64);
+    }
+
+    pub(super) fn answer(&self, read: RequestId, index: u64) -> Result<(), String> {
+        match self.reads.get(&read).filter(|applied| index < **applied) {
+            Some(applied) => Err(format!("stale read at index {index}: {applied} was applied")),
+            None => Ok(()),
+        }
+    }
+
+    /// Checks the report that a configuration has begun, given the index on each node's disk.
+    pub(super) fn report(&mut self, number: u64, stored: &[u64]) -> Result<(), String> {
+        self.reported = self.reported.max(number);
+        let has_begun = self.configurations.iter().any(|(base, it)| {
+            let ready = it.members.voters().filter(|id| stored[id.0 as usize] >= *base);
+            it.number == number && ready.count() > it.members.voters().count() / 2
+        });
+        match has_begun {
+            true => Ok(()),
+            false => Err(format!("it reports configuration {number}, which no majority stores")),
+        }
+    }
+
+    pub(super) fn recover(&mut self, id: NodeId, votes: bool) {
+        self.transfers.remove(&id);
+        self.reach(RETURNS, votes && self.latest().removed.contains(&id));
+    }
+
+    /// Notes that a member accepts a chunk.
+    pub(super) fn take_chunk(&mut self, id: NodeId, of: Transfer, number: u64) {
+        if let Some(&(first, leaders)) = self.transfers.get(&id) {
+            let continues = number > 0 && first.digest == of.digest;
+            self.reach(OUTLIVES_LEADER, continues && leaders < self.leaders.len());
+            self.reach(OTHER_DONOR, continues && first.donor != of.donor);
+            self.reach(OTHER_ORDER, first.index == of.index && first.digest != of.digest);
+        }
+        if number == 0 {
+            self.transfers.insert(id, (of, self.leaders.len()));
+        }
+    }
+
+    pub(super) fn install(&mut self) {
+        self.installed += 1;
+    }
+
+    pub(super) fn counts(&self) -> Vec<(&'static str, u64)> {
+        let situations =
+            [ALL_REPLACED, LEADER_REMOVED, RETURNS, OUTLIVES_LEADER, OTHER_DONOR, OTHER_ORDER];
+        let mut counts = vec![
+            ("commands decided", self.last_index()),
+            ("changes of members", self.latest().number.saturating_sub(1)),
+            ("leaders", self.leaders.len() as u64),
+            ("reads", self.reads.len() as u64),
+            ("snapshots installed", self.installed),
+        ];
+        counts.extend(situations.map(|it| (count_of(it), self.reached.contains(it).into())));
+        counts
+    }
+}

@@ -1,0 +1,173 @@
+//! The simulation of [`bisim::service`]: members with small random limits, clients that call and
+//! read, and an operator that changes the leader and the members.
+//!
+//! `shipped::<Service<Member<Raft, Table>>>` runs it. A [`Driver`] may stand around each member.
+
+mod ledger;
+mod observer;
+mod operator;
+mod situations;
+mod table;
+mod users;
+
+use std::marker::PhantomData;
+use std::ops::RangeInclusive;
+
+use bisim::consensus::Managed;
+use bisim::protocol::{NodeId, Protocol};
+use bisim::service::{
+    Core, Entry, Ignored, Journal, Member, Membership, Message, Record, Reply, Request, Settings,
+    Step, Timer,
+};
+
+use super::{Hardware, Micros, Observer, Rng, Simulated};
+use crate::cluster::{Checked, Situation};
+use ledger::SharedLedger;
+
+pub use observer::Checks;
+pub use table::Table;
+pub use users::Users;
+
+/// The length of a tick.
+const TICK: Micros = 25_000;
+
+/// A member, or a protocol around one that has the same events and effects.
+pub trait Driver:
+    Checked<
+        Durable = Journal<<<Self as Driver>::Core as Managed>::Hard>,
+        Record = Record<<<Self as Driver>::Core as Managed>::Hard>,
+        Message = Message<<<Self as Driver>::Core as Protocol>::Message>,
+        Request = Request,
+        Reply = Reply,
+        Timer = Timer,
+        Step = Step<<<Self as Driver>::Core as Protocol>::Step>,
+        Ignored = Ignored<<<Self as Driver>::Core as Protocol>::Ignored>,
+    >
+{
+    /// The consensus algorithm.
+    type Core: Core;
+
+    /// Wraps a member that has these settings and has not recovered yet.
+    fn around(member: Member<Self::Core, Table>, settings: Settings) -> Self;
+
+    /// Returns the member.
+    fn member(&self) -> &Member<Self::Core, Table>;
+}
+
+impl<C: Core<Hard: crate::spec::Value> + Checked> Driver for Member<C, Table> {
+    type Core = C;
+
+    fn around(member: Self, _settings: Settings) -> Self {
+        member
+    }
+
+    fn member(&self) -> &Self {
+        self
+    }
+}
+
+/// A cluster of founders, and of spare nodes that wait to join it.
+pub struct Service<D> {
+    founders: Membership,
+    spares: u32,
+    settings: Settings,
+    /// The bytes a second of links and disks.
+    bandwidth: Option<u64>,
+    /// True if each node lists its snapshot in an order of its own.
+    shuffles: bool,
+    /// The chance that an idle operator acts at its turn, in thousandths.
+    pace: u64,
+    ledger: SharedLedger,
+    driver: PhantomData<D>,
+}
+
+impl<D: Driver> Simulated for Service<D> {
+    type Node = D;
+    type Workload = Users;
+    type Invariants = Checks;
+
+    const LINKS: bool = D::Core::LINKS;
+    const ASYNCHRONOUS: bool = true;
+
+    fn draw(rng: &mut Rng, nodes: u32) -> Self {
+        let mut settings = Settings::default();
+        settings.message_bytes = rng.one_of([24, 80, 200, 4_000]);
+        settings.undecided_bytes = rng.one_of([1, 400, 4_000]);
+        settings.snapshot_bytes = rng.one_of([1, 2_000, 20_000]);
+        settings.sessions.clients = rng.one_of([6, 1_000]);
+        settings.answer_bytes = rng.one_of([32, 10_000, 10_000]);
+        let mut founders = Membership::of((0..nodes).map(NodeId));
+        for learner in nodes.min(rng.one_of([3, nodes]))..nodes {
+            founders = founders.with_learner(NodeId(learner), "");
+        }
+        Self {
+            founders,
+            spares: rng.one_of([1, 3, 4]),
+            settings,
+            bandwidth: rng.permille(250).then_some(200_000),
+            shuffles: rng.permille(500),
+            pace: rng.one_of([50, 250, 900]),
+            ledger: SharedLedger::default(),
+            driver: PhantomData,
+        }
+    }
+
+    fn describe(&self) -> String {
+        let Settings { message_bytes, undecided_bytes, snapshot_bytes, answer_bytes, .. } =
+            self.settings;
+        format!(
+            "message_bytes {message_bytes}, undecided_bytes {undecided_bytes}, snapshot_bytes \
+             {snapshot_bytes}, answer_bytes {answer_bytes}, {} sessions{}",
+            self.settings.sessions.clients,
+            self.bandwidth.map(|rate| format!(", {rate} bytes a second")).unwrap_or_default()
+        )
+    }
+
+    fn node(&self, id: NodeId, _life: u64) -> D {
+        let member = match self.founders.contains(id) {
+            true => Member::founding(id, self.founders.clone(), self.settings),
+            false => Member::joining(id, self.settings),
+        };
+        D::around(member, self.settings)
+    }
+
+    fn timer(timer: &Timer) -> RangeInclusive<Micros> {
+        let (least, most) = timer.ticks().into_inner();
+        Micros::from(least) * TICK..=Micros::from(most) * TICK
+    }
+
+    fn workload(&self, nodes: u32) -> Users {
+        let has_spares = nodes as usize > self.founders.iter().count();
+        Users::new(operator::Operator::new(self.ledger.clone(), nodes, has_spares, self.pace))
+    }
+
+    fn invariants(&self) -> Checks {
+        Checks::new(self.ledger.clone(), self.shuffles)
+    }
+
+    fn observer(&self) -> Option<Box<dyn Observer<D>>> {
+        Some(Box::new(self.invariants()))
+    }
+
+    fn situations() -> Vec<Situation<D>> {
+        situations::all()
+    }
+
+    fn spares(&self) -> u32 {
+        self.spares
+    }
+
+    fn hardware(&self) -> Option<Hardware<D>> {
+        let mut hardware = Hardware::<D>::new(
+            |message| message.size::<D::Core>() as u64,
+            |record| record.size() as u64,
+            |node| node.member().held_bytes(),
+        );
+        // A message may also carry a configuration, with 8 bytes for each node.
+        let nodes = self.founders.iter().count() + self.spares as usize;
+        let largest = self.settings.message_bytes + 2 * Entry::OVERHEAD + 8 * nodes;
+        hardware.max_message = Some(largest as u64);
+        (hardware.link, hardware.disk) = (self.bandwidth, self.bandwidth);
+        Some(hardware)
+    }
+}

@@ -1,0 +1,184 @@
+//! The checks of a simulated service after each event, and at the end.
+
+use std::collections::BTreeSet;
+use std::fmt::Debug;
+use std::hash::Hash;
+
+use bisim::consensus::{Consensus as _, Managed as _};
+use bisim::protocol::{Effect, Taken};
+use bisim::service::{Body, Configuration, Core, Ignored, Member, Reply, Role, Step};
+
+use super::ledger::{SharedLedger, Transfer};
+use super::situations::stored;
+use super::{Driver, Table};
+use crate::checker::fingerprint;
+use crate::cluster::Scene;
+use crate::simulation::{Invariants, Observer, Sketch, View};
+
+/// The names of the reasons to ignore a message that blame its sender.
+const ACCUSATIONS: [&str; 4] = ["Impossible", "Malformed", "NotAPeer", "Damaged"];
+
+/// All members apply one log and reach equal states. No read is stale, a term has one leader, and
+/// no member stops or finds fault with a peer.
+pub struct Checks {
+    ledger: SharedLedger,
+    shuffles: bool,
+    /// The fingerprints of the reasons that are known to blame nobody.
+    harmless: BTreeSet<u64>,
+}
+
+impl Checks {
+    pub(super) fn new(ledger: SharedLedger, shuffles: bool) -> Self {
+        Self { ledger, shuffles, harmless: BTreeSet::new() }
+    }
+
+    fn blames_peer(&mut self, why: &(impl Debug + Hash)) -> bool {
+        self.harmless.insert(fingerprint(why))
+            && ACCUSATIONS.iter().any(|name| format!("{why:?}").contains(name))
+    }
+
+    fn check_steps<C: Core>(
+        &self,
+        member: &Member<C, Table>,
+        steps: &[Taken<Step<C::Step>>],
+    ) -> Result<(), String> {
+        let (mut ledger, mut moved) = (self.ledger.borrow_mut(), false);
+        for Taken { step, .. } in steps {
+            moved |= matches!(step, Step::Apply { .. } | Step::Install(_) | Step::Recover(_));
+            match *step {
+                Step::Apply { configuration, index, ref entry, .. } => {
+                    ledger.apply(configuration, index, entry)?;
+                }
+                Step::Install(_) => ledger.install(),
+                Step::Recover(_) => ledger.recover(member.id(), member.core().is_some()),
+                Step::Read(id, _) => ledger.begin_read(id),
+                Step::Answer(id, index) => ledger.answer(id, index)?,
+                _ => {}
+            }
+        }
+        if !moved {
+            return Ok(());
+        }
+        let sessions = member.sessions().iter().fold(0, |sum, it| sum ^ fingerprint(&it));
+        let rest = (member.sessions().expired(), member.configuration().number, member.base());
+        ledger.compare(member.applied(), fingerprint(&(member.machine().cells, sessions, rest)))
+    }
+
+    fn check_effects<D: Driver>(
+        &mut self,
+        scene: &Scene<'_, D>,
+        effects: &[Effect<D>],
+    ) -> Result<(), String> {
+        let member = scene.node.member();
+        for effect in effects {
+            match effect {
+                Effect::Ignore(why) if scene.message().is_some() && self.blames_peer(why) => {
+                    return Err(format!("it ignores a peer's message as {why:?}"));
+                }
+                Effect::Reply { reply: Reply::Reconfigured(_, number), .. } => {
+                    let stored: Vec<_> = scene.disks().map(stored).collect();
+                    self.ledger.borrow_mut().report(*number, &stored)?;
+                }
+                _ => {}
+            }
+        }
+        let mut ledger = self.ledger.borrow_mut();
+        if let Some((donor, message)) = scene.message()
+            && let Body::Chunk(_, manifest, chunk) = &message.body
+            && !effects.iter().any(|effect| matches!(effect, Effect::Ignore(Ignored::Stale)))
+        {
+            let transfer = Transfer { donor, index: manifest.index, digest: manifest.digest };
+            ledger.take_chunk(scene.id, transfer, chunk.number);
+        }
+        match member.core().filter(|core| core.leads()) {
+            Some(core) => ledger.lead(scene.id, member.configuration().number, core.promised()),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the nodes that belong to the latest configuration.
+    fn members<'a, D: Driver>(
+        &self,
+        nodes: &[&'a D],
+    ) -> impl Iterator<Item = &'a Member<D::Core, Table>> {
+        let latest = self.ledger.borrow().latest();
+        nodes.iter().map(|node| node.member()).filter(move |it| latest.members.contains(it.id()))
+    }
+}
+
+impl<D: Driver> Observer<D> for Checks {
+    fn stepped(&mut self, scene: &Scene<'_, D>, steps: &[Taken<D::Step>]) -> Result<(), String> {
+        self.check_steps(scene.node.member(), steps).map_err(|why| format!("{}: {why}", scene.id))
+    }
+
+    fn handled(&mut self, scene: &Scene<'_, D>, effects: &[Effect<D>]) -> Result<(), String> {
+        self.check_effects(scene, effects).map_err(|why| format!("{}: {why}", scene.id))
+    }
+
+    fn sent(&self, node: &D, disk: &D::Durable, message: &D::Message) -> Result<(), String> {
+        let claimed = match message.body {
+            Body::Status(status) => status.stored,
+            Body::Core(number, _) if number == node.member().configuration().number => {
+                node.member().base()
+            }
+            _ => 0,
+        };
+        match claimed <= stored(disk) {
+            true => Ok(()),
+            false => Err(format!("Durability: its disk lacks what {message:?} promises")),
+        }
+    }
+
+    fn sketch(&self, node: &D) -> Option<Sketch> {
+        let member = node.member();
+        let mut sketch = match (member.core(), member.role()) {
+            (Some(it), _) => Sketch::of_voter(it.leads(), it.promised(), 0, &it.durable().log),
+            (_, Role::Learner) => Sketch::new("learner"),
+            (_, Role::Removed) => Sketch::new("removed"),
+            _ => Sketch::new("spare"),
+        };
+        sketch.shift_log(member.base());
+        sketch.decided = Some(member.applied());
+        let Configuration { number, members, .. } = member.configuration();
+        let seat = |id| format!("{id}{}", if members.is_voter(id) { "" } else { " (learner)" });
+        let seats: Vec<_> = members.iter().map(|(id, _)| seat(id)).collect();
+        sketch.members = (*number > 0).then(|| (*number, seats.join(", ")));
+        Some(sketch)
+    }
+
+    fn stable(&self, healed: &[&D], cut_off: &[&D]) -> Result<(), String> {
+        let leader = self.members(healed).find(|it| it.role() == Role::Leader).map(Member::id);
+        if leader.is_none() || self.members(healed).any(|member| member.leader() != leader) {
+            return Err("no progress: the healed members keep no common leader".to_owned());
+        }
+        match cut_off.iter().find(|node| node.member().role() == Role::Leader) {
+            Some(node) => Err(format!("no progress: {} does not step down", node.member().id())),
+            None => Ok(()),
+        }
+    }
+}
+
+impl<D: Driver> Invariants<D> for Checks {
+    fn look(&mut self, view: &View<'_, D>) -> Result<(), String> {
+        let Some(member) = view.node.map(D::member) else { return Ok(()) };
+        // A member creates its machine, so only this call can tell the machine its node.
+        if self.shuffles {
+            member.machine().begin_snapshots_at(5 * view.id.0 as usize);
+        }
+        member.fault().map_or(Ok(()), |fault| Err(format!("{} has stopped: {fault}", view.id)))
+    }
+
+    fn settled(&self, nodes: &[&D]) -> Result<(), String> {
+        let last = self.ledger.borrow().last_index();
+        match self.members(nodes).find(|member| member.applied() < last) {
+            Some(it) => {
+                Err(format!("no progress: {} stays at {} of {last}", it.id(), it.applied()))
+            }
+            None => Ok(()),
+        }
+    }
+
+    fn counts(&self) -> Vec<(&'static str, u64)> {
+        self.ledger.borrow().counts()
+    }
+}

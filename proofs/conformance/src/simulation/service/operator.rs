@@ -1,0 +1,119 @@
+//! The operator of the simulated service, which changes the leader and the members.
+
+use std::collections::BTreeSet;
+
+use bisim::protocol::NodeId;
+use bisim::service::{Configuration, Membership, Refusal, Reply, Request, RequestId};
+
+use super::ledger::SharedLedger;
+use crate::simulation::Rng;
+
+pub(super) struct Operator {
+    ledger: SharedLedger,
+    nodes: u32,
+    changes_members: bool,
+    /// The chance that it acts at its turn, in thousandths.
+    pace: u64,
+    /// The id of its latest request.
+    id: RequestId,
+    waiting: Option<Request>,
+    /// Each change that it has asked for: the configuration to end, and the next members.
+    changes: Vec<(u64, Membership)>,
+    /// The healed nodes, in the second phase.
+    survivors: Option<BTreeSet<NodeId>>,
+}
+
+impl Operator {
+    pub(super) fn new(ledger: SharedLedger, nodes: u32, changes_members: bool, pace: u64) -> Self {
+        let (waiting, changes, survivors) = Default::default();
+        let pace = if changes_members { pace } else { 1_000 };
+        Self { ledger, nodes, changes_members, pace, id: RequestId(0), waiting, changes, survivors }
+    }
+
+    pub(super) fn any_member(&self, rng: &mut Rng) -> Option<NodeId> {
+        let latest = self.ledger.borrow().latest();
+        rng.pick(&latest.members.iter().map(|(id, _)| id).collect::<Vec<_>>()).copied()
+    }
+
+    pub(super) fn awaits(&self, id: RequestId) -> bool {
+        self.waiting.is_some() && self.id == id
+    }
+
+    /// Repeats the request, or makes a new one. It may give up a request that still takes effect.
+    pub(super) fn ask(&mut self, rng: &mut Rng) -> Option<Request> {
+        let acts = match self.survivors {
+            Some(_) => self.waiting.is_none(),
+            None => rng.permille(if self.waiting.is_some() { 100 } else { self.pace }),
+        };
+        if acts {
+            self.id.0 += 1;
+            self.waiting = self.draw_request(rng);
+        }
+        self.waiting.clone()
+    }
+
+    fn draw_request(&mut self, rng: &mut Rng) -> Option<Request> {
+        let latest = self.ledger.borrow().latest();
+        let members = if let Some(survivors) = &self.survivors {
+            let broken = (0..self.nodes).map(NodeId).filter(|id| !survivors.contains(id));
+            broken.fold(latest.members.clone(), Membership::without)
+        } else if !self.changes_members {
+            latest.members.clone()
+        } else if rng.permille(300) {
+            return Some(Request::Transfer(self.id, self.any_member(rng)?));
+        } else {
+            self.draw_members(&latest, rng)
+        };
+        self.changes.push((latest.number, members.clone()));
+        Some(Request::Reconfigure { id: self.id, from: latest.number, members })
+    }
+
+    /// Replaces all members, or changes up to three seats. No id returns, so removals spare the
+    /// last three nodes.
+    fn draw_members(&self, latest: &Configuration, rng: &mut Rng) -> Membership {
+        let mut usable: Vec<_> =
+            (0..self.nodes).map(NodeId).filter(|id| !latest.removed.contains(id)).collect();
+        let fresh = usable.iter().copied().filter(|id| !latest.members.contains(*id));
+        if fresh.clone().count() >= 3 && rng.permille(300) {
+            return Membership::of(fresh);
+        }
+        let mut members = latest.members.clone();
+        for _ in 0..rng.within(1..=3) {
+            let place = rng.below(usable.len() as u64) as usize;
+            members = match rng.below(10) {
+                0..3 if usable.len() > 3 => members.without(usable.remove(place)),
+                3..6 => members.with_learner(usable[place], ""),
+                _ => members.with_voter(usable[place], ""),
+            };
+        }
+        members
+    }
+
+    /// Takes a reply, and returns whether the request has succeeded.
+    pub(super) fn take(&mut self, reply: &Reply) -> bool {
+        let (id, succeeded) = match *reply {
+            Reply::Reconfigured(id, _) | Reply::Transferred(id) => (id, true),
+            Reply::Refused(id, why) if !matches!(why, Refusal::NotLeader(_)) => (id, false),
+            _ => return false,
+        };
+        self.waiting.take_if(|_| self.id == id).is_some() && succeeded
+    }
+
+    /// Chooses a bare majority of the last configuration that was reported as begun, and of each
+    /// that may follow it. A few other nodes survive too. The operator then removes the rest.
+    pub(super) fn choose_survivors(&mut self, rng: &mut Rng) -> Vec<NodeId> {
+        let ledger = self.ledger.borrow();
+        let latest = ledger.latest().number;
+        let possible = self.changes.iter().filter(|(from, _)| *from == latest).map(|(_, it)| it);
+        let mut survivors: BTreeSet<_> =
+            (0..self.nodes).map(NodeId).filter(|_| rng.permille(200)).collect();
+        for members in ledger.needed().chain(possible).filter(|members| members.is_valid()) {
+            let voters: Vec<_> = members.voters().collect();
+            while voters.iter().filter(|id| survivors.contains(id)).count() <= voters.len() / 2 {
+                survivors.extend(rng.pick(&voters));
+            }
+        }
+        self.waiting = None;
+        self.survivors.insert(survivors).iter().copied().collect()
+    }
+}

@@ -1,0 +1,164 @@
+//! The outline of a whole run: roles, crashes, partitions, changes of members and commits.
+
+use std::cell::RefCell;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::AtomicBool;
+
+use bisim::consensus::{Log, Term};
+use serde::Serialize;
+
+use super::world::World;
+use super::{FAULTY, Micros, Simulated, Simulation, Summary};
+use crate::target::Simulate;
+
+thread_local! {
+    /// The time line that this thread records. A [`Simulate`] has no argument or result for it.
+    pub(super) static RECORDING: RefCell<Option<Timeline>> = const { RefCell::new(None) };
+}
+
+/// The part of a node's state that a page shows.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Sketch {
+    role: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    term: Option<Term>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) decided: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    log: Option<Tail>,
+    /// The number of its configuration, and the members in words.
+    #[serde(skip)]
+    pub(super) members: Option<(u64, String)>,
+}
+
+/// The terms of a log's last entries.
+#[derive(Clone, Debug, Serialize)]
+struct Tail {
+    discarded: u64,
+    entries: Vec<Term>,
+}
+
+impl Sketch {
+    /// The most entries of a log that it keeps.
+    const ENTRIES: usize = 16;
+
+    /// Sketches a node by its role alone.
+    pub fn new(role: &'static str) -> Self {
+        Self { role, ..Self::default() }
+    }
+
+    /// Sketches a voter of a consensus algorithm.
+    pub fn of_voter<C>(leads: bool, term: Term, decided: u64, log: &Log<C>) -> Self {
+        let hidden = log.entries().len().saturating_sub(Self::ENTRIES);
+        let entries = log.entries()[hidden..].iter().map(|entry| entry.term).collect();
+        let log = Some(Tail { discarded: log.discarded().0 + hidden as u64, entries });
+        let role = if leads { "leader" } else { "follower" };
+        Self { role, term: Some(term), decided: Some(decided), log, members: None }
+    }
+
+    /// Adds to the indices of the log.
+    pub(super) fn shift_log(&mut self, base: u64) {
+        self.log.iter_mut().for_each(|log| log.discarded += base);
+    }
+}
+
+/// The outline of one run. It serializes to the form that `report::timeline_page` draws.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Timeline {
+    healed: Micros,
+    end: Micros,
+    /// Each node's changes of role, with the term of a leader.
+    roles: Vec<Vec<(Micros, &'static str, Option<Term>)>>,
+    /// Each change of the network: for each node, the nodes that it cannot reach, one bit each.
+    cuts: Vec<(Micros, Vec<u64>)>,
+    /// The beginning of each configuration, and its members.
+    members: BTreeMap<u64, (Micros, String)>,
+    /// The greatest decided index and the number of answers at the end of each interval.
+    progress: Vec<(Micros, u64, u64)>,
+    interval: Micros,
+    #[serde(skip)]
+    nodes: Vec<Sketch>,
+    #[serde(skip)]
+    states: VecDeque<Vec<Sketch>>,
+}
+
+impl Timeline {
+    /// The resolution of the progress.
+    const INTERVAL: Micros = 100_000;
+    /// The resolution of the network's changes.
+    const BRIEF: Micros = 10_000;
+
+    /// Runs the first seed of a simulation, and returns its summary and its time line.
+    pub fn record(simulate: Simulate, of: &Simulation, interrupt: &AtomicBool) -> (Summary, Self) {
+        RECORDING.set(Some(Self::default()));
+        let summary = simulate(&Simulation { seeds: 1, shown: true, ..*of }, interrupt);
+        (summary, RECORDING.take().unwrap_or_default())
+    }
+
+    /// Returns the number of nodes, spares included.
+    pub fn nodes(&self) -> usize {
+        self.roles.len()
+    }
+
+    /// Returns the nodes after each event of the transcript.
+    pub fn states(&self) -> impl Iterator<Item = &[Sketch]> {
+        self.states.iter().map(Vec::as_slice)
+    }
+
+    pub(super) fn of(nodes: usize) -> Self {
+        let (roles, nodes) = (vec![Vec::new(); nodes], vec![Sketch::new("down"); nodes]);
+        Self { healed: FAULTY, interval: Self::INTERVAL, roles, nodes, ..Self::default() }
+    }
+
+    /// Keeps the nodes as they are now, for a transcript of this length.
+    pub(super) fn keep_state(&mut self, lines: usize) {
+        self.states.push_back(self.nodes.clone());
+        self.states.drain(..self.states.len().saturating_sub(lines));
+    }
+
+    fn note_node(&mut self, node: usize, mut sketch: Sketch) {
+        let role = (sketch.role, sketch.term.filter(|_| sketch.role == "leader"));
+        if self.roles[node].last().is_none_or(|last| (last.1, last.2) != role) {
+            self.roles[node].push((self.end, role.0, role.1));
+        }
+        if let Some((number, members)) = sketch.members.take() {
+            self.members.entry(number).or_insert((self.end, members));
+        }
+        self.nodes[node] = sketch;
+    }
+
+    fn note_network(&mut self, cut: &[u64]) {
+        if self.cuts.last().is_none_or(|(_, last)| last != cut) {
+            let brief = self.cuts.pop_if(|(since, _)| self.end < *since + Self::BRIEF);
+            self.cuts.push((brief.map_or(self.end, |(since, _)| since), cut.to_vec()));
+        }
+    }
+
+    fn note_progress(&mut self, decided: u64, answers: u64) {
+        let (_, known, answered) = self.progress.last().copied().unwrap_or_default();
+        if decided > known || answers > answered {
+            let interval = self.end - self.end % Self::INTERVAL;
+            self.progress.pop_if(|last| last.0 == interval);
+            self.progress.push((interval, decided.max(known), answers));
+        }
+    }
+}
+
+impl<S: Simulated> World<S> {
+    /// Adds a node and the network to the time line, if one is recorded.
+    pub(super) fn sketch(&mut self, node: usize) {
+        let Some(timeline) = &mut self.timeline else { return };
+        let host = &self.hosts[node];
+        let mut sketch = host.node.as_ref().map_or(Sketch::new("down"), |node| {
+            self.observer.as_ref().and_then(|it| it.sketch(node)).unwrap_or(Sketch::new("up"))
+        });
+        if host.paused_until > self.now {
+            sketch.role = "paused";
+        }
+        timeline.end = self.now;
+        let answers = self.users.iter().map(|user| user.served).sum();
+        timeline.note_progress(sketch.decided.unwrap_or_default(), answers);
+        timeline.note_network(&self.network.cut);
+        timeline.note_node(node, sketch);
+    }
+}
