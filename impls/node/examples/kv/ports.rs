@@ -1,0 +1,16 @@
+//! Free loopback ports.
+
+use std::io;
+use std::net::TcpListener;
+use std::sync::LazyLock;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+/// Returns a free address, and another one each time. Its port is below those that the system gives
+/// to outgoing connections, so it is still free when a member restarts.
+pub(crate) fn free_address() -> io::Result<String> {
+    static NEXT: LazyLock<AtomicU32> = LazyLock::new(|| fastrand::u32(..).into());
+    let ports = (0..1000).map(|_| 12_000 + NEXT.fetch_add(1, Ordering::Relaxed) % 20_000);
+    let free =
+        ports.map(|port| format!("127.0.0.1:{port}")).find(|it| TcpListener::bind(it).is_ok());
+    free.ok_or_else(|| io::Error::other("no loopback port is free"))
+}

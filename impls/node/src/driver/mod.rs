@@ -1,0 +1,286 @@
+//! The decisions of the driver, without I/O or a clock: groups of writes, the effects that wait for
+//! them, timers, links and overload. The engine runs this code, and so does the simulator.
+
+pub(crate) mod link;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::mem::take;
+use std::time::Duration;
+
+use bisim::protocol::{Effect, Effects, Event, NodeId, Out as _, Protocol as _, WriteId};
+use bisim::replica;
+use bisim::service::{
+    Body, Core, Entry, Journal, Machine, Member, Message, Record, Refusal, Reply, Request, Timer,
+};
+use bisim::state_machine::Command;
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use link::{Link, Stamp};
+
+/// A message between two drivers. One without content announces a new link.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) struct Frame<T> {
+    stamp: Option<Stamp>,
+    message: Option<Message<T>>,
+}
+
+/// An action that is due now.
+#[derive(Clone)]
+pub(crate) enum Action<C: Core> {
+    /// Commit these records, and then call [`Driver::synced`]. One group is in flight at a time.
+    Write(Vec<Record<C::Hard>>),
+    /// Send a frame. The network may lose, repeat and reorder frames.
+    Send(NodeId, Frame<C::Message>),
+    Reply(Reply),
+}
+
+impl<C: Core> Action<C> {
+    fn size(&self) -> usize {
+        match self {
+            Self::Send(_, Frame { message: Some(message), .. }) => message.size::<C>(),
+            Self::Reply(Reply::Call(replica::Reply::Applied(applied))) => {
+                Entry::OVERHEAD + applied.output.len()
+            }
+            _ => Entry::OVERHEAD,
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Tuning {
+    pub(crate) tick: Duration,
+    /// The seed of the timers' lengths.
+    pub(crate) seed: u64,
+    /// The bound of the commands that wait for a busy leader.
+    pub(crate) held_bytes: usize,
+    /// The size of the records and actions that wait for the disk, above which the member takes no
+    /// further message, request or timer.
+    pub(crate) backlog_bytes: usize,
+}
+
+#[derive(Clone)]
+pub(crate) struct Driver<C: Core, M: Machine> {
+    member: Member<C, M>,
+    effects: Effects<Member<C, M>>,
+    tuning: Tuning,
+    rng: fastrand::Rng,
+    /// The time of each timer. One that was armed since the last flush has none yet.
+    timers: BTreeMap<Timer, Option<Duration>>,
+    incarnation: u64,
+    links: BTreeMap<NodeId, Link>,
+    held: VecDeque<Command<Bytes>>,
+    held_bytes: usize,
+    /// The next group.
+    group: Vec<Record<C::Hard>>,
+    /// The group in flight: the write after it, its size, and its last record.
+    syncing: Option<(WriteId, usize, Record<C::Hard>)>,
+    /// The first write that is not durable.
+    unsynced: WriteId,
+    waiting: BTreeMap<WriteId, Vec<Action<C>>>,
+    backlog: usize,
+    due: Vec<Action<C>>,
+}
+
+impl<C: Core, M: Machine> Driver<C, M> {
+    pub(crate) fn recover(member: Member<C, M>, journal: Journal<C::Hard>, tuning: Tuning) -> Self {
+        let mut driver = Self {
+            member,
+            effects: Effects::new(),
+            tuning,
+            rng: fastrand::Rng::with_seed(tuning.seed),
+            timers: BTreeMap::new(),
+            incarnation: journal.records().last().map_or(0, |record| record.serial) + 1,
+            links: BTreeMap::new(),
+            held: VecDeque::new(),
+            held_bytes: 0,
+            group: Vec::new(),
+            syncing: None,
+            unsynced: WriteId(0),
+            waiting: BTreeMap::new(),
+            backlog: 0,
+            due: Vec::new(),
+        };
+        driver.give(Event::Recover(journal));
+        driver
+    }
+
+    pub(crate) fn member(&self) -> &Member<C, M> {
+        &self.member
+    }
+
+    fn is_overloaded(&self) -> bool {
+        self.backlog > self.tuning.backlog_bytes
+    }
+
+    /// Takes a request. Commands wait for the next flush, and share a record and a message.
+    pub(crate) fn request(&mut self, request: Request) {
+        let busy = match request {
+            Request::Call(call) if self.held_bytes + size(&call) <= self.tuning.held_bytes => {
+                self.held_bytes += size(&call);
+                return self.held.push_back(call);
+            }
+            Request::Call(Command { client, sequence, .. }) => {
+                Reply::Call(replica::Reply::Busy { client, sequence })
+            }
+            Request::Read(id, _) | Request::Reconfigure { id, .. } | Request::Transfer(id, _)
+                if self.is_overloaded() =>
+            {
+                Reply::Refused(id, Refusal::Busy)
+            }
+            request => return self.give(Event::Request(request)),
+        };
+        self.due.push(Action::Reply(busy));
+    }
+
+    /// Takes a frame. Only the core needs links: the layer's messages count on any link.
+    pub(crate) fn receive(&mut self, from: NodeId, frame: Frame<C::Message>) {
+        if self.is_overloaded() {
+            return;
+        }
+        let arrival = frame.stamp.map(|stamp| self.link(from).arrive(stamp));
+        if arrival.as_ref().is_some_and(|arrival| arrival.broke) {
+            self.begin_link(from);
+            self.give(Event::Disconnected(from));
+        }
+        let is_next = arrival.is_none_or(|arrival| arrival.is_next);
+        if let Some(message) = frame.message
+            && (is_next || !matches!(message.body, Body::Core(..) | Body::Part(..)))
+        {
+            self.give(Event::Message { from, message });
+        }
+    }
+
+    /// Notes that the connection to a peer has closed. A gap or silence would show that later.
+    pub(crate) fn disconnected(&mut self, peer: NodeId) {
+        if C::LINKS && !self.is_overloaded() {
+            self.link(peer).renew();
+            self.begin_link(peer);
+            self.give(Event::Disconnected(peer));
+        }
+    }
+
+    /// Notes that the group in flight is durable.
+    pub(crate) fn synced(&mut self) {
+        let Some((next, bytes, last)) = self.syncing.take() else { return };
+        self.unsynced = next;
+        self.backlog -= bytes;
+        let later = self.waiting.split_off(&next);
+        for action in std::mem::replace(&mut self.waiting, later).into_values().flatten() {
+            self.backlog -= action.size();
+            self.release(action);
+        }
+        self.give(Event::Durable(last));
+    }
+
+    /// Returns the time of the next flush, if no input comes before.
+    pub(crate) fn deadline(&self) -> Option<Duration> {
+        self.timers.values().flatten().copied().min().filter(|_| !self.is_overloaded())
+    }
+
+    /// Ends a batch of inputs: fires timers, proposes commands, and returns the due actions.
+    pub(crate) fn flush(&mut self, now: Duration) -> Vec<Action<C>> {
+        while let Some(first) = self.deadline().filter(|first| *first <= now) {
+            let fired = self.timers.extract_if(.., |_, time| *time == Some(first)).next();
+            fired.into_iter().for_each(|(timer, _)| self.give(Event::Fired(timer)));
+        }
+        while !self.is_overloaded() && self.propose() {}
+        for (timer, time) in &mut self.timers {
+            time.get_or_insert_with(|| {
+                let (least, most) = timer.ticks().into_inner();
+                now + self.tuning.tick * self.rng.u32(least * 1000..=most * 1000) / 1000
+            });
+        }
+        if let Some(last) = self.group.last().filter(|_| self.syncing.is_none()) {
+            let bytes = self.group.iter().map(Record::size).sum();
+            self.syncing = Some((self.effects.next_write(), bytes, last.clone()));
+            self.due.push(Action::Write(take(&mut self.group)));
+        }
+        take(&mut self.due)
+    }
+
+    /// Gives the member as many held commands as it takes. Returns whether there were any.
+    fn propose(&mut self) -> bool {
+        let (mut calls, mut bytes) = (Vec::new(), 0);
+        while let Some(call) = self.held.pop_front_if(|it| !self.member.is_busy(bytes + size(it))) {
+            bytes += size(&call);
+            calls.push(call);
+        }
+        if bytes > 0 {
+            self.held_bytes -= bytes;
+            self.give(Event::Request(Request::CallAll(calls)));
+        }
+        bytes > 0
+    }
+
+    fn give(&mut self, event: Event<Member<C, M>>) {
+        let mut effects = take(&mut self.effects);
+        self.member.handle(event, &mut effects);
+        let latest = effects.latest_write();
+        for effect in effects.drain() {
+            match effect {
+                Effect::Write { record, .. } => {
+                    self.backlog += record.size();
+                    self.group.push(record);
+                }
+                Effect::Send { to, message, after } => self.send(after, to, Some(message)),
+                // A client takes "expired" for "not applied", so it must not overtake "applied".
+                Effect::Reply {
+                    reply: reply @ Reply::Call(replica::Reply::Expired { .. }),
+                    ..
+                } => {
+                    self.schedule(latest, Action::Reply(reply));
+                }
+                Effect::Reply { reply, after } => self.schedule(after, Action::Reply(reply)),
+                Effect::Disconnect(peer) => {
+                    self.link(peer).renew();
+                    self.begin_link(peer);
+                }
+                Effect::Arm(timer) => _ = self.timers.insert(timer, None),
+                Effect::Cancel(timer) => _ = self.timers.remove(&timer),
+                Effect::Ignore(_) => {}
+            }
+        }
+        self.effects = effects;
+    }
+
+    /// Sends a frame, but not before the first write has made the incarnation durable.
+    fn send(&mut self, after: Option<WriteId>, to: NodeId, message: Option<Message<C::Message>>) {
+        self.schedule(after.or(Some(WriteId(0))), Action::Send(to, Frame { stamp: None, message }));
+    }
+
+    fn schedule(&mut self, after: Option<WriteId>, action: Action<C>) {
+        match after.filter(|write| *write >= self.unsynced) {
+            Some(write) => {
+                self.backlog += action.size();
+                self.waiting.entry(write).or_default().push(action);
+            }
+            None => self.release(action),
+        }
+    }
+
+    fn release(&mut self, mut action: Action<C>) {
+        if let Action::Send(to, frame) = &mut action {
+            frame.stamp = C::LINKS.then(|| self.link(*to).stamp());
+        }
+        self.due.push(action);
+    }
+
+    fn link(&mut self, peer: NodeId) -> &mut Link {
+        self.links.entry(peer).or_insert_with(|| Link::new(self.incarnation))
+    }
+
+    /// Drops the frames that waited on the old link, and announces the new one.
+    fn begin_link(&mut self, peer: NodeId) {
+        for actions in self.waiting.values_mut() {
+            let lost =
+                actions.extract_if(.., |it| matches!(it, Action::Send(to, _) if *to == peer));
+            self.backlog -= lost.map(|action| action.size()).sum::<usize>();
+        }
+        self.send(None, peer, None);
+    }
+}
+
+fn size(call: &Command<Bytes>) -> usize {
+    Entry::OVERHEAD + call.command.len()
+}

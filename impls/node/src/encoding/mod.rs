@@ -1,0 +1,55 @@
+//! The encoding of the user's values: a self-describing stream of tokens, each in postcard.
+//!
+//! A member that restores a snapshot must get exactly the state that the others have. Postcard
+//! alone cannot read `untagged`, `flatten` or `skip_serializing_if`; JSON, CBOR and MessagePack
+//! turn `Some(None)` into `None`. Here structs and enums have JSON's shapes, and `Some` is a token.
+
+mod read;
+mod write;
+
+use serde::de::value::Error;
+use serde::de::{DeserializeOwned, Error as _};
+use serde::{Deserialize, Serialize};
+
+/// The deepest nesting of a command, a query or an answer.
+pub(crate) const MAX_DEPTH: usize = 256;
+
+/// A token. The order of the variants is part of the folder's format.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+enum Token<'a> {
+    Unit,
+    None,
+    /// A value follows.
+    Some,
+    Bool(bool),
+    U8(u8),
+    U64(u64),
+    I64(i64),
+    U128(u128),
+    I128(i128),
+    F32(f32),
+    F64(f64),
+    Char(char),
+    Str(&'a str),
+    Bytes(#[serde(with = "serde_bytes")] &'a [u8]),
+    /// Values follow, up to `End`.
+    Seq,
+    /// Keys and values follow in turn, up to `End`.
+    Map,
+    End,
+}
+
+/// Returns `prefix`, followed by the encoding of a value.
+pub(crate) fn encode(prefix: &[u8], value: &impl Serialize) -> Result<Vec<u8>, Error> {
+    let mut writer = write::Writer(prefix.to_vec());
+    value.serialize(&mut writer)?;
+    writer.0.shrink_to_fit();
+    Ok(writer.0)
+}
+
+/// Decodes a value that nests at most `depth` levels.
+pub(crate) fn decode<T: DeserializeOwned>(rest: &[u8], depth: usize) -> Result<T, Error> {
+    let mut reader = read::Reader { rest, depth };
+    let value = T::deserialize(&mut reader)?;
+    if reader.rest.is_empty() { Ok(value) } else { Err(Error::custom("bytes follow the value")) }
+}

@@ -1,0 +1,116 @@
+//! Tokens to values.
+
+use serde::de::value::{MapAccessDeserializer, StrDeserializer};
+use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
+
+use super::{Error, MAX_DEPTH, Token};
+
+type Result<T> = std::result::Result<T, Error>;
+
+pub(super) struct Reader<'de> {
+    pub(super) rest: &'de [u8],
+    /// The levels that may still open.
+    pub(super) depth: usize,
+}
+
+impl<'de> Reader<'de> {
+    fn peek(&self) -> Result<Token<'de>> {
+        postcard::from_bytes(self.rest).map_err(Error::custom)
+    }
+
+    fn take(&mut self) -> Result<Token<'de>> {
+        let (token, rest) = postcard::take_from_bytes(self.rest).map_err(Error::custom)?;
+        self.rest = rest;
+        Ok(token)
+    }
+
+    fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
+        let too_deep = || Error::custom(format!("it nests more than {MAX_DEPTH} levels"));
+        self.depth = self.depth.checked_sub(1).ok_or_else(too_deep)?;
+        read(self).inspect(|_| self.depth += 1)
+    }
+
+    fn compound<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
+        match (self.nested(read)?, self.take()?) {
+            (value, Token::End) => Ok(value),
+            _ => Err(Error::custom("it has too many elements")),
+        }
+    }
+}
+
+impl<'de> Deserializer<'de> for &mut Reader<'de> {
+    type Error = Error;
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+        match self.take()? {
+            Token::Unit => visitor.visit_unit(),
+            Token::None => visitor.visit_none(),
+            Token::Some => self.nested(|reader| visitor.visit_some(reader)),
+            Token::Bool(value) => visitor.visit_bool(value),
+            Token::U8(value) => visitor.visit_u8(value),
+            Token::U64(value) => visitor.visit_u64(value),
+            Token::I64(value) => visitor.visit_i64(value),
+            Token::U128(value) => visitor.visit_u128(value),
+            Token::I128(value) => visitor.visit_i128(value),
+            Token::F32(value) => visitor.visit_f32(value),
+            Token::F64(value) => visitor.visit_f64(value),
+            Token::Char(value) => visitor.visit_char(value),
+            Token::Str(value) => visitor.visit_borrowed_str(value),
+            Token::Bytes(value) => visitor.visit_borrowed_bytes(value),
+            Token::Seq => self.compound(|reader| visitor.visit_seq(reader)),
+            Token::Map => self.compound(|reader| visitor.visit_map(reader)),
+            Token::End => Err(Error::custom("a value is missing")),
+        }
+    }
+
+    /// A bare value counts as `Some`, so that a field can become optional.
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
+        match self.peek()? {
+            Token::Unit | Token::None | Token::Some => self.deserialize_any(visitor),
+            _ => self.nested(|reader| visitor.visit_some(reader)),
+        }
+    }
+
+    fn deserialize_newtype_struct<V: Visitor<'de>>(self, _: &str, visitor: V) -> Result<V::Value> {
+        visitor.visit_newtype_struct(self)
+    }
+
+    fn deserialize_enum<V>(self, name: &str, _: &[&str], visitor: V) -> Result<V::Value>
+    where
+        V: Visitor<'de>,
+    {
+        match self.take()? {
+            Token::Str(variant) => visitor.visit_enum(StrDeserializer::new(variant)),
+            Token::Map => self.compound(|map| visitor.visit_enum(MapAccessDeserializer::new(map))),
+            _ => Err(Error::custom(format!("expected a variant of {name}"))),
+        }
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool u8 u16 u32 u64 u128 i8 i16 i32 i64 i128 f32 f64 char str string bytes byte_buf unit
+        unit_struct seq tuple tuple_struct map struct identifier ignored_any
+    }
+}
+
+impl<'de> SeqAccess<'de> for Reader<'de> {
+    type Error = Error;
+
+    fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
+        match self.peek()? {
+            Token::End => Ok(None),
+            _ => seed.deserialize(self).map(Some),
+        }
+    }
+}
+
+impl<'de> MapAccess<'de> for Reader<'de> {
+    type Error = Error;
+
+    fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
+        self.next_element_seed(seed)
+    }
+
+    fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
+        seed.deserialize(self)
+    }
+}

@@ -1,0 +1,164 @@
+//! A member's folder: its identity, its lock, and the mark of its last commit.
+
+use std::fmt::Display;
+use std::fs::{self, File, TryLockError};
+use std::io::{self, Read as _, Seek as _, Write as _};
+use std::path::{Path, PathBuf};
+
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+use crate::ErrorKind::{Damaged, Io, Refused};
+use crate::{Error, Identity, store, wire};
+
+const IDENTITY: &str = "member.json";
+const JOURNAL: &str = "journal.redb";
+/// The serial of the last durable record. redb takes a damaged last commit for an unfinished one,
+/// and rolls it back: the mark tells the two apart. It is a lower bound, so it needs no fsync.
+const MARK: &str = "committed";
+
+/// An open folder, which no other process can open.
+pub(crate) struct Folder {
+    pub(crate) path: PathBuf,
+    pub(crate) identity: Identity,
+    /// A hash of the identity. It seeds all checksums, so they fail for another member's files.
+    seed: u64,
+    mark: File,
+}
+
+impl Folder {
+    fn new(path: &Path, identity: Identity, mark: File) -> Self {
+        Self { path: path.to_owned(), seed: xxh3_64(&wire::encode(&identity)), identity, mark }
+    }
+
+    /// Writes a new folder. The identity comes last, so an unfinished folder never opens.
+    pub(crate) fn create(path: &Path, identity: &Identity) -> Result<(), Error> {
+        identity.check()?;
+        let io = |why| failed(path, &why);
+        fs::create_dir_all(path).map_err(io)?;
+        let mut names = fs::read_dir(path).map_err(io)?.flatten().map(|item| item.file_name());
+        if names.any(|name| name != "lost+found" && !name.as_encoded_bytes().starts_with(b".")) {
+            let cure = "open the member in it, or name an empty folder";
+            return Err(Refused.because(format!("{} is not empty: {cure}", path.display())));
+        }
+        let mark = File::create_new(path.join(MARK)).map_err(io)?;
+        let written = Self::new(path, identity.clone(), mark).fill();
+        if written.is_err() {
+            for name in [IDENTITY, JOURNAL, MARK] {
+                _ = fs::remove_file(path.join(name));
+            }
+        }
+        written
+    }
+
+    fn fill(&mut self) -> Result<(), Error> {
+        store::create(self)?;
+        self.set_mark(0)?;
+        let finish = || {
+            self.mark.sync_all()?;
+            let mut file = File::create_new(self.path.join(IDENTITY))?;
+            writeln!(file, "{}", serde_json::to_string_pretty(&self.identity)?)?;
+            file.sync_all()?;
+            // The parents may be new too. One that cannot be opened is not.
+            let path = self.path.canonicalize()?;
+            for (level, folder) in path.ancestors().map_while(|it| File::open(it).ok()).enumerate()
+            {
+                folder.sync_all().or_else(|why| if level < 2 { Err(why) } else { Ok(()) })?;
+            }
+            Ok(())
+        };
+        finish().map_err(|why| failed(&self.path, &why))
+    }
+
+    pub(crate) fn open(path: &Path) -> Result<Self, Error> {
+        let exists = |name| path.join(name).try_exists().map_err(|why| failed(path, &why));
+        if !exists(IDENTITY)? && !exists(JOURNAL)? {
+            return Err(Refused.because(format!(
+                "{} holds no member: check the path, or create one (with a new id, if its folder \
+                 was lost)",
+                path.display()
+            )));
+        }
+        let present = |name| match path.join(name) {
+            file if file.is_file() => Ok(file),
+            _ => Err(damaged(path, format!("{name} is missing"))),
+        };
+        let text = fs::read(present(IDENTITY)?).map_err(|why| failed(path, &why))?;
+        let identity = parse_identity(path, &text)?;
+        present(JOURNAL)?;
+        let mark = File::options().read(true).write(true).open(present(MARK)?);
+        let mark = mark.map_err(|why| failed(path, &why))?;
+        match mark.try_lock() {
+            Ok(()) => Ok(Self::new(path, identity, mark)),
+            Err(TryLockError::Error(why)) => Err(failed(path, &why)),
+            Err(TryLockError::WouldBlock) => Err(Io.because(format!(
+                "{} is locked by a running member: stop it, or name another folder",
+                path.display()
+            ))),
+        }
+    }
+
+    pub(crate) fn journal(&self) -> PathBuf {
+        self.path.join(JOURNAL)
+    }
+
+    pub(crate) fn with_checksum(&self, mut bytes: Vec<u8>) -> Vec<u8> {
+        bytes.extend(xxh3_64_with_seed(&bytes, self.seed).to_le_bytes());
+        bytes
+    }
+
+    /// Returns the bytes before the checksum, if that is right.
+    pub(crate) fn verified<'a>(&self, bytes: &'a [u8]) -> Option<&'a [u8]> {
+        let (content, checksum) = bytes.split_last_chunk()?;
+        (xxh3_64_with_seed(content, self.seed).to_le_bytes() == *checksum).then_some(content)
+    }
+
+    pub(crate) fn mark(&mut self) -> Result<u64, Error> {
+        let mut bytes = Vec::new();
+        let read = self.mark.rewind().and_then(|()| self.mark.read_to_end(&mut bytes));
+        read.map_err(|why| failed(&self.path, &why))?;
+        let serial = self.verified(&bytes).and_then(|serial| serial.try_into().ok());
+        let changed = || damaged(&self.path, format!("`{IDENTITY}` or `{MARK}` was changed"));
+        serial.map(u64::from_le_bytes).ok_or_else(changed)
+    }
+
+    pub(crate) fn set_mark(&mut self, serial: u64) -> Result<(), Error> {
+        let bytes = self.with_checksum(serial.to_le_bytes().into());
+        let written = self.mark.rewind().and_then(|()| self.mark.write_all(&bytes));
+        written.map_err(|why| failed(&self.path, &why))
+    }
+}
+
+/// Closing would not do: a child process that is being spawned shares the lock.
+impl Drop for Folder {
+    fn drop(&mut self) {
+        _ = self.mark.unlock();
+    }
+}
+
+fn parse_identity(path: &Path, text: &[u8]) -> Result<Identity, Error> {
+    let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
+    let invalid = |why| damaged(path, format!("{IDENTITY} is not the UTF-8 JSON it was: {why}"));
+    let json: serde_json::Value = serde_json::from_slice(text).map_err(invalid)?;
+    match json["format"].as_u64() {
+        Some(format) if format > Identity::FORMAT.into() => Err(Refused.because(format!(
+            "{} has format {format}, and this program reads format {}: run a newer one",
+            path.display(),
+            Identity::FORMAT
+        ))),
+        _ => serde_json::from_value(json).map_err(invalid),
+    }
+}
+
+pub(crate) fn damaged(path: &Path, why: impl Display) -> Error {
+    let cure = "replace this member by one with a new id and an empty folder";
+    Damaged.because(format!("{} is damaged ({why}): {cure}", path.display()))
+}
+
+pub(crate) fn failed(path: &Path, why: &io::Error) -> Error {
+    use io::ErrorKind::{FileTooLarge, QuotaExceeded, StorageFull};
+    let cure = match why.kind() {
+        StorageFull | QuotaExceeded | FileTooLarge => "make room",
+        _ => "check the path, its permissions and the disk",
+    };
+    Io.because(format!("cannot use {} ({why}): {cure}, and start again", path.display()))
+}

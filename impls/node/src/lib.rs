@@ -1,0 +1,26 @@
+#![doc = include_str!("../README.md")]
+#![forbid(unsafe_code)]
+
+mod client;
+mod driver;
+mod encoding;
+mod engine;
+mod error;
+mod folder;
+mod identity;
+mod machine;
+mod network;
+mod node;
+mod requests;
+mod store;
+mod wire;
+
+pub use bisim::protocol::NodeId;
+pub use bisim::service::{Bytes, Membership, Role};
+pub use client::Client;
+pub use error::{Error, ErrorKind};
+pub use identity::{Algorithm, Identity};
+pub use machine::StateMachine;
+pub use network::Security;
+pub use node::{Node, Options};
+pub use wire::{MAX_ANSWER, MAX_COMMAND, Status};

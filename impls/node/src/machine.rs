@@ -1,0 +1,125 @@
+//! The user's state machine, and its form as a machine on bytes.
+//!
+//! A command or a query is a [`Nonce`] and an encoded value. An answer is the same nonce and an
+//! encoded `Result<T, String>`.
+
+use std::fmt::Display;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+
+use bisim::service::Machine;
+use bytes::Bytes;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::encoding::{MAX_DEPTH, decode, encode};
+use crate::error::panic_message;
+use crate::{Error, ErrorKind, MAX_ANSWER, MAX_COMMAND};
+
+/// A state machine to replicate. It begins in its default state. Its serde form is its snapshot.
+pub trait StateMachine: Default + Serialize + DeserializeOwned + 'static {
+    /// A change of the state.
+    type Command: Serialize + DeserializeOwned;
+    /// The result of a command.
+    type Output: Serialize + DeserializeOwned;
+    /// A question about the state.
+    type Query: Serialize + DeserializeOwned;
+    /// The result of a query.
+    type Answer: Serialize + DeserializeOwned;
+
+    /// Applies a command. Every member does so, and again after a restart. So state and command
+    /// alone must decide the result: no clock, no random number, no order of a `HashMap`.
+    ///
+    /// A panic reaches the client as [`ErrorKind::Machine`]. Changes before the panic stay.
+    fn apply(&mut self, command: Self::Command) -> Self::Output;
+
+    /// Answers a query.
+    fn query(&self, query: Self::Query) -> Self::Answer;
+}
+
+/// The random mark of a session. It shows a client whether another has drawn the same client id.
+pub(crate) type Nonce = [u8; NONCE];
+pub(crate) const NONCE: usize = 8;
+
+/// Encodes a command or a query.
+pub(crate) fn pack(nonce: Nonce, value: &impl Serialize) -> Result<Bytes, Error> {
+    let bytes = encode(&nonce, value)
+        .map_err(|why| ErrorKind::Refused.because(format!("cannot encode the request: {why}")))?;
+    if bytes.len() > NONCE + MAX_COMMAND { Err(too_large()) } else { Ok(bytes.into()) }
+}
+
+pub(crate) fn too_large() -> Error {
+    ErrorKind::Refused.because(format!("the request exceeds {MAX_COMMAND} bytes: split it"))
+}
+
+/// Decodes a command, a query or an answer.
+pub(crate) fn unpack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
+    let value = guarded(|| decode(bytes.get(NONCE..).unwrap_or_default(), MAX_DEPTH))?;
+    value.map_err(|why| {
+        let name = std::any::type_name::<T>();
+        format!("cannot decode a {name} ({why}): use the same types in all members and clients")
+    })
+}
+
+fn guarded<T>(run: impl FnOnce() -> T) -> Result<T, String> {
+    catch_unwind(AssertUnwindSafe(run))
+        .map_err(|panic| format!("the state machine panicked: {}", panic_message(&*panic)))
+}
+
+fn answer<T: Serialize>(request: &[u8], run: impl FnOnce() -> Result<T, String>) -> Bytes {
+    let nonce = request.get(..NONCE).unwrap_or_default();
+    let failure = match guarded(|| encode(nonce, &run())) {
+        Ok(Ok(bytes)) if bytes.len() <= MAX_ANSWER => return bytes.into(),
+        Ok(Ok(_)) => format!("the answer exceeds {MAX_ANSWER} bytes: ask for less at a time"),
+        Ok(Err(why)) => format!("cannot encode the answer: {why}"),
+        Err(why) => why,
+    };
+    let line = ErrorKind::Machine.because(failure).to_string();
+    encode(nonce, &Err::<(), _>(line)).unwrap_or_default().into()
+}
+
+/// Stops the member, whose thread catches the error. To go on would let the members diverge.
+fn halt(why: impl Display) -> ! {
+    resume_unwind(Box::new(ErrorKind::Machine.because(why)))
+}
+
+/// A [`StateMachine`] as a [`Machine`].
+#[derive(Default)]
+pub(crate) struct Encoded<M>(M);
+
+impl<M: StateMachine> Encoded<M> {
+    fn from_snapshot(parts: &[Bytes]) -> Self {
+        Self(decode(&parts.concat(), usize::MAX).unwrap_or_else(|why| {
+            halt(format!("cannot decode a snapshot ({why}): run the program that wrote it"))
+        }))
+    }
+}
+
+/// Only checkers clone a member, so the user's type need not be `Clone`.
+impl<M: StateMachine> Clone for Encoded<M> {
+    fn clone(&self) -> Self {
+        Self::from_snapshot(&self.snapshot())
+    }
+}
+
+impl<M: StateMachine> Machine for Encoded<M> {
+    fn apply(&mut self, bytes: &Bytes) -> Bytes {
+        // The leader has decoded the command before it proposed it.
+        let command = unpack(bytes).unwrap_or_else(|why| halt(format!("in the log: {why}")));
+        answer(bytes, || Ok(self.0.apply(command)))
+    }
+
+    fn query(&self, bytes: &Bytes) -> Bytes {
+        answer(bytes, || Ok(self.0.query(unpack(bytes)?)))
+    }
+
+    fn snapshot(&self) -> Vec<Bytes> {
+        match encode(&[], &self.0) {
+            Ok(bytes) => vec![bytes.into()],
+            Err(why) => halt(format!("cannot encode the state ({why}): correct its `Serialize`")),
+        }
+    }
+
+    fn restore(parts: &[Bytes]) -> Option<Self> {
+        Some(Self::from_snapshot(parts))
+    }
+}

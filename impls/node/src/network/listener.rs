@@ -1,0 +1,143 @@
+//! A member's port, for peers and clients.
+//!
+//! tonic's own server would hide failed handshakes, and keep silent connections for ever.
+
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use hyper::server::conn::http2;
+use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::Semaphore;
+use tokio::time::{sleep, timeout};
+use tokio_stream::{Stream, StreamExt as _};
+use tonic::server::{Grpc, StreamingService};
+use tonic::{Request, Response, Status, Streaming};
+
+use super::{Hub, METHOD, PATIENCE, Raw, SILENCE, WINDOW, outbox};
+use crate::error::root_cause;
+use crate::wire::{self, Hello, MAX_MESSAGE};
+
+/// The most connections that a member accepts. Beyond them, it still dials its peers.
+const MAX_CONNECTIONS: usize = 900;
+
+pub(crate) async fn listen(listener: TcpListener, hub: Arc<Hub>) {
+    let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
+    loop {
+        match (listener.accept().await, Arc::clone(&slots).try_acquire_owned()) {
+            (Ok((socket, from)), Ok(slot)) => {
+                let guest = Guest { hub: Arc::clone(&hub), ip: from.ip(), known: Arc::default() };
+                tokio::spawn(async move { (guest.attend(socket).await, slot) });
+            }
+            (Ok(_), Err(_)) => hub.warn(format!(
+                "refused a connection, because {MAX_CONNECTIONS} are open: let tasks share a client"
+            )),
+            (Err(why), _) => {
+                hub.warn(format!("cannot accept a connection ({why}): check `ulimit -n`"));
+                sleep(Duration::from_millis(100)).await;
+            }
+        }
+    }
+}
+
+/// An accepted connection.
+#[derive(Clone)]
+struct Guest {
+    hub: Arc<Hub>,
+    ip: IpAddr,
+    /// True once it has sent a `Hello`.
+    known: Arc<AtomicBool>,
+}
+
+type Messages = Pin<Box<dyn Stream<Item = Result<Bytes, Status>> + Send>>;
+
+impl Guest {
+    async fn attend(self, socket: TcpStream) {
+        _ = socket.set_nodelay(true);
+        let mut serving = pin!(self.secure(socket));
+        let ended = timeout(PATIENCE, &mut serving).await;
+        match (ended, self.known.load(Ordering::Relaxed)) {
+            (Err(_), true) => _ = serving.await,
+            (Err(_), false) => self.report("no greeting"),
+            (Ok(Err(why)), false) => self.report(&root_cause(&why)),
+            (Ok(_), _) => {}
+        }
+    }
+
+    fn report(&self, cause: &str) {
+        let cure = "only members and clients with the same TLS settings can use this port";
+        self.hub.warn(format!("closed a connection from {} ({cause}): {cure}", self.ip));
+    }
+
+    async fn secure(&self, socket: TcpStream) -> hyper::Result<()> {
+        let Some(acceptor) = self.hub.security.acceptor() else { return self.serve(socket).await };
+        match acceptor.accept(socket).into_fallible().await {
+            Ok(socket) => self.serve(socket).await,
+            Err((why, mut socket)) => {
+                self.report(&root_cause(&why));
+                // Closing with unread bytes would reset the connection, and could lose the alert.
+                _ = socket.shutdown().await;
+                _ = timeout(SILENCE, tokio::io::copy(&mut socket, &mut tokio::io::sink())).await;
+                Ok(())
+            }
+        }
+    }
+
+    async fn serve(&self, socket: impl AsyncRead + AsyncWrite + Unpin) -> hyper::Result<()> {
+        let service = hyper::service::service_fn(|request| {
+            let guest = self.clone();
+            async move {
+                if request.uri().path() != METHOD {
+                    let why = format!("this member only knows {METHOD}: run matching versions");
+                    return Ok(guest.refuse(why).into_http());
+                }
+                let mut grpc = Grpc::new(Raw).max_decoding_message_size(MAX_MESSAGE);
+                Ok::<_, Infallible>(grpc.streaming(guest, request).await)
+            }
+        });
+        http2::Builder::new(TokioExecutor::new())
+            .timer(TokioTimer::new())
+            .keep_alive_interval(SILENCE)
+            .keep_alive_timeout(PATIENCE)
+            .max_concurrent_streams(1)
+            .initial_stream_window_size(WINDOW)
+            .initial_connection_window_size(WINDOW)
+            .serve_connection(TokioIo::new(socket), service)
+            .await
+    }
+
+    fn refuse(&self, why: String) -> Status {
+        self.hub.warn(format!("refused a connection from {}: {why}", self.ip));
+        Status::failed_precondition(why)
+    }
+
+    async fn greet(self, mut incoming: Streaming<Bytes>) -> Result<Response<Messages>, Status> {
+        let hello = incoming.message().await?.and_then(|first| wire::decode::<Hello>(&first));
+        let hello = hello.ok_or_else(|| self.refuse("the greeting is not valid".into()))?;
+        self.known.store(true, Ordering::Relaxed);
+        if let Some(why) = hello.objection(&self.hub.identity) {
+            return Err(self.refuse(why));
+        }
+        let (outgoing, messages) = outbox(&hello);
+        outgoing.offer(wire::encode(&*self.hub.addresses.borrow()));
+        let peer = if let Hello::Peer { from, .. } = hello { Some(from.id) } else { None };
+        tokio::spawn(self.hub.relay(peer, outgoing, incoming));
+        Ok(Response::new(Box::pin(messages.into_stream().map(Ok))))
+    }
+}
+
+impl StreamingService<Bytes> for Guest {
+    type Response = Bytes;
+    type ResponseStream = Messages;
+    type Future = Pin<Box<dyn Future<Output = Result<Response<Messages>, Status>> + Send>>;
+
+    fn call(&mut self, request: Request<Streaming<Bytes>>) -> Self::Future {
+        Box::pin(self.clone().greet(request.into_inner()))
+    }
+}

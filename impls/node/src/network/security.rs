@@ -1,0 +1,138 @@
+//! Addresses, and the choice between loopback, mutual TLS and plain text.
+
+use std::fmt;
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use tokio_rustls::TlsAcceptor;
+use tokio_rustls::rustls::pki_types::pem::PemObject as _;
+use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use tokio_rustls::rustls::server::WebPkiClientVerifier;
+use tokio_rustls::rustls::{RootCertStore, ServerConfig, crypto};
+use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity, Uri};
+
+use crate::Error;
+use crate::ErrorKind::Refused;
+use crate::error::root_cause;
+
+/// The protection of connections. The default is plain text, on loopback addresses only.
+#[derive(Clone, Default)]
+pub struct Security(Mode);
+
+#[derive(Clone, Default)]
+enum Mode {
+    #[default]
+    Loopback,
+    PlainText,
+    Tls(TlsAcceptor, Arc<ClientTlsConfig>),
+}
+
+impl Security {
+    /// Mutual TLS, from the contents of three PEM files. Each side must show a certificate of the
+    /// authority, and every such certificate has full access. A member's certificate must name the
+    /// host of its address, and be valid for servers and for clients.
+    ///
+    /// # Errors
+    /// A text is not what it should be, or the key is not the certificate's.
+    pub fn tls(
+        authority: impl AsRef<[u8]>,
+        certificate: impl AsRef<[u8]>,
+        key: impl AsRef<[u8]>,
+    ) -> Result<Self, Error> {
+        let [authority, certificate, key] =
+            [authority.as_ref(), certificate.as_ref(), key.as_ref()]
+                .map(|text| text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text));
+        let server = server_config(authority, certificate, key).map_err(|why| {
+            Refused.because(format!(
+                "cannot set up TLS ({why}): give an authority, a certificate and its unencrypted \
+                 key, each as PEM text"
+            ))
+        })?;
+        let client = ClientTlsConfig::new()
+            .ca_certificate(Certificate::from_pem(authority))
+            .identity(Identity::from_pem(certificate, key));
+        Ok(Self(Mode::Tls(Arc::new(server).into(), client.into())))
+    }
+
+    /// Plain text on any address. Everyone who reaches a port can read and change everything.
+    pub fn insecure_plain_text() -> Self {
+        Self(Mode::PlainText)
+    }
+
+    /// Checks that an address is valid and allowed, without using it.
+    pub(crate) fn check(&self, address: &str) -> Result<(), Error> {
+        let host = host_of(address)?;
+        let is_loopback = host.eq_ignore_ascii_case("localhost")
+            || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+        if matches!(self.0, Mode::Loopback) && !is_loopback {
+            let cure = "use TLS, or choose insecure plain text";
+            return Err(Refused.because(format!("{address} is no loopback address: {cure}")));
+        }
+        Ok(())
+    }
+
+    pub(super) fn acceptor(&self) -> Option<&TlsAcceptor> {
+        if let Mode::Tls(acceptor, _) = &self.0 { Some(acceptor) } else { None }
+    }
+
+    pub(super) fn endpoint(&self, address: &str) -> Result<Endpoint, Error> {
+        self.check(address)?;
+        let endpoint = if let Mode::Tls(_, client) = &self.0 {
+            let tls = ClientTlsConfig::clone(client).domain_name(host_of(address)?);
+            Endpoint::from_shared(format!("https://{address}")).and_then(|it| it.tls_config(tls))
+        } else {
+            Endpoint::from_shared(format!("http://{address}"))
+        };
+        endpoint.map_err(|why| Refused.because(format!("{address}: {}", root_cause(&why))))
+    }
+}
+
+/// Shows no secret.
+impl fmt::Debug for Security {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.0 {
+            Mode::Loopback => "Loopback",
+            Mode::PlainText => "PlainText",
+            Mode::Tls(..) => "Tls",
+        })
+    }
+}
+
+fn server_config(
+    authority: &[u8],
+    certificate: &[u8],
+    key: &[u8],
+) -> Result<ServerConfig, Box<dyn std::error::Error>> {
+    let certificates = |text, name| {
+        let all = CertificateDer::pem_slice_iter(text).collect::<Result<Vec<_>, _>>();
+        all.ok().filter(|all| !all.is_empty()).ok_or(format!("the {name} is not valid"))
+    };
+    let mut roots = RootCertStore::empty();
+    certificates(authority, "authority")?.into_iter().try_for_each(|root| roots.add(root))?;
+    let chain = certificates(certificate, "certificate")?;
+    let key = PrivateKeyDer::from_pem_slice(key).map_err(|_| "the key is not valid")?;
+    #[allow(deprecated, reason = "ring has no post-quantum key exchange, but builds quickly")]
+    let provider = Arc::new(crypto::ring::default_provider());
+    let verifier = WebPkiClientVerifier::builder_with_provider(roots.into(), Arc::clone(&provider));
+    let mut config = ServerConfig::builder_with_provider(provider)
+        .with_safe_default_protocol_versions()?
+        .with_client_cert_verifier(verifier.build()?)
+        .with_single_cert(chain, key)?;
+    config.alpn_protocols = vec![b"h2".to_vec()];
+    Ok(config)
+}
+
+/// Returns the host of `host:port`.
+pub(crate) fn host_of(address: &str) -> Result<&str, Error> {
+    let uri = address.parse::<Uri>().ok().filter(|uri| uri.scheme().is_none());
+    match uri.zip(address.rsplit_once(':')) {
+        Some((uri, (host, _)))
+            if !host.is_empty() && uri.host() == Some(host) && uri.port_u16() > Some(0) =>
+        {
+            Ok(host.trim_matches(['[', ']']))
+        }
+        _ => Err(Refused.because(format!(
+            "{address:?} is no address: write a host and a port above 0, as in 127.0.0.1:7001"
+        ))),
+    }
+}
