@@ -2,6 +2,7 @@
 //! implement for types of other crates. The orphan rule keeps those traits in this crate.
 
 mod clients;
+mod late_errors;
 mod noted;
 
 pub use bisim_conformance::cluster::*;
@@ -10,5 +11,6 @@ pub use bisim_conformance::sampling::{Schedules, schedules};
 pub(crate) use bisim_conformance::scope;
 pub(crate) use clients::replies_hold;
 pub use clients::{Bounds, Leaseholder, client_or_store, small, store_of, txn_in};
+pub(crate) use late_errors::{LateErrors, is_late_error};
 pub(crate) use noted::can_arrive;
 pub use noted::{Note, NotedBag};

@@ -112,13 +112,16 @@ pub trait Leaseholder: Checked + Protocol<Message = Message, Timer = Timer> {
     fn calls(&self) -> &Calls;
 }
 
+/// The name of the check of [`replies_hold`].
+pub(super) const REPLIES: &str = "a reply agrees with the model";
+
 /// Checks that the model explains each reply of a step.
 pub(crate) fn replies_hold<P: Checked>(
     output: &Output<P>,
     holds: impl Fn(&P::Reply) -> bool,
 ) -> Result<(), Mismatch> {
     output.replies.iter().try_for_each(|reply| {
-        Mismatch::unless(holds(reply), "a reply agrees with the model", || {
+        Mismatch::unless(holds(reply), REPLIES, || {
             format!("{} replies {reply:?} with the steps {:?}", output.node, output.steps)
         })
     })

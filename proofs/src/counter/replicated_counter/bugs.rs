@@ -1,19 +1,23 @@
 //! Known bugs of counters on a store.
 
+use bisim::counter::replicated_counter::Added;
+use bisim::protocol::Effect;
 use bisim::store::{Answer, Keys, Message};
 use bisim_models::common::Spec as _;
 use bisim_models::counter::replicated_counter::{Action, ReplicatedCounter, Seen, State};
 
 use super::CounterNodes;
 use crate::checker::Mutation;
-use crate::cluster::{NodeMapping, NodeMutation, Nodes, txn_in};
+use crate::cluster::{
+    LateErrors as _, NodeMapping, NodeMutation, Nodes, Role, is_late_error, txn_in,
+};
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
 
 type Code = NodeMutation<<CounterNodes as NodeMapping>::Node>;
 
 pub(super) fn bugs() -> Vec<Bug> {
-    vec![counts_retry_twice(), changed_since()]
+    vec![counts_retry_twice(), changed_since(), error_means_unchanged()]
 }
 
 /// The client does not look for its add. It asks again if the store says that the counter has
@@ -72,4 +76,22 @@ fn changed_since() -> Bug {
             explored(model, "no add is lost"),
             Nodes::<CounterNodes>::explored(code, Failure::WrongEnd),
         ])
+}
+
+/// After an error, the user hears that the add before is the last one that counts.
+fn error_means_unchanged() -> Bug {
+    let code = Code::on_effects(|node, event, effects, steps| {
+        (CounterNodes::passing_on().effects)(node, event, effects, steps);
+        if let Role::Client(client) = node
+            && client.adding().is_some()
+            && is_late_error(event)
+        {
+            let before = client.seen().last.unwrap_or(Added { number: 0, value: 0 });
+            effects.push(Effect::Reply { after: None, reply: Role::Client(before) });
+        }
+    });
+    known("counter/error-means-unchanged", "own")
+        .title("an add that the store applies and answers with an error is reported as not counted")
+        .source("etcd-io/etcd 16659")
+        .killed_by(CounterNodes::misinforming(code))
 }

@@ -3,7 +3,7 @@
 //! The store's first revision is 1, and the first change of the counter makes revision 2, which is
 //! 1 in the model. The map reads the keys as a client does.
 
-use bisim::counter::replicated_counter::{Add, Added, Client, Seen, Step};
+use bisim::counter::replicated_counter::{Add, Added, Client, Retry, Seen, Step};
 use bisim::protocol::NodeId;
 use bisim::store::{
     Compare, Executed, Message, Operation, Property, Request, Revision, Server, Store, Txn,
@@ -12,8 +12,8 @@ use bisim_models::counter::replicated_counter::{self as model, Action, Replicate
 use proptest::strategy::Strategy;
 
 use crate::cluster::{
-    Bounds, Cluster, ClusterAction, Envelope, NodeMapping, Nodes, NodesOf, Note, NotedBag, Output,
-    Role, Site, StateOf, can_arrive, replies_hold, small,
+    Bounds, Cluster, ClusterAction, Envelope, LateErrors, NodeMapping, Nodes, NodesOf, Note,
+    NotedBag, Output, Role, Site, StateOf, can_arrive, replies_hold, small,
 };
 use crate::counter::simulation::{COUNTED, Counts};
 use crate::refinement::{Exception, Mismatch};
@@ -24,6 +24,13 @@ const NAME: &str = "counter";
 /// The clients of a counter with their store.
 #[derive(Clone)]
 pub struct CounterNodes;
+
+impl LateErrors for CounterNodes {
+    type Client = Client;
+
+    const RETRY: Retry = Retry;
+    const WITH_ERRORS: &'static [Bounds] = &[Bounds { timeouts: 0, ..COUNTED }, COUNTED];
+}
 
 impl NodeMapping for CounterNodes {
     type Node = Role<Client, Server>;

@@ -4,10 +4,9 @@ mod bugs;
 mod mapping;
 pub(crate) mod tie;
 
-use crate::cluster::Nodes;
+use crate::cluster::LateErrors as _;
 use crate::counter::simulation::Counting;
 use crate::evidence::Target;
-use crate::simulation::shipped;
 
 pub use mapping::CounterNodes;
 
@@ -23,8 +22,8 @@ pub fn target() -> Target {
             "models/src/counter/replicated_counter.rs",
             "impls/src/counter/replicated_counter/README.md",
         ],
-        simulation: Some(shipped::<Counting<CounterNodes>>),
+        simulation: Some(CounterNodes::simulate::<Counting<CounterNodes>>),
         bugs: bugs::bugs(),
-        ..Nodes::<CounterNodes>::target("counter")
+        ..CounterNodes::target("counter")
     }
 }

@@ -11,7 +11,7 @@ use bisim_models::lock::lease_lock::{Action, LeaseLock, Message as Sent, State};
 use super::scenarios::{NAME, SMALL};
 use super::{LeaseLockNodes, SimulatedLock};
 use crate::checker::{Mutation, step_with};
-use crate::cluster::{Bounds, NodeMutation, Nodes, Role, Scope as _, txn_in};
+use crate::cluster::{Bounds, LateErrors as _, NodeMutation, Nodes, Role, Scope as _, txn_in};
 use crate::evidence::{Bug, Mutant, explored, known};
 use crate::refinement::Edges;
 use crate::refinement::Failure::{self, Disabled, SilentChange};
@@ -33,6 +33,7 @@ pub(super) fn bugs() -> Vec<Bug> {
         counts_from_the_answer(),
         ignores_the_end_of_its_lease(),
         renewals_put_off_the_retry(),
+        error_means_unchanged(),
         known("lock/no-margin-for-drift", "D11")
             .title("a client believes in its lease for its whole time to live, by its own clock")
             .source("etcd-io/etcd pull request 11490")
@@ -235,4 +236,13 @@ fn renewals_put_off_the_retry() -> Bug {
         .source("an earlier version of this client")
         .killed_by([simulated::<SimulatedLock>(code, "no progress")])
         .note("The client waits for ever for a lock that is its own.")
+}
+
+fn error_means_unchanged() -> Bug {
+    let code = LeaseLockNodes::passing_on();
+    let [edges, schedules] = LeaseLockNodes::misinforming(code);
+    known("lock/error-means-unchanged", "own")
+        .title("a write that the store applies and answers with an error is reported as refused")
+        .source("etcd-io/etcd 16659")
+        .killed_by([edges, schedules, simulated::<SimulatedLock>(code, "reported as refused")])
 }

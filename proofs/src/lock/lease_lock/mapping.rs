@@ -3,7 +3,7 @@
 //! The store's first revision is 1, and the model's is 0. Client `i` uses lease `i + 1`.
 
 use bisim::lock::lease_lock::{
-    Client, Outcome, Phase, Reply, Request as Asked, Step, Token, outcome, token_in,
+    Client, Outcome, Phase, Reply, Request as Asked, Step, Timer, Token, outcome, token_in,
 };
 use bisim::protocol::NodeId;
 use bisim::store::{
@@ -14,13 +14,20 @@ use bisim_models::lock::lease_lock::{self as model, Action, Key, LeaseLock, Stat
 
 use super::scenarios::{FENCE, NAME, SMALL};
 use crate::cluster::{
-    Bounds, Envelope, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag, Output,
-    Role, Site, StateOf, can_arrive, replies_hold, small,
+    Bounds, Envelope, LateErrors, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag,
+    Output, Role, Site, StateOf, can_arrive, replies_hold, small,
 };
 use crate::refinement::{Exception, Mismatch};
 
 /// The clients of the lock with their store.
 pub struct LeaseLockNodes;
+
+impl LateErrors for LeaseLockNodes {
+    type Client = Client;
+
+    const RETRY: Timer = Timer::Retry;
+    const WITH_ERRORS: &'static [Bounds] = &[Bounds { nodes: 1, calls: 4, ..SMALL }, SMALL];
+}
 
 impl NodeMapping for LeaseLockNodes {
     type Node = Role<Client, Server>;
@@ -105,7 +112,10 @@ impl NodeMapping for LeaseLockNodes {
                 holding() == Some(token)
                     && (fence() >= Some(token) || nodes.scope().reuses_call_ids(after))
             }
-            Role::Client(Reply::Refused(_)) => holding().is_some(),
+            // The store refuses none of these writes.
+            Role::Client(Reply::Refused(_)) => {
+                holding().is_some() && nodes.scope().reuses_call_ids(after)
+            }
             Role::Client(Reply::Lost | Reply::Released) => holding().is_none(),
             Role::Server(()) => false,
         })

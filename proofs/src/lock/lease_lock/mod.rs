@@ -5,9 +5,8 @@ mod mapping;
 mod scenarios;
 pub(crate) mod tie;
 
-use crate::cluster::Nodes;
+use crate::cluster::LateErrors as _;
 use crate::evidence::Target;
-use crate::simulation::shipped;
 
 pub use mapping::LeaseLockNodes;
 pub use scenarios::SimulatedLock;
@@ -22,8 +21,8 @@ pub fn target() -> Target {
             "Kleppmann, How to do distributed locking, 2016",
         ],
         files: &["models/src/lock/lease_lock.rs", "impls/src/lock/lease_lock/README.md"],
-        simulation: Some(shipped::<SimulatedLock>),
+        simulation: Some(LeaseLockNodes::simulate::<SimulatedLock>),
         bugs: bugs::bugs(),
-        ..Nodes::<LeaseLockNodes>::target("lock")
+        ..LeaseLockNodes::target("lock")
     }
 }

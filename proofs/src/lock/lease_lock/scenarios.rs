@@ -68,6 +68,9 @@ impl Local for SimulatedLock {
     }
 
     fn judge(&self, answers: &Answers<Self>, nodes: &[&Self::Node]) -> Result<(), String> {
+        if answers.iter().any(|(_, reply)| matches!(reply, Role::Client(Reply::Refused(_)))) {
+            return Err("a valid write was reported as refused".to_owned());
+        }
         let written = answers.iter().filter_map(|(_, reply)| match reply {
             Role::Client(Reply::Written(token)) => Some(*token),
             _ => None,

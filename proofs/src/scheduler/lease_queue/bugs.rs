@@ -6,11 +6,12 @@ use bisim_models::common::{Disabled, Spec as _};
 use bisim_models::scheduler::lease_queue::{Action, LeaseQueue, Message as Sent, Task};
 
 use super::mapping::{Asked, LeaseQueueNodes, asked};
-use super::scenarios::QueueNode;
+use super::scenarios::{QueueNode, SimulatedQueue};
 use crate::checker::step_with;
-use crate::cluster::{NodeMutation, Nodes, txn_in};
+use crate::cluster::{LateErrors as _, NodeMutation, Nodes, txn_in};
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
+use crate::simulation::simulated;
 
 type Mutation = crate::checker::Mutation<LeaseQueue>;
 type Code = NodeMutation<QueueNode>;
@@ -26,6 +27,7 @@ pub(super) fn bugs() -> Vec<Bug> {
         removed_when_claimed(),
         submitted_after_its_end(),
         attempts_without_limit(),
+        error_means_unchanged(),
     ]
 }
 
@@ -133,4 +135,13 @@ fn purpose_in(message: &mut Message) -> Option<(&mut Txn, Asked)> {
 fn ignore(txn: &mut Txn) {
     txn.compare[0].keys = Keys::One("nothing".into());
     txn.compare[0].relation = Relation::NotEqual;
+}
+
+fn error_means_unchanged() -> Bug {
+    let code = LeaseQueueNodes::passing_on();
+    let [edges, schedules] = LeaseQueueNodes::misinforming(code);
+    known("scheduler/error-means-unchanged", "own")
+        .title("a request that the store applies and answers with an error is reported as refused")
+        .source("etcd-io/etcd 16659")
+        .killed_by([edges, schedules, simulated::<SimulatedQueue>(code, "reported as refused")])
 }

@@ -3,7 +3,7 @@
 //! Client `i` uses lease `i + 1`, and the name of a task is its number.
 
 use bisim::protocol::NodeId;
-use bisim::scheduler::lease_queue::{Client, Phase, Reply, Status, Step, Task};
+use bisim::scheduler::lease_queue::{Client, Phase, Reply, Status, Step, Task, Timer};
 use bisim::store::{
     Answer, Executed, KeyValue, Keys, LeaseId, Message, Operation, Property, Request, Response,
     Revision, Store, Txn,
@@ -14,8 +14,8 @@ use serde::{Deserialize, Serialize};
 
 use super::scenarios::{ATTEMPTS, NAME, QueueNode, cluster};
 use crate::cluster::{
-    Bounds, Envelope, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag, Output,
-    Role, Site, StateOf, can_arrive, replies_hold, small,
+    Bounds, Envelope, LateErrors, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag,
+    Output, Role, Site, StateOf, can_arrive, replies_hold, small,
 };
 use crate::refinement::{Exception, Mismatch, Refinement as _};
 
@@ -23,6 +23,14 @@ use crate::refinement::{Exception, Mismatch, Refinement as _};
 pub struct LeaseQueueNodes;
 
 type QueueState = StateOf<LeaseQueueNodes>;
+
+impl LateErrors for LeaseQueueNodes {
+    type Client = Client;
+
+    const RETRY: Timer = Timer::Retry;
+    const WITH_ERRORS: &'static [Bounds] =
+        &[Bounds { nodes: 1, calls: 6, ..Bounds::SMALL }, Bounds::SMALL];
+}
 
 impl NodeMapping for LeaseQueueNodes {
     type Node = QueueNode;

@@ -5,9 +5,8 @@ mod mapping;
 mod scenarios;
 pub(crate) mod tie;
 
-use crate::cluster::Nodes;
+use crate::cluster::LateErrors as _;
 use crate::evidence::Target;
-use crate::simulation::shipped;
 
 pub use mapping::LeaseQueueNodes;
 pub use scenarios::{QueueNode, SimulatedQueue};
@@ -25,8 +24,8 @@ pub fn target() -> Target {
             "models/src/scheduler/lease_queue.rs",
             "impls/src/scheduler/lease_queue/README.md",
         ],
-        simulation: Some(shipped::<SimulatedQueue>),
+        simulation: Some(LeaseQueueNodes::simulate::<SimulatedQueue>),
         bugs: bugs::bugs(),
-        ..Nodes::<LeaseQueueNodes>::target("scheduler")
+        ..LeaseQueueNodes::target("scheduler")
     }
 }

@@ -127,6 +127,9 @@ impl Local for SimulatedQueue {
 
     /// No task is lost, each has one result, and each that is done has had its effect once.
     fn judge(&self, answers: &Answers<Self>, nodes: &[&QueueNode]) -> Result<(), String> {
+        if answers.iter().any(|(_, reply)| matches!(reply, Role::Client(Reply::Refused(_)))) {
+            return Err("a valid request was reported as refused".to_owned());
+        }
         let store = store_of(nodes)?;
         let tasks = answers.iter().filter_map(|answer| match answer {
             (Role::Client(Request::Submit { id, .. }), Role::Client(Reply::Status(status))) => {
