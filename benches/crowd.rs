@@ -1,11 +1,9 @@
 //! The lock beside etcd's own, and the queue at two lengths, on servers that the benchmark starts.
 
-#![expect(clippy::unwrap_used, reason = "the benchmark shares the workloads of the tests")]
-
-#[path = "../tests/crowd.rs"]
+#[path = "../impls/client/tests/crowd.rs"]
 mod crowd;
 #[expect(dead_code, reason = "the tests use the rest")]
-#[path = "../tests/server.rs"]
+#[path = "../impls/client/tests/server.rs"]
 mod server;
 
 use std::cell::Cell;
@@ -19,6 +17,8 @@ use tonic_prost::ProstCodec;
 use crowd::{Cost, TTL, hand_overs, queue_cost, take_turn};
 use server::Server;
 
+const ROUNDS: usize = 3;
+
 /// The request of `Lock`, and without a lease that of `Unlock`.
 #[derive(prost::Message)]
 struct LockRequest {
@@ -30,20 +30,53 @@ struct LockRequest {
 
 /// Takes a turn with the lock service that runs inside etcd.
 async fn take_turn_in_etcd(etcd: Etcd, channel: Channel, lease: u64) {
-    etcd.execute(&Request::LeaseGrant { id: LeaseId(lease), ttl: TTL }).await.unwrap().unwrap();
+    etcd.execute(&Request::LeaseGrant { id: LeaseId(lease), ttl: TTL })
+        .await
+        .expect("etcd answers")
+        .expect("the lease is new");
     let mut grpc = Grpc::new(channel);
     for (method, name, lease) in
         [("Lock", "lock".into(), lease), ("Unlock", format!("lock/{lease:x}"), 0)]
     {
-        grpc.ready().await.unwrap();
-        let path = format!("/v3lockpb.Lock/{method}").parse().unwrap();
+        grpc.ready().await.expect("etcd listens");
+        let path = format!("/v3lockpb.Lock/{method}").parse().expect("it is a path");
         let request = tonic::Request::new(LockRequest { name, lease });
-        grpc.unary(request, path, ProstCodec::<_, ()>::default()).await.unwrap();
+        grpc.unary(request, path, ProstCodec::<_, ()>::default())
+            .await
+            .expect("etcd has a lock service");
     }
 }
 
-fn show(workload: &str, Cost { requests, bytes, seconds }: Cost) {
-    println!("| {workload} | {:.0} | {requests:.2} | {bytes:.0} |", 1.0 / seconds);
+/// Measures the hand-overs of our lock and of etcd's, each on a new server.
+async fn locks(waiters: usize) -> Option<[Cost; 2]> {
+    let (server, etcd) = Server::start().await?;
+    let ours = hand_overs(&server, &etcd, waiters, || take_turn(etcd.clone())).await;
+    drop(server);
+    let (server, etcd) = Server::start().await?;
+    let channel = Channel::from_shared(server.endpoint.clone()).expect("a URL").connect_lazy();
+    let lease = Cell::new(1);
+    let turn = || take_turn_in_etcd(etcd.clone(), channel.clone(), lease.replace(lease.get() + 1));
+    Some([ours, hand_overs(&server, &etcd, waiters, turn).await])
+}
+
+/// Measures the first 500 tasks of a long queue, and a queue of 500.
+async fn queues(workers: usize) -> Option<[Cost; 2]> {
+    let long = queue_cost((500, 100_000), workers, workers).await?;
+    Some([long, queue_cost((500, 500), workers, workers).await?])
+}
+
+/// Prints the round with the median ratio.
+async fn compare(workload: &str, peer: &str, round: impl AsyncFn() -> Option<[Cost; 2]>) {
+    let ratio = |[ours, peer]: &[Cost; 2]| peer.seconds / ours.seconds;
+    let mut rounds = Vec::new();
+    for _ in 0..ROUNDS {
+        let Some(costs) = round().await else { return };
+        rounds.push(costs);
+    }
+    rounds.sort_by(|one, other| ratio(one).total_cmp(&ratio(other)));
+    let median @ [Cost { requests, bytes, seconds }, _] = &rounds[ROUNDS / 2];
+    let (rate, ratio) = (1.0 / seconds, ratio(median));
+    println!("| {workload} | {rate:.0} | {requests:.1} | {bytes:.0} | {peer} | {ratio:.2} |");
 }
 
 #[tokio::main(flavor = "current_thread")]
@@ -52,21 +85,14 @@ async fn main() {
     if !std::env::args().any(|argument| argument == "--bench") {
         return;
     }
-    println!("| workload | per second | requests each | bytes each |\n|---|---|---|---|");
+    println!("| workload | per second | requests | bytes | peer | ratio |");
+    println!("|---|---|---|---|---|---|");
     for waiters in [50, 500] {
-        let Some((server, etcd)) = Server::start().await else { return };
-        let cost = hand_overs(&server, &etcd, waiters, || take_turn(etcd.clone())).await;
-        show(&format!("lock, {waiters} waiters"), cost);
-        let Some((server, etcd)) = Server::start().await else { return };
-        let channel = Channel::from_shared(server.endpoint.clone()).unwrap().connect_lazy();
-        let lease = Cell::new(1);
-        let turn =
-            || take_turn_in_etcd(etcd.clone(), channel.clone(), lease.replace(lease.get() + 1));
-        let cost = hand_overs(&server, &etcd, waiters, turn).await;
-        show(&format!("etcd's lock, {waiters} waiters"), cost);
+        let workload = format!("hand-overs among {waiters} waiters");
+        compare(&workload, "etcd's lock service", async || locks(waiters).await).await;
     }
-    for tasks in [500, 100_000] {
-        let Some(cost) = queue_cost(tasks, 500, 1).await else { return };
-        show(&format!("queue, 1 worker, the first 500 of {tasks} tasks"), cost);
+    for (workers, who) in [(1, "one worker"), (50, "50 connections")] {
+        let workload = format!("the first 500 of 100,000 tasks, {who}");
+        compare(&workload, "a queue of 500", async || queues(workers).await).await;
     }
 }

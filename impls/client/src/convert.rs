@@ -202,3 +202,13 @@ impl From<proto::Event> for Event {
         }
     }
 }
+
+/// The keys that the last operations of a transaction have read, one each.
+pub(crate) fn last_reads<const N: usize>(answer: &mut Answer) -> [Option<&mut KeyValue>; N] {
+    let Answer::Txn { answers, .. } = answer else { return [const { None }; N] };
+    let mut last = answers.iter_mut().rev().take(N).rev();
+    std::array::from_fn(|_| match last.next()? {
+        Answer::Range { kvs, .. } => kvs.first_mut(),
+        _ => None,
+    })
+}

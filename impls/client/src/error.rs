@@ -64,7 +64,7 @@ impl From<&Status> for Error {
         };
         match status.code() {
             // Another member may answer.
-            _ if is_learner(status) || why.ends_with("not leader") => Self::Unanswered(why),
+            _ if is_learner(status) || is_transient(&why) => Self::Unanswered(why),
             // etcd may have applied the request.
             _ if is_full(&why) => {
                 Self::Unanswered(format!("{why}; compact, defragment and disarm the alarm"))
@@ -104,6 +104,12 @@ pub(crate) fn with_cause(message: &str, error: &dyn std::error::Error) -> String
         Some(cause) if !message.contains(&cause) => format!("{message}: {cause}"),
         _ => message.into(),
     }
+}
+
+/// Returns whether a text names a fault that passes, although etcd sends it like a refusal.
+pub(crate) fn is_transient(why: &str) -> bool {
+    let texts = ["not leader", "not capable", "no leader", "leader changed", "timed out"];
+    texts.iter().any(|text| why.contains(text)) || why.contains("code = Unavailable")
 }
 
 pub(crate) fn is_full(why: &str) -> bool {

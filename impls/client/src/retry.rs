@@ -1,8 +1,10 @@
 //! Repeats a request until its outcome is known.
 
+use std::fmt::Display;
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::time::Duration;
 
+use bisim::store::Error::{TooLarge, TooManyOperations};
 use bisim::store::{self, Operation, Request};
 use tokio::time::sleep;
 
@@ -38,13 +40,17 @@ impl<'a> Call<'a> {
     /// copy has changed a key, and that none will.
     pub(crate) async fn send(&mut self, etcd: &Etcd) -> Outcome {
         let mut backoff = Backoff::up_to(etcd.deadline);
+        let members = etcd.shared.transport.members();
         loop {
             let is_first = !self.is_in_doubt;
             match (self.send_copy(etcd).await, self.request) {
                 (Err(Error::Unanswered(_)), _) => self.is_in_doubt = true,
                 (Err(Error::Refused(why)), Request::Operation(_)) if !is_first => {
-                    let doubt = "the outcome is unknown, and etcd refuses to repeat the request";
-                    return Err(Error::Unanswered(format!("{doubt}: {why}")));
+                    return Err(unknown(why));
+                }
+                // Each member has its own limits.
+                (Ok(Err(why @ (TooLarge | TooManyOperations))), _) if !is_first && members > 1 => {
+                    return Err(unknown(why));
                 }
                 (Ok(Err(store::Error::LeaseNotFound)), Request::LeaseRevoke(_)) if is_first => {
                     return Err(Error::Lost);
@@ -75,6 +81,11 @@ impl<'a> Call<'a> {
             Err(_) => Err(Error::Unanswered(why)),
         }
     }
+}
+
+fn unknown(refusal: impl Display) -> Error {
+    let doubt = "the outcome is unknown, and etcd refuses to repeat the request";
+    Error::Unanswered(format!("{doubt}: {refusal}"))
 }
 
 /// Exponential backoff with jitter.

@@ -7,6 +7,7 @@ use std::time::Duration;
 use bisim::store::{Event, KeyValue, Keys, Revision};
 
 use crate::convert::bounds;
+use crate::error::is_transient;
 use crate::proto::{RangeRequest, Request, WatchCreate, WatchRequest, WatchResponse};
 use crate::transport::{Answers, Lane};
 use crate::{Error, Etcd};
@@ -126,6 +127,10 @@ impl Watch {
 
     /// Takes an answer, which has all changes of a revision or none.
     fn hear(&mut self, answer: WatchResponse) -> Result<(), Error> {
+        // From 3.5 on, the proxy cancels a new watch if it cannot read the keys just then.
+        if answer.canceled && is_transient(&answer.cancel_reason) {
+            return Err(Error::Unanswered(answer.cancel_reason));
+        }
         if answer.canceled {
             return Err(Error::Refused(match answer.compact_revision {
                 0 => answer.cancel_reason,

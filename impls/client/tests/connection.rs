@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::server::{Server, free_address};
+use crate::server::{Server, free_address, soon};
 use bisim::store::{Event, Operation, Put, Request, Revision};
 use bisim_client::{Error, Etcd, Lock, Watch};
 use tokio::time::{sleep, timeout};
@@ -23,12 +23,15 @@ async fn one_member_that_answers_is_enough() {
 #[tokio::test]
 async fn a_lock_outlives_the_loss_of_a_member() {
     let Some((mut servers, etcd)) = Server::cluster(3).await else { return };
-    let guard = Lock::new(&etcd, "lock", 60).acquire().await.unwrap();
+    let guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
     // The client has talked to the first one, which may be the leader too.
     drop(servers.remove(0));
     let put = Put::new(&"value".into(), "new").into();
-    assert_eq!(guard.write(vec![put]).await, Ok(()), "{:?}", etcd.last_failure());
-    guard.release().await.unwrap();
+    assert_eq!(soon(guard.write(vec![put])).await, Ok(()), "{:?}", etcd.last_failure());
+    // On a busy machine, elections can outlast the 15 seconds of a release. It still goes on.
+    let released = guard.release().await;
+    assert!(matches!(released, Ok(()) | Err(Error::Unanswered(_))), "{released:?}");
+    soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap();
 }
 
 /// The next changes, also if the connection is lost meanwhile.

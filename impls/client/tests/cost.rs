@@ -1,10 +1,11 @@
 //! The cost of a hand-over or a task does not grow with the crowd.
 
 use bisim::store::Keys;
-use bisim_client::Etcd;
+use bisim_client::Queue;
+use tokio::task::JoinSet;
 
-use crate::crowd::{Cost, fill, hand_overs, measure, queue_cost, take_turn, work};
-use crate::server::{Server, read};
+use crate::crowd::{Cost, TTL, connect, fill, hand_overs, measure, queue_cost, take_turn, work};
+use crate::server::{Server, read, soon, until};
 
 fn show(what: &str, Cost { requests, bytes, seconds }: &Cost) {
     println!("{what}: {requests:.2} requests, {bytes:.0} bytes, {:.2} ms", seconds * 1e3);
@@ -36,25 +37,34 @@ async fn deep_a_thousand_waiters() {
     lock_cost_is_constant(&[200, 1_000]).await;
 }
 
-async fn queue_cost_is_constant(tasks: usize, done: usize, workers: usize) {
-    let Some(few) = queue_cost(500, 500, workers).await else { return };
-    let many = queue_cost(tasks, done, workers).await.unwrap();
-    show(&format!("{workers} workers, 500 tasks"), &few);
-    show(&format!("{workers} workers, {done} of {tasks} tasks"), &many);
-    assert!(few.requests < 4.0, "{few:?}");
+async fn queue_cost_is_constant(tasks: usize, done: usize, workers: usize, connections: usize) {
+    let Some(few) = queue_cost((500, 500), workers, connections).await else { return };
+    let many = queue_cost((done, tasks), workers, connections).await.unwrap();
+    let crowd = format!("{workers} workers on {connections} connections");
+    show(&format!("{crowd}, 500 tasks"), &few);
+    show(&format!("{crowd}, {done} of {tasks} tasks"), &many);
+    assert!(few.requests < if connections == 1 { 4.0 } else { 9.0 }, "{few:?}");
     assert!(many.requests < few.requests * 1.1 && many.bytes < few.bytes * 1.1, "{few:?} {many:?}");
 }
 
 #[tokio::test]
 #[ignore = "long: .ci/run runs it"]
 async fn long_a_task_costs_the_same_in_a_longer_queue() {
-    queue_cost_is_constant(10_000, 500, 10).await;
+    queue_cost_is_constant(10_000, 500, 10, 1).await;
+    queue_cost_is_constant(10_000, 500, 1, 1).await;
 }
 
 #[tokio::test]
 #[ignore = "deep: .ci/deep runs it"]
 async fn deep_a_hundred_thousand_tasks() {
-    queue_cost_is_constant(100_000, 100_000, 50).await;
+    queue_cost_is_constant(100_000, 100_000, 50, 1).await;
+    queue_cost_is_constant(100_000, 500, 1, 1).await;
+}
+
+#[tokio::test]
+#[ignore = "deep: .ci/deep runs it"]
+async fn deep_a_hundred_thousand_tasks_on_fifty_connections() {
+    queue_cost_is_constant(100_000, 100_000, 50, 50).await;
 }
 
 #[tokio::test]
@@ -72,11 +82,41 @@ async fn long_tasks_begin_oldest_first_across_batches() {
 async fn long_workers_with_their_own_connections_seldom_race() {
     let Some((server, etcd)) = Server::start().await else { return };
     fill(&etcd, 600).await;
-    let mut connections = Vec::new();
-    for _ in 0..20 {
-        connections.push(Etcd::connect([&server.endpoint]).await.unwrap());
+    let cost = work(&server, &connect(&server, 50).await, 600).await;
+    show("50 connections", &cost);
+    assert!(cost.requests < 9.0 && cost.bytes < 3_000.0, "{cost:?}");
+}
+
+#[tokio::test]
+async fn a_new_connection_does_not_list_the_backlog_again() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    fill(&etcd, 500).await;
+    for (number, etcd) in connect(&server, 3).await.iter().enumerate() {
+        let mut worker = Queue::new(etcd, "jobs", TTL, 1).worker();
+        let task = async { worker.next().await.unwrap().complete("", Vec::new()).await.unwrap() };
+        let cost = measure(&server, 1, task).await;
+        assert!(number == 0 || cost.bytes < 5_000.0, "{cost:?}");
     }
-    let cost = work(&server, &connections, 600).await;
-    show("20 connections", &cost);
-    assert!(cost.requests < 9.0, "{cost:?}");
+}
+
+#[tokio::test]
+async fn idle_connections_do_not_receive_the_payloads_of_others() {
+    const PAYLOAD: usize = 100_000;
+    let Some((server, etcd)) = Server::start().await else { return };
+    let mut workers = JoinSet::new();
+    for etcd in connect(&server, 10).await {
+        let mut worker = Queue::new(&etcd, "jobs", TTL, 1).worker();
+        workers.spawn(async move { worker.next().await?.complete("", Vec::new()).await });
+    }
+    until(async || server.metric("etcd_debugging_mvcc_watcher_total") >= 12.0).await;
+    let queue = Queue::new(&etcd, "jobs", TTL, 1);
+    let tasks = async {
+        for id in ["a", "b", "c"] {
+            queue.submit(id, vec![0; PAYLOAD]).await.unwrap();
+            soon(workers.join_next()).await.unwrap().unwrap().unwrap();
+        }
+    };
+    // The submission, the claim, and an event for each on the connection that claims.
+    let cost = measure(&server, 3, tasks).await;
+    assert!(cost.bytes < 5.0 * PAYLOAD as f64, "{cost:?}");
 }

@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::server::{Server, filled, read, write};
 
-/// The time to live, in seconds. No workload runs long enough to renew a lease.
+/// The time to live, in seconds. No waiter or worker runs long enough to renew its lease.
 pub(crate) const TTL: u32 = 6_000;
 const PATIENCE: Duration = Duration::from_secs(1_800);
 
@@ -29,7 +29,7 @@ pub(crate) async fn measure(server: &Server, units: usize, work: impl Future) ->
         ["grpc_server_started_total", "etcd_network_client_grpc_"].map(|name| server.metric(name))
     };
     let (before, began) = (totals(), Instant::now());
-    timeout(PATIENCE, work).await.unwrap();
+    timeout(PATIENCE, work).await.expect("the work ends");
     let (seconds, after) = (began.elapsed().as_secs_f64() / units as f64, totals());
     let [requests, bytes] = [0, 1].map(|at| (after[at] - before[at]) / units as f64);
     Cost { requests, bytes, seconds }
@@ -45,7 +45,7 @@ pub(crate) async fn hand_overs<F>(
 where
     F: Future<Output = ()> + Send + 'static,
 {
-    let first = Lock::new(etcd, "lock", TTL).acquire().await.unwrap();
+    let first = Lock::new(etcd, "lock", TTL).acquire().await.expect("the lock is free");
     let (mut all, began) = (JoinSet::from_iter((0..waiters).map(|_| turn())), Instant::now());
     let mut requests = 0.0;
     let mut is_quiet = || {
@@ -57,14 +57,20 @@ where
         sleep(Duration::from_millis(200)).await;
     }
     let turns = async {
-        first.release().await.unwrap();
+        first.release().await.expect("the lock is held");
         all.join_all().await
     };
     measure(server, waiters, turns).await
 }
 
 pub(crate) async fn take_turn(etcd: Etcd) {
-    Lock::new(&etcd, "lock", TTL).acquire().await.unwrap().release().await.unwrap();
+    Lock::new(&etcd, "lock", TTL)
+        .acquire()
+        .await
+        .expect("the turn comes")
+        .release()
+        .await
+        .expect("the lock is held");
 }
 
 /// Submits tasks of 100 bytes, 50 at a time. Later ones have smaller ids.
@@ -84,7 +90,7 @@ pub(crate) async fn work(server: &Server, connections: &[Etcd], tasks: usize) ->
         let (mut worker, left) = (Queue::new(etcd, "jobs", TTL, 1).worker(), left.clone());
         async move {
             while left.forget_permits(1) == 1 {
-                let job = worker.next().await.unwrap();
+                let job = worker.next().await.expect("there is a task");
                 let status = job.complete("", vec![filled("effects", 0)]).await;
                 assert_eq!(status, Ok(Status::Done("".into())));
             }
@@ -95,9 +101,26 @@ pub(crate) async fn work(server: &Server, connections: &[Etcd], tasks: usize) ->
     cost
 }
 
-/// Does the first `done` of so many tasks on a new server.
-pub(crate) async fn queue_cost(tasks: usize, done: usize, workers: usize) -> Option<Cost> {
+/// Opens so many connections.
+pub(crate) async fn connect(server: &Server, count: usize) -> Vec<Etcd> {
+    let mut connections = Vec::new();
+    for _ in 0..count {
+        connections.push(Etcd::connect([&server.endpoint]).await.expect("etcd answers"));
+    }
+    connections
+}
+
+/// Does the first `done` of so many tasks on a new server. The workers share the connections.
+pub(crate) async fn queue_cost(
+    (done, tasks): (usize, usize),
+    workers: usize,
+    connections: usize,
+) -> Option<Cost> {
     let (server, etcd) = Server::start().await?;
     fill(&etcd, tasks).await;
-    Some(work(&server, &vec![etcd; workers], done).await)
+    let shared = connect(&server, connections).await.into_iter().cycle().take(workers);
+    let cost = work(&server, &Vec::from_iter(shared), done).await;
+    let memory = server.metric("go_memstats_sys_bytes");
+    assert!(memory < 1e9, "etcd has taken {memory} bytes");
+    Some(cost)
 }

@@ -62,7 +62,7 @@ async fn long_a_lock_is_held_through_the_proxy() {
     let Some((server, _)) = Server::start().await else { return };
     let (_proxy, etcd) = soon(proxy(&server, Options::new())).await;
     use_everything(&etcd).await;
-    let guard = Lock::new(&etcd, "lock", 10).acquire().await.unwrap();
+    let guard = Lock::new(&etcd, "lock", 6).acquire().await.unwrap();
     assert!(timeout(Duration::from_secs(14), guard.lost()).await.is_err());
     guard.release().await.unwrap();
 }
@@ -83,6 +83,7 @@ async fn a_learner_among_the_endpoints_is_passed_over() {
 #[tokio::test]
 async fn watches_that_nobody_reads_hold_nothing_up() {
     let Some((_server, etcd)) = Server::start().await else { return };
+    let guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
     let mut unread = Vec::new();
     for _ in 0..4 {
         unread.push(etcd.watch(&"large".into(), Revision(0)).await.unwrap());
@@ -91,6 +92,7 @@ async fn watches_that_nobody_reads_hold_nothing_up() {
         write(&etcd, filled("large", 500_000)).await;
     }
     use_everything(&etcd).await;
+    guard.release().await.unwrap();
     for _ in 0..5 {
         soon(unread[0].next()).await.unwrap();
     }

@@ -173,6 +173,7 @@ async fn locks_with_nested_names_are_independent() {
     outer.release().await.unwrap();
     soon(waiter).await.unwrap().unwrap().release().await.unwrap();
     inner.release().await.unwrap();
+    soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap().release().await.unwrap();
     until(async || watches() == 0.0).await;
 }
 

@@ -7,6 +7,7 @@ use bisim_client::{Error, Etcd, Options, Queue, Status};
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
+use crate::crowd::fill;
 use crate::server::{Server, filled, read, soon, until, write};
 
 fn effect() -> Vec<Operation> {
@@ -76,11 +77,14 @@ async fn a_worker_that_stopped_waiting_claims_nothing() {
     let (mut away, mut other) = (queue.worker(), queue.worker());
     tokio::select! {
         job = away.next() => panic!("{job:?}"),
-        () = until(async || server.metric("etcd_debugging_mvcc_watcher_total") == 2.0) => {}
+        () = until(async || server.metric("etcd_debugging_mvcc_watcher_total") >= 2.0) => {}
     }
     queue.submit("a", "data").await.unwrap();
     assert_eq!(soon(other.next()).await.unwrap().attempt, 1);
+    queue.submit("b", "data").await.unwrap();
     away.stop().await.unwrap();
+    assert_eq!(queue.submit("b", "").await, Ok(Status::Waiting));
+    assert_eq!(soon(other.next()).await.unwrap().attempt, 1);
 }
 
 #[tokio::test]
@@ -101,7 +105,7 @@ async fn a_claim_that_nobody_saw_is_no_attempt() {
     assert_eq!((job.attempt, &*job.payload), (1, &b"data"[..]));
     assert_eq!(job.fail("no").await, Ok(Status::Dead("no".into())));
     assert_eq!(queue.remove("a").await, Ok(true));
-    assert_eq!(read(&etcd, Keys::prefix(&"jobs/".into())).await, []);
+    until(async || read(&etcd, Keys::prefix(&"jobs/".into())).await.is_empty()).await;
 }
 
 #[tokio::test]
@@ -154,6 +158,8 @@ async fn the_largest_task_can_be_claimed_and_buried() {
 async fn a_task_of_the_documented_size_outlives_its_worker_as_a_dead_letter() {
     let Some((_server, etcd)) = Server::start().await else { return };
     let (queue, id) = (Queue::new(&etcd, "jobs", 600, 1), "a".repeat(96));
+    let near_the_limit = queue.submit("a", vec![7; (3 << 19) - 30]).await;
+    assert_eq!(near_the_limit, Err(Error::Refused("request is too large".into())));
     queue.submit(&id, vec![7; 1_570_000]).await.unwrap();
     let (mut crashed, mut worker) = (queue.worker(), queue.worker());
     let _job = crashed.next().await.unwrap();
@@ -194,6 +200,81 @@ async fn ended_tasks_are_listed_in_pages_and_removed() {
     assert_eq!(letters(None).await, ["b data b"]);
     assert_eq!(queue.submit("a", "again").await, Ok(Status::Waiting));
     assert!(queue.results(None, 0).await.is_err());
+}
+
+#[tokio::test]
+async fn a_damaged_batch_loses_no_task() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let delete = |key: &str| Operation::DeleteRange(Keys::prefix(&key.into()));
+    for damage in [
+        filled("jobs/.batch/tickets", 0),
+        filled("jobs/.batch/length", 3),
+        filled("jobs/.batch/1", 3),
+        delete("jobs/.batch/1"),
+        delete("jobs/.batch/"),
+    ] {
+        write(&etcd, delete("jobs/")).await;
+        fill(&etcd, 20).await;
+        let mut worker = Queue::new(&etcd, "jobs", 600, 1).worker();
+        for done in 0..20 {
+            soon(worker.next()).await.unwrap().complete("", Vec::new()).await.unwrap();
+            if done == 0 {
+                write(&etcd, damage.clone()).await;
+            }
+        }
+        assert_eq!(read(&etcd, Keys::prefix(&"jobs/task/".into())).await, []);
+    }
+}
+
+#[tokio::test]
+async fn a_batch_of_deleted_tasks_is_given_up() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    fill(&etcd, 500).await;
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    let mut worker = queue.worker();
+    drop(soon(worker.next()).await.unwrap());
+    write(&etcd, Operation::DeleteRange(Keys::prefix(&"jobs/task/".into()))).await;
+    queue.submit("new", "").await.unwrap();
+    assert_eq!(*soon(worker.next()).await.unwrap().id, *b"new");
+    assert!(server.metric("grpc_server_started_total{grpc_method=\"Txn\"") < 250.0);
+}
+
+#[tokio::test]
+async fn tasks_with_long_names_are_done_in_order() {
+    let flags = ["--max-request-bytes=20000"];
+    let Some((_server, etcd)) = Server::with(&flags, Options::new()).await else { return };
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    // One page of the shorter names fits into a request, and none of the longer ones.
+    for length in [1_100, 1_500] {
+        let ids = Vec::from_iter((0..20).rev().map(|id| format!("{id:length$}")));
+        for id in &ids {
+            queue.submit(id, "").await.unwrap();
+        }
+        let mut worker = queue.worker();
+        for id in &ids {
+            let job = soon(worker.next()).await.unwrap();
+            assert!(*job.id == *id.as_bytes());
+            job.complete("", Vec::new()).await.unwrap();
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_connection_that_vanishes_in_its_turn_blocks_no_other() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    let endpoint = server.endpoint.clone();
+    let process = tokio::runtime::Runtime::new().unwrap();
+    process.spawn(async move {
+        let queue = Queue::new(&Etcd::connect([endpoint]).await?, "jobs", 3_000, 1);
+        queue.worker().next().await.map(drop)
+    });
+    let watches = || server.metric("etcd_debugging_mvcc_watcher_total");
+    until(async || watches() >= 2.0).await;
+    process.shutdown_background();
+    until(async || watches() == 0.0).await;
+    let queue = Queue::new(&etcd, "jobs", 3_000, 1);
+    queue.submit("a", "").await.unwrap();
+    assert_eq!(soon(queue.worker().next()).await.unwrap().attempt, 1);
 }
 
 /// Works for ever. It cancels its calls at many points, and fails the first attempt at each task.

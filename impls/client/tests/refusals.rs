@@ -47,6 +47,24 @@ async fn a_refusal_after_a_lost_answer_leaves_the_outcome_unknown() {
 }
 
 #[tokio::test]
+async fn the_limit_of_one_member_says_nothing_about_a_copy_at_another() {
+    let lost = scripted(vec![denied(), Status::unavailable("etcdserver: request timed out")]).await;
+    let strict = scripted(vec![Status::invalid_argument("etcdserver: request is too large")]).await;
+    let queue = Queue::new(&Etcd::connect([lost, strict]).await.unwrap(), "jobs", 600, 1);
+    let submitted = queue.submit("a", "").await;
+    assert!(matches!(submitted, Err(Error::Unanswered(_))), "{submitted:?}");
+    assert_eq!(queue.submit("b", "").await, Err(Error::Refused("request is too large".into())));
+}
+
+#[tokio::test]
+async fn a_member_that_is_still_starting_is_passed_over() {
+    let Some((server, _)) = Server::start().await else { return };
+    let starting = Status::failed_precondition("etcdserver: not capable");
+    let endpoints = [scripted(vec![denied(), starting]).await, server.endpoint.clone()];
+    assert_eq!(Counter::new(&Etcd::connect(endpoints).await.unwrap(), "count").add(1).await, Ok(1));
+}
+
+#[tokio::test]
 async fn a_request_that_a_learner_refuses_goes_to_the_next_member() {
     let Some((server, direct)) = Server::start().await else { return };
     let learner = Status::failed_precondition("etcdserver: rpc not supported for learner");
@@ -79,10 +97,10 @@ async fn a_full_database_refuses_only_what_it_has_not_done() {
         return;
     }
     // etcd learns its size when it commits. With frequent commits, requests are in flight then.
-    let flags = ["--quota-backend-bytes=400000", "--backend-batch-limit=10"];
+    let flags = ["--quota-backend-bytes=800000", "--backend-batch-limit=10"];
     let Some((server, etcd)) = Server::with(&flags, Options::new()).await else { return };
     let mut clients = Vec::new();
-    for name in 0..12 {
+    for name in 0..32 {
         let guard = Lock::new(&etcd, &format!("lock{name}"), 600).acquire().await.unwrap();
         let queue = Queue::new(&etcd, &format!("jobs{name}"), 600, 1);
         let (mut counter, etcd) = (Counter::new(&etcd, &format!("count{name}")), etcd.clone());

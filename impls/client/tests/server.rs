@@ -32,8 +32,11 @@ pub(crate) fn is_installed(program: &str, package: &str) -> bool {
 pub(crate) fn free_address() -> String {
     static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
     loop {
-        let address = TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-        if GIVEN.lock().unwrap().insert(address.port()) {
+        let address = TcpListener::bind("127.0.0.1:0")
+            .expect("a port is free")
+            .local_addr()
+            .expect("it is bound");
+        if GIVEN.lock().expect("no holder panics").insert(address.port()) {
             return address.to_string();
         }
     }
@@ -72,7 +75,8 @@ impl Server {
 
     /// Starts a cluster of so many servers.
     pub(crate) async fn cluster(size: usize) -> Option<(Vec<Self>, Etcd)> {
-        Self::launch(size, &[], Options::new()).await
+        // Without pre-vote, a member that a busy machine holds up deposes the leader.
+        Self::launch(size, &["--pre-vote"], Options::new()).await
     }
 
     async fn launch(size: usize, flags: &[&str], options: Options) -> Option<(Vec<Self>, Etcd)> {
@@ -83,7 +87,10 @@ impl Server {
         loop {
             let mut servers = Self::spawn(size, flags).expect("etcd starts");
             // One ends at once if another process has taken one of its ports meanwhile.
-            while servers.iter_mut().all(|server| server.process.0.try_wait().unwrap().is_none()) {
+            while servers
+                .iter_mut()
+                .all(|server| server.process.0.try_wait().expect("it is a child").is_none())
+            {
                 let endpoints = servers.iter().map(|server| &server.endpoint);
                 // A majority answers even if one member is about to end.
                 let mut are_up = true;
@@ -117,7 +124,7 @@ impl Server {
         // Memory, where there is some, since a disk takes most of the time.
         let memory = PathBuf::from("/dev/shm");
         let parent = if memory.is_dir() { memory } else { env::temp_dir() };
-        let folder = parent.join(format!("bisim-etcd-{}", name(peer)));
+        let folder = parent.join(format!("bisim-etcd-{}-{}", std::process::id(), name(peer)));
         let mut command = Command::new("etcd");
         command
             .arg("--data-dir")
@@ -138,7 +145,10 @@ impl Server {
         let mut command = Command::new("etcdctl");
         command.env("ETCDCTL_API", "3").env("ETCDCTL_ENDPOINTS", &self.endpoint);
         command.args(["--dial-timeout=60s", "--command-timeout=60s"]).args(words.split(' '));
-        let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap().unwrap();
+        let output = tokio::task::spawn_blocking(move || command.output())
+            .await
+            .expect("no panic")
+            .expect("etcdctl starts");
         assert!(output.status.success(), "{words}: {}", String::from_utf8_lossy(&output.stderr));
     }
 
@@ -147,7 +157,8 @@ impl Server {
         let [endpoint, peer] = [(); 2].map(|()| format!("http://{}", free_address()));
         self.etcdctl(&format!("member add {} --learner --peer-urls={peer}", name(&peer))).await;
         let cluster = [&self.peer, &peer].map(|peer| format!("{}={peer}", name(peer))).join(",");
-        Self::member(&endpoint, &peer, &cluster, &["--initial-cluster-state=existing"]).unwrap()
+        Self::member(&endpoint, &peer, &cluster, &["--initial-cluster-state=existing"])
+            .expect("etcd starts")
     }
 
     /// Saves a snapshot for [`Server::restore`].
@@ -170,29 +181,32 @@ impl Server {
 
     /// The sum of the server's metrics whose lines begin so.
     pub(crate) fn metric(&self, prefix: &str) -> f64 {
-        let mut stream = TcpStream::connect(self.endpoint.trim_start_matches("http://")).unwrap();
-        stream.set_read_timeout(Some(START)).unwrap();
-        stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
-        let page = io::read_to_string(stream).unwrap();
+        let mut stream =
+            TcpStream::connect(self.endpoint.trim_start_matches("http://")).expect("etcd listens");
+        stream.set_read_timeout(Some(START)).expect("the time is not zero");
+        stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").expect("etcd reads");
+        let page = io::read_to_string(stream).expect("etcd answers");
         let lines = page.lines().filter(|line| line.starts_with(prefix));
-        let values = lines.map(|line| line.rsplit(' ').next().unwrap().parse::<f64>().unwrap());
+        let values = lines.map(|line| {
+            line.rsplit(' ').next().expect("a value").parse::<f64>().expect("a number")
+        });
         values.reduce(|sum, value| sum + value).expect(prefix)
     }
 
     /// Kills the server with SIGKILL. It keeps its folder.
     pub(crate) fn kill(&mut self) {
-        self.process.0.kill().and_then(|()| self.process.0.wait()).unwrap();
+        self.process.0.kill().and_then(|()| self.process.0.wait()).expect("it is a child");
     }
 
     /// Starts the server again after [`Server::kill`].
     pub(crate) fn restart(&mut self) {
-        self.process = Process(self.command.spawn().unwrap());
+        self.process = Process(self.command.spawn().expect("etcd starts"));
     }
 }
 
 /// The name of a server: its port.
 fn name(peer: &str) -> &str {
-    peer.rsplit(':').next().unwrap()
+    peer.rsplit(':').next().expect("an address has a port")
 }
 
 impl Drop for Server {
@@ -205,7 +219,13 @@ impl Drop for Server {
 /// Reads keys.
 pub(crate) async fn read(etcd: &Etcd, keys: impl Into<Keys>) -> Vec<KeyValue> {
     let etcd = etcd.clone().with_deadline(START);
-    match etcd.execute(&Range::of(keys).into()).await.unwrap().unwrap().answer {
+    match etcd
+        .execute(&Range::of(keys).into())
+        .await
+        .expect("etcd answers")
+        .expect("it is valid")
+        .answer
+    {
         Answer::Range { kvs, .. } => kvs,
         other => panic!("{other:?}"),
     }
@@ -232,5 +252,10 @@ pub(crate) fn filled(key: &str, length: usize) -> Operation {
 
 /// Carries out an operation, which must succeed.
 pub(crate) async fn write(etcd: &Etcd, operation: Operation) {
-    etcd.clone().with_deadline(START).execute(&operation.into()).await.unwrap().unwrap();
+    etcd.clone()
+        .with_deadline(START)
+        .execute(&operation.into())
+        .await
+        .expect("etcd answers")
+        .expect("it is valid");
 }

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use bisim::store::Bytes;
 use tokio::sync::mpsc::{UnboundedSender, WeakUnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 
+use super::Queue;
+use super::batch::Entry;
 use super::dispatcher::Dispatcher;
-use super::layout::Layout;
-use crate::{Error, Etcd};
+use crate::Error;
 
 /// The dispatchers of a connection, by the name of their queue. Each ends with its last worker.
 #[derive(Debug, Default)]
@@ -21,7 +21,7 @@ pub(super) struct Backlog(UnboundedSender<Message>);
 
 pub(super) enum Message {
     Wanted(Waiter),
-    Returned(Bytes, Verdict),
+    Returned(Vec<u8>, Verdict),
 }
 
 /// A worker that waits for a candidate.
@@ -30,9 +30,9 @@ pub(super) struct Waiter {
     backlog: Backlog,
 }
 
-/// A task that is probably free. No other worker of the connection gets it until this is dropped.
+/// A task that is probably free. Without a verdict, it goes to another worker when dropped.
 pub(super) struct Candidate {
-    pub(super) id: Bytes,
+    pub(super) entry: Entry,
     verdict: Verdict,
     backlog: Backlog,
 }
@@ -41,23 +41,24 @@ pub(super) struct Candidate {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
     Untried,
-    Claimed,
-    /// Another worker has claimed it.
-    Beaten,
-    Ended,
+    /// The worker has claimed or buried it.
+    Taken,
+    /// Another worker has claimed it, or it has ended.
+    Missed,
     /// It has had all its attempts, and is too large for a dead letter.
     Oversized,
 }
 
 impl Backlog {
-    pub(super) fn of(etcd: &Etcd, layout: &Layout) -> Self {
+    pub(super) fn of(queue: &Queue) -> Self {
+        let Queue { etcd, layout, .. } = queue;
         let mut all = etcd.shared.backlogs.0.lock().unwrap_or_else(PoisonError::into_inner);
         let running = all.get(&layout.name).and_then(WeakUnboundedSender::upgrade);
         Self(running.filter(|sender| !sender.is_closed()).unwrap_or_else(|| {
             let (sender, inbox) = unbounded_channel();
             all.retain(|_, other| other.strong_count() > 0);
             all.insert(layout.name.clone(), sender.downgrade());
-            tokio::spawn(Dispatcher::new(etcd.clone(), layout.clone()).run(inbox));
+            tokio::spawn(Dispatcher::new(queue.clone()).run(inbox));
             sender
         }))
     }
@@ -72,8 +73,8 @@ impl Backlog {
 }
 
 impl Waiter {
-    pub(super) fn offer(self, id: Bytes) {
-        let candidate = Candidate { id, verdict: Verdict::Untried, backlog: self.backlog };
+    pub(super) fn offer(self, entry: Entry) {
+        let candidate = Candidate { entry, verdict: Verdict::Untried, backlog: self.backlog };
         // If the worker has gone, the candidate returns by itself.
         let _sent = self.answer.send(Ok(candidate));
     }
@@ -88,6 +89,6 @@ impl Candidate {
 impl Drop for Candidate {
     fn drop(&mut self) {
         // The runtime may be shutting down.
-        let _sent = self.backlog.0.send(Message::Returned(self.id.clone(), self.verdict));
+        let _sent = self.backlog.0.send(Message::Returned(self.entry.id.clone(), self.verdict));
     }
 }

@@ -12,7 +12,9 @@ use tokio::sync::{Mutex, watch};
 
 use super::Queue;
 use super::backlog::{Backlog, Candidate, Verdict};
+use super::batch::Entry;
 use crate::binding::Binding;
+use crate::convert::last_reads;
 use crate::etcd::Outcome;
 use crate::proto::{self, RangeRequest};
 use crate::retry::Call;
@@ -50,8 +52,7 @@ impl Participant {
 
     /// Waits for a candidate, but takes one only while the user waits.
     async fn next_candidate(&self) -> Result<Candidate, Error> {
-        let Queue { etcd, layout, .. } = &self.queue;
-        let backlog = self.backlog.get_or_init(|| Backlog::of(etcd, layout));
+        let backlog = self.backlog.get_or_init(|| Backlog::of(&self.queue));
         let mut is_wanted = self.is_wanted.subscribe();
         loop {
             drop(is_wanted.wait_for(|is_wanted| *is_wanted).await);
@@ -65,51 +66,72 @@ impl Participant {
 
     /// Waits for a free task, and answers as if the queue had no other.
     async fn find(&self, etcd: &Etcd) -> Outcome {
-        let layout = &self.queue.layout;
         loop {
             let candidate = self.next_candidate().await?;
-            let [claim, task, unseen] = [&layout.claims, &layout.tasks, &layout.unseen]
-                .map(|folder| RangeRequest::of(&folder.key(&candidate.id)));
-            let reads = proto::Request::reads([claim, task.clone().keys_only(), unseen]);
-            let Response { revision, mut answer } = etcd.read(reads).await?;
-            let (mut free, unseen) = match last_reads(&mut answer) {
-                [None, Some(task), unseen] => (task.clone(), unseen_claims(task, unseen)),
-                [claim, ..] => {
-                    candidate.report(claim.map_or(Verdict::Ended, |_| Verdict::Beaten));
-                    continue;
-                }
+            let Some((free, unseen)) = self.inspect(etcd, &candidate.entry).await? else {
+                candidate.report(Verdict::Missed);
+                continue;
             };
-            free.version = free.version.saturating_sub(unseen);
-            if free.version > self.queue.max_attempts {
-                // The dead letter needs the payload. If the task has changed, the burial fails.
-                let whole = etcd.range(task).await?.kvs.pop();
-                free.value = whole.map(|kv| kv.value).unwrap_or_default();
-            }
             self.unseen.store(unseen, Ordering::Relaxed);
             *self.candidate.lock().await = Some(candidate);
             let range = |kvs: Vec<_>| Answer::Range { count: kvs.len() as u64, kvs };
-            let answers = vec![range(Vec::new()), range(vec![free])];
+            let (revision, answers) =
+                (free.mod_revision, vec![range(Vec::new()), range(vec![free])]);
             return Ok(Ok(Response { revision, answer: Answer::Txn { succeeded: true, answers } }));
         }
     }
 
-    async fn claim(&self, etcd: &Etcd, request: &store::Request, lease: LeaseId) -> Outcome {
-        let candidate = self.candidate.lock().await.take();
+    /// Returns a task as it was when it was free, and the number of its unseen claims.
+    async fn inspect(&self, etcd: &Etcd, entry: &Entry) -> Result<Option<(KeyValue, u64)>, Error> {
+        let layout = &self.queue.layout;
+        if let Some(at) = entry.submitted.map(Revision) {
+            let (key, value) = (layout.tasks.key(&entry.id), Bytes::default());
+            let (version, lease) = (1, LeaseId(0));
+            let task =
+                KeyValue { key, value, create_revision: at, mod_revision: at, version, lease };
+            return Ok(Some((task, 0)));
+        }
+        let [claim, task, unseen] = [&layout.claims, &layout.tasks, &layout.unseen]
+            .map(|folder| RangeRequest::of(&folder.key(&entry.id)));
+        let reads = proto::Request::reads([claim, task.clone().keys_only(), unseen]);
+        let mut answer = etcd.read(reads).await?.answer;
+        let [None, Some(free), unseen] = last_reads(&mut answer) else { return Ok(None) };
+        let unseen = unseen_claims(free, unseen);
+        free.version = free.version.saturating_sub(unseen);
+        if free.version > self.queue.max_attempts {
+            // The dead letter needs the payload. If the task has changed, the burial fails.
+            free.value = etcd.range(task).await?.kvs.pop().map(|kv| kv.value).unwrap_or_default();
+        }
+        Ok(Some((free.clone(), unseen)))
+    }
+
+    async fn claim(&self, etcd: &Etcd, request: &store::Request, claim: &Put) -> Outcome {
+        let (candidate, lease) = (self.candidate.lock().await.take(), claim.lease);
         let mut call = Call::new(request);
-        // The client has not seen the payload that it writes again: etcd keeps it.
         if let Some(proto::Request::Txn(txn)) = &mut call.message
             && let Some(proto::Request::Put(task)) = &mut txn.success[0].request
         {
+            // The client has not seen the payload that it writes again: etcd keeps it.
             task.ignore_value = true;
+            // A claim that fails reads the payload only if an earlier copy has succeeded.
+            let is_own = Compare::key(&claim.key, Relation::Equal, Property::Lease(lease));
+            let (compare, success) = (vec![(&is_own).into()], std::mem::take(&mut txn.failure));
+            let reads = proto::TxnRequest { compare, success, failure: Vec::new() };
+            txn.failure.push(proto::RequestOp { request: Some(proto::Request::Txn(reads)) });
         }
         let mut result = call.send(etcd).await?;
+        if let Ok(Response { answer: Answer::Txn { answers, .. }, .. }) = &mut result
+            && let [Answer::Txn { answers: reads, .. }] = &mut answers[..]
+        {
+            *answers = std::mem::take(reads);
+        }
         if let (Ok(response), Some(candidate)) = (&mut result, candidate) {
             candidate.report(match last_reads(&mut response.answer) {
                 [Some(claim), Some(task)] if claim.lease == lease => {
                     task.version = task.version.saturating_sub(self.unseen.load(Ordering::Relaxed));
-                    Verdict::Claimed
+                    Verdict::Taken
                 }
-                _ => Verdict::Beaten,
+                _ => Verdict::Missed,
             });
         }
         Ok(result)
@@ -119,7 +141,7 @@ impl Participant {
         let candidate = self.candidate.lock().await.take();
         let result = Call::new(request).send(etcd).await?;
         if let Some(candidate) = candidate {
-            candidate.report(if result.is_ok() { Verdict::Ended } else { Verdict::Oversized });
+            candidate.report(if result.is_ok() { Verdict::Taken } else { Verdict::Oversized });
         }
         // A task that cannot be buried must not stop the worker.
         let answer = Answer::Txn { succeeded: false, answers: Vec::new() };
@@ -148,7 +170,7 @@ impl Binding for Participant {
         };
         match &txn.success[..] {
             [Range(_), Range(_)] => self.find(etcd).await,
-            [Put(_), Put(claim), ..] => self.claim(etcd, &request, claim.lease).await,
+            [Put(_), Put(claim), ..] => self.claim(etcd, &request, claim).await,
             [Put(task), Range(_), ..] => Call::new(&padded(txn, task).into()).send(etcd).await,
             _ if txn.failure.is_empty() => self.bury(etcd, &request).await,
             _ => Call::new(&request).send(etcd).await,
@@ -182,8 +204,8 @@ impl Binding for Participant {
     }
 }
 
-/// Makes a submission longer than the task's burial, which has two more keys and a reason. Only
-/// etcd knows its limit, and so it accepts no task that it would refuse later.
+/// Makes a submission longer than the task's claim and burial, which have more keys or a reason.
+/// Only etcd knows its limit, and so it accepts no task that it would refuse later.
 fn padded(submit: &Txn, task: &Put) -> Txn {
     let mut submit = submit.clone();
     if task.key.len() + task.value.len() >= SMALL {
@@ -191,16 +213,6 @@ fn padded(submit: &Txn, task: &Put) -> Txn {
         submit.failure.insert(0, Range::of(&padding).into());
     }
     submit
-}
-
-/// The keys that the last operations of a transaction have read, one each.
-fn last_reads<const N: usize>(answer: &mut Answer) -> [Option<&mut KeyValue>; N] {
-    let Answer::Txn { answers, .. } = answer else { return [const { None }; N] };
-    let mut last = answers.iter_mut().rev().take(N).rev();
-    std::array::from_fn(|_| match last.next()? {
-        Answer::Range { kvs, .. } => kvs.first_mut(),
-        _ => None,
-    })
 }
 
 fn unseen_claims(task: &KeyValue, unseen: Option<&mut KeyValue>) -> u64 {

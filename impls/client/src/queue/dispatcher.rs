@@ -1,140 +1,168 @@
 //! Deals the free tasks of a queue to the workers of one connection, oldest first.
 //!
-//! The dispatcher lists a batch of names, and strikes out those that others claim. When no task is
-//! free, it watches for new ones. Its knowledge is only a hint: a worker reads its candidate, and
-//! the claim compares the task's revision.
+//! While there is a [`Batch`], the dispatcher draws one ticket for each worker that waits.
+//! Otherwise the connections take turns under a lock (the leader/followers pattern): only the
+//! holder lists the tasks, or watches for new ones. Safety depends on none of this, because a claim
+//! compares the task's revision.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
 use std::time::Duration;
 
-use bisim::store::{Answer, By, Bytes, Direction, Event, Range, Response, Revision};
+use bisim::store::{Event, Revision};
 use tokio::sync::mpsc::UnboundedReceiver;
+use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 
+use super::Queue;
 use super::backlog::{Message, Verdict, Waiter};
-use super::layout::Layout;
+use super::batch::{Batch, Entry, Listing};
 use crate::driver::or_never;
-use crate::proto::{RangeRequest, Request};
-use crate::retry::{Backoff, jitter, random};
+use crate::proto::RangeRequest;
+use crate::retry::Backoff;
 use crate::watch::RECHECK;
-use crate::{Error, Etcd, Lock, Watch};
+use crate::{Error, Guard, Lock, Watch};
 
-/// The size of the first batch. etcd sorts all tasks for each batch, so the batches grow.
+/// The least limit of a listing.
 const FIRST_BATCH: u32 = 512;
-/// With more tasks, connections take turns to list them, which bounds etcd's memory.
-const LONG_QUEUE: u64 = 4096;
-/// The time for etcd to sort a long queue.
-const SORTING: Duration = Duration::from_secs(60);
-/// The time to live of the lock for listing, in seconds.
-const LISTING_TTL: u32 = 10;
-/// With more free tasks, the dispatcher stops watching for new ones, since events carry payloads.
-const FEW: usize = 16;
-/// The time for two watches to report the same revision.
-const SKEW: Duration = Duration::from_millis(50);
-/// The greatest [`Dispatcher::spread`].
-const WIDEST: u32 = 256;
+/// The factor by which batches grow, so that a long queue is sorted only a few times.
+const GROWTH: u32 = 4;
+/// So many spare tasks are not worth a batch.
+const FEW: usize = 4;
+/// After so many useless tickets in a row, the batch is out of date.
+const MISSES: u32 = 64;
+/// The time to live of a turn in seconds, unless etcd is too slow for it.
+const TURN_TTL: u32 = 3;
+/// The longest time for which a connection keeps its turn while no worker waits.
+const LINGER: Duration = Duration::from_millis(250);
 
 pub(super) struct Dispatcher {
-    etcd: Etcd,
-    layout: Layout,
+    queue: Queue,
+    batch: Arc<Batch>,
     waiters: VecDeque<Waiter>,
-    /// The candidates that workers have; true for those that were seen free again since.
-    lent: BTreeMap<Bytes, bool>,
-    oversized: BTreeSet<Bytes>,
-    limit: u32,
-    /// A candidate is a random one of so many oldest tasks. Lost races raise the number.
-    spread: u32,
-    claims: Option<Watch>,
-    batch: Batch,
+    /// The last time at which a worker waited.
+    wanted_at: Instant,
+    free: VecDeque<Entry>,
+    /// The number of candidates that workers have.
+    lent: usize,
+    oversized: BTreeSet<Vec<u8>>,
+    misses: u32,
+    draws: JoinSet<Result<Option<Entry>, Error>>,
+    turn_ttl: u32,
+    /// The wait for a turn, in [`Mode::Following`].
+    acquiring: JoinSet<Result<Guard, Error>>,
+    mode: Mode,
 }
 
-/// One listing, and the changes since.
-#[derive(Default)]
-struct Batch {
-    revision: Revision,
-    /// The tasks that were free, oldest first.
-    free: VecDeque<Bytes>,
-    /// The tasks that had a claim.
-    held: BTreeSet<Bytes>,
-    /// The tasks that were claimed since.
-    taken: BTreeSet<Bytes>,
-    /// The watch of the tasks, if none was free.
-    tasks: Option<Watch>,
-    /// Deletions of a claim without that of its task, or the reverse. A task may be free again.
-    unpaired: BTreeMap<(Revision, Bytes), Instant>,
-    /// The time at which an idle dispatcher lists again.
-    expires: Option<Instant>,
-    /// The time until which other connections may claim a new task first.
-    pause: Option<Instant>,
+enum Mode {
+    /// There may be a batch.
+    Drawing,
+    /// There was none: the connection needs a turn.
+    Following,
+    Leading(Box<Turn>),
 }
 
-impl Batch {
-    fn expiry(&self) -> Option<Instant> {
-        self.unpaired.values().copied().chain(self.expires).min()
-    }
+struct Turn {
+    guard: Guard,
+    ends: Instant,
+    /// The revision at which all tasks were listed.
+    listed: Revision,
+    /// The watches of tasks and of claims.
+    watches: Option<[Watch; 2]>,
+}
 
-    fn stop_watching(&mut self) {
-        (self.tasks, self.expires) = (None, None);
-        self.unpaired.clear();
-    }
-
-    fn pair(&mut self, deletion: (Revision, Bytes)) {
-        if self.tasks.is_some() && self.unpaired.remove(&deletion).is_none() {
-            self.unpaired.insert(deletion, Instant::now() + SKEW);
+impl Turn {
+    /// Waits for a new task or a deleted claim. Returns `None` when the turn is over.
+    async fn change(&mut self) -> Option<Result<Event, Error>> {
+        let change = self.watches.as_mut().map(|[tasks, claims]| async {
+            loop {
+                tokio::select! {
+                    event = tasks.next() => match event? {
+                        Event::Put(task) if task.version == 1 => return Ok(Event::Put(task)),
+                        _ => {}
+                    },
+                    event = claims.next() => if let event @ Event::Delete { .. } = event? {
+                        return Ok(event);
+                    },
+                }
+            }
+        });
+        tokio::select! {
+            change = or_never(change) => Some(change),
+            () = self.guard.lost() => None,
+            () = sleep_until(self.ends) => None,
         }
     }
 }
 
 impl Dispatcher {
-    pub(super) fn new(etcd: Etcd, layout: Layout) -> Self {
+    pub(super) fn new(queue: Queue) -> Self {
         Self {
-            etcd,
-            layout,
+            batch: Arc::new(Batch::new(queue.etcd.clone(), queue.layout.clone())),
+            queue,
             waiters: VecDeque::new(),
-            lent: BTreeMap::new(),
+            wanted_at: Instant::now(),
+            free: VecDeque::new(),
+            lent: 0,
             oversized: BTreeSet::new(),
-            limit: FIRST_BATCH,
-            spread: 1,
-            claims: None,
-            batch: Batch::default(),
+            misses: 0,
+            draws: JoinSet::new(),
+            turn_ttl: TURN_TTL,
+            acquiring: JoinSet::new(),
+            mode: Mode::Drawing,
         }
     }
 
     pub(super) async fn run(mut self, mut inbox: UnboundedReceiver<Message>) {
-        let mut backoff = Backoff::up_to(self.etcd.deadline);
+        let mut backoff = Backoff::up_to(self.queue.etcd.deadline);
         while !inbox.is_closed() {
             let Err(why) = self.step(&mut inbox).await else { continue };
-            (self.claims, self.batch) = (None, Batch::default());
-            if let Error::Refused(_) = why {
-                self.waiters.drain(..).for_each(|waiter| _ = waiter.answer.send(Err(why.clone())));
+            self.mode = Mode::Following;
+            self.draws = JoinSet::new();
+            match why {
+                Error::Refused(_) => {
+                    let waiters = self.waiters.drain(..);
+                    waiters.for_each(|waiter| _ = waiter.answer.send(Err(why.clone())));
+                }
+                Error::Lost => self.turn_ttl = self.turn_ttl.saturating_mul(2),
+                _ => {}
             }
             backoff.wait().await;
         }
     }
 
     async fn step(&mut self, inbox: &mut UnboundedReceiver<Message>) -> Result<(), Error> {
-        let Batch { free, tasks, pause, .. } = &self.batch;
-        let can_serve = pause.is_none() && (!free.is_empty() || tasks.is_none());
-        let (serves, expiry) = (can_serve && !self.waiters.is_empty(), self.batch.expiry());
-        // A broken watch is no reason to refuse a worker: a new listing replaces it.
-        let broken = |why: Error| Error::Unanswered(why.to_string());
+        let is_wanted = !self.waiters.is_empty();
+        self.deal();
+        self.search().await?;
+        let turn = match &mut self.mode {
+            Mode::Leading(turn) => Some(turn),
+            Mode::Drawing | Mode::Following => None,
+        };
+        if is_wanted {
+            self.wanted_at = Instant::now();
+        }
+        let is_lingering = turn.is_some() && self.waiters.is_empty();
         tokio::select! {
             biased;
             message = inbox.recv() => message.into_iter().for_each(|message| self.receive(message)),
-            event = or_never(self.claims.as_mut().map(Watch::next)) => {
-                self.claim_changed(event.map_err(broken)?);
-            }
-            event = or_never(self.batch.tasks.as_mut().map(Watch::next)) => {
-                self.task_changed(event.map_err(broken)?);
-            }
             () = or_never(self.waiters.front_mut().map(|waiter| waiter.answer.closed())) => {
                 self.waiters.pop_front();
+                self.wanted_at = Instant::now();
             }
-            () = or_never(expiry.map(sleep_until)) => self.batch.stop_watching(),
-            () = or_never(self.batch.pause.map(sleep_until)) => self.batch.pause = None,
-            () = async {}, if serves => match self.batch.free.is_empty() {
-                true => self.list().await?,
-                false => self.deal(),
+            Some(Ok(drawn)) = self.draws.join_next() => match drawn? {
+                Some(entry) => self.free.push_back(entry),
+                None => self.mode = Mode::Following,
+            },
+            Some(Ok(guard)) = self.acquiring.join_next() => self.mode = self.lead(guard?).await?,
+            () = sleep_until(self.wanted_at + LINGER), if is_lingering => {
+                self.mode = Mode::Following;
+            }
+            change = or_never(turn.map(|turn| turn.change())) => match change {
+                // A broken watch is no reason to refuse a worker: a new listing replaces it.
+                Some(Err(why)) => return Err(Error::Unanswered(why.to_string())),
+                Some(Ok(event)) => self.changed(event).await?,
+                None => self.mode = Mode::Following,
             },
         }
         Ok(())
@@ -148,131 +176,113 @@ impl Dispatcher {
             }
             Message::Returned(id, verdict) => (id, verdict),
         };
+        self.lent -= 1;
         match verdict {
-            Verdict::Claimed => self.spread -= (self.spread - 1).div_ceil(16),
-            Verdict::Beaten => self.spread = WIDEST.min(self.spread * 4),
-            Verdict::Oversized => _ = self.oversized.insert(id.clone()),
-            Verdict::Untried | Verdict::Ended => {}
+            Verdict::Untried => self.free.push_front(Entry { id, submitted: None }),
+            Verdict::Taken => self.misses = 0,
+            Verdict::Missed => self.misses = self.misses.saturating_add(1),
+            Verdict::Oversized => _ = self.oversized.insert(id),
         }
-        if self.lent.remove(&id) == Some(true) || verdict == Verdict::Untried {
-            self.batch.free.push_front(id);
-        }
-    }
-
-    fn deal(&mut self) {
-        let choices = self.batch.free.len().min(self.spread as usize);
-        let id = self.batch.free.remove(random() as usize % choices);
-        if let Some(id) = id
-            && !self.batch.taken.contains(&id)
-            && self.is_available(&id)
-            && let Some(waiter) = self.waiters.pop_front()
-        {
-            self.lent.insert(id.clone(), false);
-            waiter.offer(id);
-        }
-    }
-
-    /// Returns whether a free task may be dealt now. One that is lent is dealt when it returns.
-    fn is_available(&mut self, id: &Bytes) -> bool {
-        if let Some(is_free_again) = self.lent.get_mut(id) {
-            *is_free_again = true;
-            return false;
-        }
-        !self.oversized.contains(id)
-    }
-
-    fn claim_changed(&mut self, event: Event) {
-        let batch = &mut self.batch;
-        match event {
-            Event::Put(claim) if claim.mod_revision > batch.revision => {
-                batch.taken.insert(self.layout.claims.id(&claim.key));
-                if batch.taken.len() > self.limit as usize * 2 {
-                    // The workers here have been busy or away for long.
-                    (self.claims, self.batch) = (None, Batch::default());
-                }
-            }
-            Event::Delete { key, mod_revision } if mod_revision > batch.revision => {
-                let id = self.layout.claims.id(&key);
-                if batch.held.remove(&id) && batch.tasks.is_none() {
-                    batch.free.push_front(id.clone());
-                }
-                batch.pair((mod_revision, id));
-            }
+        // The next holder's listing will show the claims of this one.
+        let is_served = self.lent == 0 && self.waiters.is_empty();
+        match self.mode {
+            Mode::Leading(_) if is_served => self.mode = Mode::Following,
+            Mode::Drawing if self.misses >= MISSES => self.mode = Mode::Following,
             _ => {}
         }
     }
 
-    fn task_changed(&mut self, event: Event) {
-        let batch = &mut self.batch;
-        match event {
-            Event::Put(task) if task.version == 1 => {
-                let id = self.layout.tasks.id(&task.key);
-                // A task that was removed may have had the same name.
-                batch.taken.remove(&id);
-                if self.spread > 1 && batch.free.is_empty() {
-                    let pause = jitter(Duration::from_millis(self.spread.into()));
-                    batch.pause = Some(Instant::now() + pause);
-                }
-                batch.free.push_back(id);
-                if batch.free.len() > FEW {
-                    batch.stop_watching();
-                }
-            }
-            Event::Put(task) => _ = batch.taken.insert(self.layout.tasks.id(&task.key)),
-            Event::Delete { key, mod_revision } => {
-                batch.pair((mod_revision, self.layout.tasks.id(&key)));
-            }
+    fn deal(&mut self) {
+        let pairs = self.waiters.len().min(self.free.len());
+        for (waiter, entry) in self.waiters.drain(..pairs).zip(self.free.drain(..pairs)) {
+            waiter.offer(entry);
+        }
+        self.lent += pairs;
+        // Another connection may have a worker for the spare task.
+        if matches!(self.mode, Mode::Leading(_)) && self.lent == 0 && !self.free.is_empty() {
+            self.mode = Mode::Following;
         }
     }
 
-    async fn list(&mut self) -> Result<(), Error> {
-        if self.claims.is_none() {
-            let watch = Watch::signal(&self.etcd, self.layout.claims.all(), Revision(0));
-            self.claims = Some(watch.await?);
-        }
-        let Response { revision, answer } = self.read_oldest().await?;
-        let malformed = || Error::Unanswered("the list of tasks is malformed".into());
-        let Answer::Txn { answers, .. } = answer else { return Err(malformed()) };
-        let [Answer::Range { kvs: claims, .. }, Answer::Range { kvs: tasks, count }] = &answers[..]
-        else {
-            return Err(malformed());
-        };
-        let claimed: BTreeSet<_> = claims.iter().map(|kv| self.layout.claims.id(&kv.key)).collect();
-        self.batch = Batch { revision, ..Batch::default() };
-        for task in tasks {
-            let id = self.layout.tasks.id(&task.key);
-            if claimed.contains(&id) {
-                self.batch.held.insert(id);
-            } else if self.is_available(&id) {
-                self.batch.free.push_back(id);
+    /// Begins to look for tasks for the workers that wait.
+    async fn search(&mut self) -> Result<(), Error> {
+        let Queue { etcd, layout, ttl, .. } = &self.queue;
+        match &mut self.mode {
+            _ if self.waiters.is_empty() => {}
+            Mode::Drawing => {
+                for _ in self.draws.len()..self.waiters.len() {
+                    let batch = self.batch.clone();
+                    self.draws.spawn(async move { batch.draw().await });
+                }
             }
-        }
-        if *count > tasks.len() as u64 {
-            self.limit = self.limit.saturating_mul(4);
-        } else if self.batch.free.is_empty() {
-            let from = Revision(revision.0 + 1);
-            let watch = Watch::signal(&self.etcd, self.layout.tasks.all(), from).await?;
-            self.batch.tasks = Some(watch);
-            self.batch.expires = Some(Instant::now() + RECHECK + jitter(RECHECK));
+            Mode::Following if self.acquiring.is_empty() && self.draws.is_empty() => {
+                let name = format!("{}/.turn", layout.name);
+                let lock = Lock::new(etcd, &name, self.turn_ttl.min(*ttl));
+                self.acquiring.spawn(async move { lock.acquire().await });
+            }
+            Mode::Leading(turn) if turn.watches.is_none() => {
+                let watch = |keys| Watch::signal(etcd, keys, Revision(turn.listed.0 + 1));
+                let both = tokio::try_join!(watch(layout.tasks.all()), watch(layout.claims.all()));
+                turn.watches = Some(both?.into());
+            }
+            Mode::Following | Mode::Leading(_) => {}
         }
         Ok(())
     }
 
-    /// Reads the keys of all claims, and of the tasks that have waited longest.
-    async fn read_oldest(&self) -> Result<Response, Error> {
-        let mut etcd = self.etcd.clone();
-        let one = Range { limit: 1, ..Range::of(self.layout.tasks.all()) };
-        let count = etcd.in_time(etcd.range(RangeRequest::from(&one).keys_only())).await?.count;
-        let _turn = if count > LONG_QUEUE {
-            let lock = Lock::new(&etcd, &format!("{}/listing", self.layout.name), LISTING_TTL);
-            etcd.deadline = etcd.deadline.max(SORTING);
-            Some(lock.acquire().await?)
-        } else {
-            None
+    /// Begins a turn: lists the tasks, unless an earlier holder has left a batch.
+    async fn lead(&mut self, guard: Guard) -> Result<Mode, Error> {
+        self.turn_ttl = TURN_TTL.max(self.turn_ttl.min(self.queue.ttl) - 1);
+        let last = self.batch.progress().await?;
+        if last.tickets < last.length && self.misses < MISSES {
+            // The batch may have lost its pages.
+            self.misses += 1;
+            return Ok(Mode::Drawing);
+        }
+        self.misses = 0;
+        let Listing { free, complete_at } = self.list(last.length).await?;
+        let is_long = free.len() > self.waiters.len() + FEW;
+        if is_long || last.length > 0 {
+            self.batch.clear().await?;
+        }
+        if is_long && self.batch.publish(&free).await? {
+            return Ok(Mode::Drawing);
+        }
+        self.free = free.into();
+        let ends = Instant::now() + RECHECK;
+        let turn = |listed| Mode::Leading(Box::new(Turn { guard, ends, listed, watches: None }));
+        Ok(complete_at.map_or(Mode::Following, turn))
+    }
+
+    /// Lists more tasks than the last batch had, and more until one is free or none is left.
+    async fn list(&self, last: usize) -> Result<Listing, Error> {
+        let mut limit = u32::try_from(last).unwrap_or(u32::MAX);
+        loop {
+            limit = limit.saturating_mul(GROWTH).max(FIRST_BATCH);
+            let mut listing = self.batch.list(limit).await?;
+            listing.free.retain(|entry| !self.oversized.contains(&entry.id));
+            if listing.complete_at.is_some() || !listing.free.is_empty() {
+                return Ok(listing);
+            }
+        }
+    }
+
+    async fn changed(&mut self, event: Event) -> Result<(), Error> {
+        let Queue { etcd, layout, .. } = &self.queue;
+        let task = match event {
+            Event::Put(task) => Some(task),
+            // A task that has outlived its claim is free again.
+            Event::Delete { key, .. } => {
+                let task = RangeRequest::of(&layout.tasks.key(&layout.claims.id(&key)));
+                etcd.in_time(etcd.range(task.keys_only())).await?.kvs.pop()
+            }
         };
-        let oldest = Range { order: (By::Mod, Direction::Ascending), limit: self.limit, ..one };
-        let ranges = [RangeRequest::of(self.layout.claims.all()), (&oldest).into()];
-        let answer = etcd.operate(Request::reads(ranges.map(RangeRequest::keys_only))).await?;
-        answer.map_err(|why| Error::Refused(why.to_string()))
+        self.free.extend(task.map(|task| self.batch.entry(&task)));
+        if self.free.len() > self.waiters.len() + FEW {
+            // The workers here do not keep up, and each event carries a payload.
+            self.free.clear();
+            self.mode = Mode::Following;
+        }
+        Ok(())
     }
 }

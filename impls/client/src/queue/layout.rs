@@ -1,4 +1,4 @@
-//! The keys of a queue: those of [`bisim::scheduler::lease_queue::Queue`], and one more.
+//! The keys of a queue: those of [`bisim::scheduler::lease_queue::Queue`], and its driver's.
 
 use bisim::store::{Bytes, Keys};
 
@@ -42,13 +42,14 @@ pub(super) struct Layout {
     pub(super) dead: Folder,
     /// The number of a task's claims that no user saw, and that do not count as attempts.
     pub(super) unseen: Folder,
+    pub(super) batch: Folder,
 }
 
 impl Layout {
     pub(super) fn new(name: &str) -> Self {
         let folder = |part| Folder(format!("{name}/{part}/").as_str().into());
-        let [tasks, claims, results, dead, unseen] =
-            ["task", "claim", "result", "dead", "unseen"].map(folder);
-        Self { name: name.into(), tasks, claims, results, dead, unseen }
+        let [tasks, claims, results, dead, unseen, batch] =
+            ["task", "claim", "result", "dead", "unseen", ".batch"].map(folder);
+        Self { name: name.into(), tasks, claims, results, dead, unseen, batch }
     }
 }

@@ -1,6 +1,7 @@
 //! A queue of tasks for processes on different machines.
 
 mod backlog;
+mod batch;
 mod binding;
 mod dispatcher;
 mod ended;

@@ -1,10 +1,11 @@
 //! The work of a client: it adds, writes under the lock, and does tasks, all at the same time.
 
+use std::collections::BTreeMap;
 use std::io::{Read, stdin};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use bisim::store::Put;
+use bisim::store::{Bytes, Put};
 use bisim_client::{Counter, Error, Etcd, Lock, Queue, Status};
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -116,7 +117,13 @@ pub(super) async fn submit(etcd: &Etcd, mut history: History, until: Instant) ->
 /// Waits for the results of all tasks.
 pub(super) async fn results(etcd: &Etcd, tasks: usize) {
     let queue = queue(etcd);
+    let ended = queue.results(None, u32::MAX).await.unwrap();
+    let ended = BTreeMap::from_iter(ended.into_iter().map(|task| (task.id, task.status)));
     for id in (0..tasks).map(|task| task.to_string()) {
-        assert_eq!(queue.run(&id, "").await.unwrap(), Status::Done((&*id).into()));
+        let status = match ended.get(&Bytes::from(&*id)) {
+            Some(status) => status.clone(),
+            None => queue.run(&id, "").await.unwrap(),
+        };
+        assert_eq!(status, Status::Done((&*id).into()));
     }
 }

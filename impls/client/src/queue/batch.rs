@@ -1,0 +1,178 @@
+//! Lists the oldest free tasks, and shares the list among all connections.
+//!
+//! etcd sorts the whole backlog for a listing, so one connection stores the result as a batch.
+//! Workers draw tickets, and ticket `n` gets entry `n`. A batch is only a hint: the next listing
+//! finds a task whose ticket was lost.
+//!
+//! | key under `NAME/.batch/` | content |
+//! |---|---|
+//! | `length` | the number of entries; it is written last |
+//! | `tickets` | nothing; its version counts the tickets |
+//! | `0`, `1`, ... | the pages |
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use bisim::store::{
+    self, Answer, By, Compare, Direction, KeyValue, Operation, Property, Put, Range, Relation,
+    Response, Revision, Txn,
+};
+use prost::Message;
+use tokio::sync::Mutex;
+
+use super::layout::Layout;
+use crate::convert::last_reads;
+use crate::etcd::Outcome;
+use crate::proto::{RangeRequest, Request};
+use crate::retry::Call;
+use crate::{Error, Etcd};
+
+/// The entries in a page.
+const PAGE: usize = 16;
+/// The most pages in one transaction.
+const PAGES_AT_ONCE: usize = 64;
+/// The time for etcd to sort a long queue.
+const SORTING: Duration = Duration::from_secs(60);
+
+/// A task that was free.
+#[derive(Clone, Message)]
+pub(super) struct Entry {
+    #[prost(bytes = "vec", tag = "1")]
+    pub(super) id: Vec<u8>,
+    /// The revision of its submission, if it had never been claimed. A claim then needs no read.
+    #[prost(uint64, optional, tag = "2")]
+    pub(super) submitted: Option<u64>,
+}
+
+#[derive(Clone, Message)]
+struct Page {
+    #[prost(message, repeated, tag = "1")]
+    entries: Vec<Entry>,
+}
+
+/// The free tasks among the oldest ones.
+pub(super) struct Listing {
+    pub(super) free: Vec<Entry>,
+    /// The revision of the listing, if it covers all tasks.
+    pub(super) complete_at: Option<Revision>,
+}
+
+/// The state of the stored batch; all zero if there is none.
+#[derive(Default)]
+pub(super) struct Progress {
+    pub(super) length: usize,
+    pub(super) tickets: usize,
+    published: Revision,
+}
+
+/// A connection's access to the batch of one queue.
+pub(super) struct Batch {
+    etcd: Etcd,
+    layout: Layout,
+    /// The page that was read last, by the revision of its batch and its number.
+    page: Mutex<((Revision, usize), Page)>,
+}
+
+impl Batch {
+    pub(super) fn new(etcd: Etcd, layout: Layout) -> Self {
+        Self { etcd, layout, page: Mutex::default() }
+    }
+
+    pub(super) fn entry(&self, task: &KeyValue) -> Entry {
+        let submitted = (task.version == 1).then_some(task.mod_revision.0);
+        Entry { id: self.layout.tasks.id(&task.key).to_vec(), submitted }
+    }
+
+    pub(super) async fn list(&self, limit: u32) -> Result<Listing, Error> {
+        let Layout { tasks, claims, .. } = &self.layout;
+        let oldest =
+            Range { order: (By::Mod, Direction::Ascending), limit, ..Range::of(tasks.all()) };
+        let ranges = [RangeRequest::of(claims.all()), (&oldest).into()];
+        let etcd = self.etcd.clone().with_deadline(self.etcd.deadline.max(SORTING));
+        let answer = etcd.operate(Request::reads(ranges.map(RangeRequest::keys_only))).await?;
+        let Response { revision, answer } = answer.map_err(refused)?;
+        let malformed = || Error::Unanswered("the list of tasks is malformed".into());
+        let Answer::Txn { answers, .. } = answer else { return Err(malformed()) };
+        let [Answer::Range { kvs: held, .. }, Answer::Range { kvs, count }] = &answers[..] else {
+            return Err(malformed());
+        };
+        let held: BTreeSet<_> = held.iter().map(|kv| claims.id(&kv.key)).collect();
+        let free = kvs.iter().filter(|kv| !held.contains(&tasks.id(&kv.key)));
+        Ok(Listing {
+            free: free.map(|kv| self.entry(kv)).collect(),
+            complete_at: (*count == kvs.len() as u64).then_some(revision),
+        })
+    }
+
+    pub(super) async fn clear(&self) -> Result<(), Error> {
+        let delete = Operation::DeleteRange(self.layout.batch.all());
+        self.send(delete).await?.map(drop).map_err(refused)
+    }
+
+    /// Stores a batch. Returns false if even one page exceeds etcd's limits.
+    pub(super) async fn publish(&self, entries: &[Entry]) -> Result<bool, Error> {
+        let put = |name: &str, value: Vec<u8>| {
+            Operation::from(Put::new(&self.layout.batch.key(name.as_bytes()), value))
+        };
+        let pages = entries.chunks(PAGE).map(|page| Page { entries: page.into() }.encode_to_vec());
+        let pages = pages.enumerate().map(|(number, page)| put(&number.to_string(), page));
+        let puts = Vec::from_iter(pages.chain([put("length", entries.len().to_string().into())]));
+        let (mut rest, mut at_once) = (&puts[..], PAGES_AT_ONCE);
+        while !rest.is_empty() && at_once > 0 {
+            let (now, later) = rest.split_at(at_once.min(rest.len()));
+            match self.send(Txn { success: now.into(), ..Txn::default() }).await? {
+                Ok(_) => rest = later,
+                Err(_) => at_once = now.len() / 2,
+            }
+        }
+        Ok(rest.is_empty())
+    }
+
+    pub(super) async fn progress(&self) -> Result<Progress, Error> {
+        self.progress_after(None).await
+    }
+
+    /// Draws a ticket. Returns `None` if the batch has no entry for it.
+    pub(super) async fn draw(&self) -> Result<Option<Entry>, Error> {
+        let ticket = Put::new(&self.layout.batch.key(b"tickets"), "");
+        let Progress { length, tickets, published } = self.progress_after(Some(ticket)).await?;
+        let Some(index) = tickets.checked_sub(1).filter(|index| *index < length) else {
+            return Ok(None);
+        };
+        let (mut page, number) = (self.page.lock().await, index / PAGE);
+        if page.0 != (published, number) {
+            let key = self.layout.batch.key(number.to_string().as_bytes());
+            let stored = self.etcd.range(RangeRequest::of(&key)).await?.kvs.pop();
+            let stored = stored.and_then(|kv| Page::decode(&*kv.value).ok());
+            *page = ((published, number), stored.unwrap_or_default());
+        }
+        Ok(page.1.entries.get(index % PAGE).cloned())
+    }
+
+    async fn progress_after(&self, put: Option<Put>) -> Result<Progress, Error> {
+        let keys = [&b"length"[..], b"tickets"].map(|name| self.layout.batch.key(name));
+        let reads = keys.iter().map(|key| Range::of(key).into());
+        let txn = Txn {
+            compare: vec![Compare::key(&keys[0], Relation::Greater, Property::Version(0))],
+            success: put.map(Operation::Put).into_iter().chain(reads).collect(),
+            failure: Vec::new(),
+        };
+        let mut response = self.send(txn).await?.map_err(refused)?;
+        let [Some(length), tickets] = last_reads(&mut response.answer) else {
+            return Ok(Progress::default());
+        };
+        Ok(Progress {
+            length: length.value.to_string().parse().unwrap_or(0),
+            tickets: tickets.map_or(0, |kv| kv.version as usize),
+            published: length.mod_revision,
+        })
+    }
+
+    async fn send(&self, request: impl Into<store::Request>) -> Outcome {
+        self.etcd.in_time(Call::new(&request.into()).send(&self.etcd)).await
+    }
+}
+
+fn refused(why: store::Error) -> Error {
+    Error::Refused(why.to_string())
+}
