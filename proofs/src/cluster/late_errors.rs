@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use bisim::protocol::{Effect, Event, Protocol};
-use bisim::store::{Error, Message, Server};
+use bisim::store::{Error, Message, Request, Server};
 use bisim_models::common::Spec;
 
 use super::{
@@ -44,8 +44,11 @@ pub(crate) trait LateErrors:
     /// The fault, with a driver that gives the error to its client. The store sends both the error
     /// and its answer, so the network decides which one the client gets.
     fn passing_on() -> NodeMutation<Self::Node> {
-        NodeMutation::on_effects(|_, _, effects, _| {
-            if effects.iter().any(|effect| matches!(effect, Effect::Write { .. }))
+        NodeMutation::on_effects(|_, event, effects, _| {
+            // A lease could expire and be granted again without end. It changes no key.
+            if let Event::Message { message: Message::Request { request, .. }, .. } = event
+                && !matches!(request, Request::LeaseGrant { .. })
+                && effects.iter().any(|effect| matches!(effect, Effect::Write { .. }))
                 && let Some(&Effect::Send { after, to, message: Message::Response { id, .. } }) =
                     effects.last()
             {
