@@ -12,7 +12,7 @@ use super::answers::Answers;
 use super::decisions::Decisions;
 use super::{Core, ReplicaSettings, trusts_peer};
 use crate::cluster::Scene;
-use crate::simulation::{Observer, Store};
+use crate::simulation::{Observer, Sketch, Store};
 
 /// Creates the observer of a cluster with these settings.
 pub(crate) fn observer<C: Core<Command = LoggedOf<Store>>>(
@@ -59,6 +59,11 @@ impl<C: Core<Command = LoggedOf<Store>>> Observer<Replica<C, Store>> for Outputs
             true => Ok(()),
             false => Err(format!("Durability: its disk lacks what {message:?} promises")),
         }
+    }
+
+    fn sketch(&self, node: &Replica<C, Store>) -> Option<Sketch> {
+        let (term, log) = node.core().memory()?;
+        Some(Sketch::of_voter(node.core().leads(), term, node.core().decided(), log))
     }
 
     fn stable(
