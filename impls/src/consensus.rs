@@ -39,6 +39,10 @@ pub trait Consensus: Protocol<Request = Request<Self::Command>, Reply = ()> {
     /// be cheap: a large one is best shared.
     type Command: Opaque;
 
+    /// True if every node of an idle cluster still gets events, such as heartbeats. A replica may
+    /// then leave a part of its work to the next event.
+    const HEARTBEATS: bool = false;
+
     /// Returns whether the node takes proposals now.
     fn leads(&self) -> bool;
 

@@ -87,3 +87,20 @@ impl<C: Clone, H: Copy> Record<C, H> {
         self.apply(durable);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Durable, Record};
+    use crate::consensus::{Entry, Term};
+
+    #[test]
+    fn the_default_record_empties_the_log_unless_its_last_index_is_set() {
+        let log = [7, 8].map(|command| Entry { term: Term(1), command }).into_iter().collect();
+        let before = Durable { hard: Term(1), log };
+        let mut disk = before.clone();
+        Record { last_index: disk.log.last_index(), ..Record::default() }.apply(&mut disk);
+        assert_eq!(disk, before);
+        Record::default().apply(&mut disk);
+        assert_eq!(disk, Durable { hard: Term(1), ..Durable::default() });
+    }
+}

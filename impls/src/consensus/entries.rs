@@ -8,7 +8,7 @@ use core::ops::Deref;
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
 
-use super::Entry;
+use super::{Entry, Size};
 
 /// Entries that a write, several messages and several servers have in common: a slice that is
 /// shared when it is cloned. Where there are none, nothing is allocated and no references are
@@ -23,6 +23,27 @@ pub struct Entries<C>(
     /// Never an empty slice, so that there is one way to have none.
     Option<Arc<[Entry<C>]>>,
 );
+
+impl<C: Size> Entries<C> {
+    /// Returns how many of the first commands fit into a number of bytes.
+    pub(crate) fn count_within<'c>(bytes: usize, commands: impl Iterator<Item = &'c C>) -> usize
+    where
+        C: 'c,
+    {
+        let take = |left: &mut usize, command: &C| {
+            left.checked_sub(command.size()).map(|rest| *left = rest)
+        };
+        commands.scan(bytes, take).count()
+    }
+
+    /// Returns whether all commands fit into a number of bytes.
+    pub(crate) fn fit<'c>(bytes: usize, mut commands: impl Iterator<Item = &'c C>) -> bool
+    where
+        C: 'c,
+    {
+        commands.try_fold(bytes, |left, command| left.checked_sub(command.size())).is_some()
+    }
+}
 
 impl<C> Default for Entries<C> {
     fn default() -> Self {

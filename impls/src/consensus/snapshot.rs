@@ -31,6 +31,13 @@ pub struct Compaction<C> {
     pub discard_to: LogIndex,
 }
 
+impl<C> Compaction<C> {
+    /// The change for another node's snapshot: the log discards all entries that it includes.
+    pub(crate) fn installing(snapshot: Arc<Snapshot<C>>) -> Arc<Self> {
+        Arc::new(Self { discard_to: snapshot.last_included_index, snapshot })
+    }
+}
+
 /// The end of a log, for a node that has the beginning.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]

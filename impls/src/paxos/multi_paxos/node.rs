@@ -90,6 +90,8 @@ impl<C: Opaque> Protocol for Node<C> {
 impl<C: Opaque> Consensus for Node<C> {
     type Command = C;
 
+    const HEARTBEATS: bool = true;
+
     fn leads(&self) -> bool {
         self.server().is_some_and(|server| server.role() == Role::Leader)
     }
@@ -136,7 +138,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         match message {
             Message::Prepare(ballot, decided) => self.prepare(from, ballot, decided),
             Message::Promise(ballot, votes) => self.promise(place, ballot, votes),
-            Message::Accept(accept) => self.accept(from, accept),
+            Message::Accept(accept) => self.accept(from, &accept),
             Message::Accepted(ballot, last) => self.accepted(place, ballot, last),
             Message::Behind(ballot, decided) => self.behind(place, ballot, decided),
             Message::Decided(ballot, decided) => self.learn(ballot, decided),

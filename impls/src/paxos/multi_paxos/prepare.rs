@@ -1,16 +1,19 @@
 //! Phase 1: a majority promises the ballot of a new leader, and tells it of its votes.
 
 use alloc::boxed::Box;
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use super::flow::BATCH_BYTES;
 use super::node::Turn;
 use super::{
-    Ballot, Entry, Ignored, LogIndex, Message, Node, Peer, Record, Role, Step, Suffix, Timer,
+    Ballot, Entries, Entry, Ignored, LogIndex, Message, Node, Record, Role, Step, Suffix, Timer,
 };
 use crate::consensus::{Compaction, Opaque};
 use crate::paxos::Ballot as Number;
 use crate::protocol::{NodeId, Out};
+
+/// The most bytes of decided commands that a promise carries.
+const PROMISE_BYTES: usize = 8 * BATCH_BYTES;
 
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Phase 1 (a): the node hears from no leader, and begins a ballot of its own. No two nodes
@@ -49,11 +52,29 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if ballot == promised {
             return self.out.ignore(Ignored::NoNews);
         }
+        if self.is_far_ahead_of(decided) {
+            self.server.highest = self.server.highest.max(ballot);
+            return;
+        }
         self.follow(None);
         self.write_promise(ballot);
         self.record_promise(ballot);
         let votes = self.server.log().since(decided);
         self.send(from, Message::Promise(ballot, Box::new(votes)));
+    }
+
+    /// Returns whether a candidate that has decided up to this slot lacks too much for one promise.
+    /// "An acceptor can ignore any request without compromising safety": this one then campaigns
+    /// at its own timeout. No acceptor ignores the node that has decided the most.
+    fn is_far_ahead_of(&self, decided: LogIndex) -> bool {
+        let log = self.server.log();
+        let (after, state) = match log.snapshot().filter(|_| decided < log.discarded()) {
+            Some(snapshot) => (snapshot.last_included_index, &snapshot.state[..]),
+            None => (decided, &[][..]),
+        };
+        let entries = (after.0..self.server.decided.0).zip(log.entries_from(after.next()));
+        let lacking = state.iter().chain(entries.map(|(_, entry)| &entry.command));
+        !Entries::fit(PROMISE_BYTES, lacking)
     }
 
     fn record_promise(&mut self, ballot: Ballot) {
@@ -73,11 +94,13 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// Another node has promised a higher ballot: "the leader is preempted".
     pub(super) fn refused(&mut self, ballot: Ballot) {
-        if ballot <= self.server.highest {
+        let follows = matches!(self.server.role, Role::Follower(_));
+        let is_preempted = !follows && ballot > self.server.promised();
+        if ballot <= self.server.highest && !is_preempted {
             return self.out.ignore(Ignored::NoNews);
         }
-        self.server.highest = ballot;
-        if !matches!(self.server.role, Role::Follower(_)) {
+        self.server.highest = self.server.highest.max(ballot);
+        if is_preempted {
             self.follow(None);
         }
     }
@@ -124,19 +147,13 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let Some(last_index) = after.forward(entries.len()) else { return };
         self.server.role = Role::Leader;
         self.server.opened = last_index;
-        let compaction = snapshot.map(|snapshot| {
-            Arc::new(Compaction { discard_to: snapshot.last_included_index, snapshot })
-        });
+        let compaction = snapshot.map(Compaction::installing);
         let record = Record { append: entries.into(), last_index, compaction, hard: None };
         let record = self.change(record);
-        let next = after.next();
-        for peer in &mut self.server.peers {
-            *peer = Peer { next, active: true, ..Peer::default() };
-        }
         self.out.arm(Timer::Election);
         let entries = record.append.clone();
         let written = self.out.write_behind(record);
         self.record_proposals(after, &entries, written);
-        self.heartbeat();
+        self.send_opening(after, &entries);
     }
 }

@@ -37,8 +37,10 @@ pub struct Peer<C> {
     pub(super) promise: Option<Box<Suffix<C>>>,
     /// Leader: it has voted in all slots up to this one.
     pub(super) accepted: LogIndex,
-    /// The same at the last heartbeat.
-    pub(super) accepted_before: LogIndex,
+    /// Leader: the heartbeats until it takes proposals without a vote for lost. The stored name is
+    /// that of an earlier field; any value is valid.
+    #[cfg_attr(feature = "serde", serde(rename = "accepted_before"))]
+    pub(super) patience: u64,
     /// Leader: the next slot that it is sent.
     pub(super) next: LogIndex,
     /// Leader: it has answered since the last election timeout.
@@ -54,8 +56,8 @@ impl<C> Peer<C> {
 
 impl<C> Default for Peer<C> {
     fn default() -> Self {
-        let (promise, accepted, accepted_before, next) = Default::default();
-        Self { promise, accepted, accepted_before, next, active: false }
+        let (promise, accepted, patience, next) = Default::default();
+        Self { promise, accepted, patience, next, active: false }
     }
 }
 

@@ -1,19 +1,6 @@
-//! Tests of the core: phase 1 once, then phase 2 alone; and what a late node gets.
-
-use alloc::sync::Arc;
-use alloc::vec;
+//! Section 3: a state machine, with one instance of Paxos for each slot.
 
 use super::*;
-use crate::consensus::Consensus as _;
-use crate::protocol::{NodeId, testing};
-
-type Cores = testing::Cluster<Node<&'static str>>;
-
-fn cluster(nodes: u32) -> Cores {
-    let members = Arc::new(Members::first(nodes));
-    let core = |id| (Node::new(NodeId(id), Arc::clone(&members)), Durable::default());
-    Cores::start((0..nodes).map(core), |_, _| {})
-}
 
 #[test]
 fn a_leader_goes_through_phase_1_once() {
@@ -76,8 +63,7 @@ fn a_node_far_behind_gets_a_snapshot() {
         cluster.deliver_among(&[0, 1]);
     }
     // The first slot holds the command that does nothing.
-    let site = &mut cluster.sites[0];
-    site.node.compact(3, vec!["a and b"], 0, &mut site.buffer);
+    cluster.compact(0, 3, vec!["a and b"]);
     for _ in 0..2 {
         cluster.fire(0, Timer::Heartbeat);
         cluster.deliver();
@@ -92,4 +78,39 @@ fn one_node_is_a_cluster() {
     cluster.fire(0, Timer::Election);
     cluster.ask(0, "alone");
     assert_eq!(cluster.decided(0), ["alone"]);
+}
+
+/// The paper allows gaps, and fills them with no-ops. Here none arises.
+#[test]
+fn an_acceptor_does_not_vote_after_a_gap() {
+    let mut cluster = led(3);
+    cluster.ask(0, "lost");
+    cluster.take();
+    cluster.ask(0, "early");
+    cluster.deliver();
+    assert_eq!(cluster.server(1).log().last_index(), LogIndex(1));
+}
+
+#[test]
+fn an_acceptor_forgets_only_votes_beyond_those_that_phase_1_found() {
+    let (old, new) = (votes(3, &["a", "b", "c"]), votes(4, &["x", "y"]));
+    for (opened, kept) in [(2, new), (3, old)] {
+        let mut cluster = cluster(3);
+        cluster.hear(2, 0, Message::Accept(opening(3, &["a", "b", "c"])));
+        let accept = Accept { opened: LogIndex(opened), ..opening(4, &["x", "y"]) };
+        cluster.hear(2, 1, Message::Accept(accept));
+        assert_eq!(cluster.server(2).log().entries(), &*kept);
+    }
+}
+
+#[test]
+fn an_acceptor_that_cannot_vote_learns_only_equal_and_decided_values() {
+    for (decided, learned) in [(1, 1), (4, 2)] {
+        let mut cluster = cluster(3);
+        cluster.hear(2, 0, Message::Accept(opening(3, &["a", "b", "c", "d", "e"])));
+        let (opened, decided) = (LogIndex(9), LogIndex(decided));
+        let accept =
+            Message::Accept(Accept { opened, decided, ..opening(4, &["a", "b", "x", "d"]) });
+        assert_eq!(cluster.answers(2, 1, accept), [Message::Behind(Ballot(4), LogIndex(learned))]);
+    }
 }

@@ -1,0 +1,116 @@
+//! Phase 2 at the leader: it proposes commands, and counts the votes.
+
+use super::node::Turn;
+use super::{Ballot, Entries, Ignored, LogIndex, Message, Node, Record, Role, Step, Timer};
+use crate::consensus::{Opaque, quorum};
+use crate::protocol::{Out, WriteId};
+
+impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
+    /// Phase 2 (a): the leader proposes commands in the next slots, and votes for them itself.
+    pub(super) fn propose(&mut self, entries: Entries<C>) {
+        let after = self.server.log().last_index();
+        let Some(last_index) = after.forward(entries.len()) else { return };
+        let record = Record { append: entries.clone(), last_index, ..Record::default() };
+        let record = self.change(record);
+        let written = self.out.write_behind(record);
+        self.record_proposals(after, &entries, written);
+        self.send_proposals(after, &entries);
+    }
+
+    /// Records that the leader proposes, and that it votes for its proposals with a write.
+    pub(super) fn record_proposals(
+        &mut self,
+        after: LogIndex,
+        entries: &Entries<C>,
+        written: WriteId,
+    ) {
+        let (me, ballot) = (self.me, self.server.promised());
+        let slots = || (after.0 + 1..).map(LogIndex).zip(entries.iter());
+        for (slot, entry) in slots() {
+            self.record(|| Step::Phase2a(ballot, slot, entry.command.clone()));
+        }
+        for (slot, entry) in slots() {
+            self.out.step(written, || Step::Phase2b(me, ballot, slot, entry.command.clone()));
+        }
+    }
+
+    /// Returns whether the node leads in a ballot, and notes that a member follows it.
+    fn leads(&mut self, place: usize, ballot: Ballot) -> bool {
+        let leads = self.server.role == Role::Leader && ballot == self.server.promised();
+        if leads {
+            self.server.peers[place].active = true;
+        } else {
+            self.out.ignore(Ignored::OldBallot);
+        }
+        leads
+    }
+
+    /// An acceptor has voted in all slots up to `last`.
+    pub(super) fn accepted(&mut self, place: usize, ballot: Ballot, last: LogIndex) {
+        // A vote of an earlier ballot may be for a slot that the node has lost since.
+        let is_current = self.server.role == Role::Leader && ballot == self.server.promised();
+        if is_current && last > self.server.log().last_index() {
+            return self.out.ignore(Ignored::Impossible);
+        }
+        if self.leads(place, ballot) {
+            let peer = &mut self.server.peers[place];
+            if last > peer.accepted {
+                peer.advance(last);
+                self.decide();
+            }
+            self.catch_up(place, self.server.peers[place].accepted);
+        }
+    }
+
+    /// An acceptor cannot vote in the ballot yet, and needs the slots after `decided`.
+    pub(super) fn behind(&mut self, place: usize, ballot: Ballot, decided: LogIndex) {
+        if self.leads(place, ballot) && decided >= self.server.peers[place].accepted {
+            self.catch_up(place, decided);
+        }
+    }
+
+    /// A slot is decided when a majority has voted for its value. The leader counts itself for what
+    /// is on its disk.
+    fn decide(&mut self) {
+        let (me, server) = (self.me, &*self.server);
+        let members = self.members.ids().iter().zip(&server.peers);
+        let votes = members.map(|(id, peer)| if *id == me { server.synced } else { peer.accepted });
+        let decided = quorum::stored_by_majority(votes).unwrap_or_default();
+        // Phase 1 has found what was decided before.
+        if decided <= server.decided || decided < server.opened {
+            return;
+        }
+        self.server.decided = decided;
+        let ballot = self.server.promised();
+        for &id in self.members.ids() {
+            if id != self.me {
+                self.send(id, Message::Decided(ballot, decided));
+            }
+        }
+    }
+
+    /// The log is on the disk up to a place.
+    pub(super) fn durable(&mut self, last: LogIndex) {
+        let synced = last.min(self.server.log().last_index());
+        if core::mem::replace(&mut self.server.synced, synced) == synced {
+            return self.out.ignore(Ignored::NoNews);
+        }
+        if self.server.role == Role::Leader {
+            self.decide();
+        }
+    }
+
+    /// A leader that a majority does not answer gives up: there may be another one by now.
+    pub(super) fn check_quorum(&mut self) {
+        let peers = self.members.ids().iter().zip(&mut self.server.peers);
+        let heard = peers.filter_map(|(id, peer)| {
+            let active = core::mem::replace(&mut peer.active, false);
+            (active || *id == self.me).then_some(())
+        });
+        if self.members.is_majority(heard.count()) {
+            self.out.arm(Timer::Election);
+        } else {
+            self.follow(None);
+        }
+    }
+}
