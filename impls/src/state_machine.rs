@@ -30,9 +30,9 @@ pub trait StateMachine: Clone + Debug + Eq + Hash {
 /// A state machine whose state can be put into commands, so that the commands that led to it may be
 /// forgotten. It begins in its default state.
 pub trait Snapshot: StateMachine<Command: Size> + Default {
-    /// Commands that lead from the default state to this one, in order. Equal states have equal
-    /// lists, since a node may get parts of one from different nodes. The fewer commands, the
-    /// better: their number, not that of all commands so far, is the size of a snapshot.
+    /// Commands that lead from the default state to this one, in order. Equal states may give
+    /// different lists. The fewer commands, the better: their number, not that of all commands so
+    /// far, is the size of a snapshot.
     fn snapshot(&self) -> Vec<Self::Command>;
 }
 

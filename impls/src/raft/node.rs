@@ -86,6 +86,8 @@ impl<C: Opaque> Protocol for Node<C> {
 impl<C: Opaque> Consensus for Node<C> {
     type Command = C;
 
+    const HEARTBEATS: bool = true;
+
     fn leads(&self) -> bool {
         self.server().is_some_and(|server| server.role() == Role::Leader)
     }

@@ -45,7 +45,7 @@ pub struct Server<C> {
     pub(super) polling: bool,
     /// The server's knowledge of each member, itself included, in the order of the members.
     pub(super) peers: Vec<Peer>,
-    /// Follower: the part of a snapshot that it has received.
+    /// Follower: the part of a snapshot that it has received in this term.
     pub(super) partial: Option<Snapshot<C>>,
 }
 
@@ -145,6 +145,12 @@ impl<C> Server<C> {
             peers: core::iter::repeat_n(Peer::UNKNOWN, members).collect(),
             partial: None,
         }
+    }
+
+    /// Enters a later term, and discards the chunks of the last leader's snapshot.
+    pub(super) fn enter_term(&mut self, current_term: Term, voted_for: Option<NodeId>) {
+        self.hard = HardState { current_term, voted_for };
+        self.partial = None;
     }
 
     /// "Latest term server has seen".

@@ -5,8 +5,8 @@ use crate::consensus::Opaque;
 use crate::protocol::{NodeId, Out, WriteId};
 use crate::raft::quorum::{self, VoteResult};
 use crate::raft::{
-    Entries, Entry, HardState, Ignored, LogIndex, Message, Node, Record, RequestVote,
-    RequestVoteResponse, Role, Step, Term, Timer,
+    Entries, Entry, Ignored, LogIndex, Message, Node, Record, RequestVote, RequestVoteResponse,
+    Role, Step, Term, Timer,
 };
 
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
@@ -26,7 +26,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let me = self.me;
         self.become_follower(None);
         self.server.role = Role::Candidate;
-        self.server.hard = HardState { current_term: term, voted_for: Some(me) };
+        self.server.enter_term(term, Some(me));
         for (peer, id) in self.server.peers.iter_mut().zip(self.config.members.ids()) {
             peer.vote = (*id == me).then_some(true);
         }

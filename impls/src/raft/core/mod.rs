@@ -7,8 +7,8 @@ mod leader;
 mod snapshot;
 
 use super::{
-    Config, Entries, HardState, Ignored, LogIndex, Message, Node, Received, Record, Role, Server,
-    Step, Term, Timer,
+    Config, Entries, Ignored, LogIndex, Message, Node, Received, Record, Role, Server, Step, Term,
+    Timer,
 };
 use crate::consensus::{Opaque, Request};
 use crate::protocol::{NodeId, Out, WriteId};
@@ -71,7 +71,7 @@ impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
     fn enter_later_term(&mut self, term: Term) -> bool {
         let later = term > self.server.hard.current_term;
         if later {
-            self.server.hard = HardState { current_term: term, voted_for: None };
+            self.server.enter_term(term, None);
             self.become_follower(None);
         }
         later

@@ -28,7 +28,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// Leaders: a follower lacks entries that the leader has discarded. The leader sends it the
     /// chunk that begins after the first `after` commands of the snapshot. With `None` it asks how
-    /// much of the snapshot the follower has: an earlier leader may have begun to send it.
+    /// much of the snapshot the follower has.
     pub(super) fn send_chunk(&mut self, place: usize, after: Option<usize>) {
         let (server, peer) = (self.me, self.config.members.ids()[place]);
         let Some(snapshot) = self.server.log.snapshot() else { return };
@@ -116,8 +116,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         // An empty chunk that is not the last one only asks how much the follower has.
         let holds = done || !request.data.is_empty();
         let snapshot = (fits && holds).then(|| self.receive_chunk(&request)).flatten();
-        let compaction =
-            snapshot.map(|snapshot| Arc::new(Compaction { snapshot, discard_to: last }));
+        let compaction = snapshot.map(Compaction::installing);
         if let Some(compaction) = &compaction {
             self.server.log.compact(compaction);
             self.server.synced = self.server.synced.min(self.server.log.last_index());
@@ -135,9 +134,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.answer(leader, AppendResult::Partial { last_included_index: last, received });
     }
 
-    /// The number of commands that the server has of a snapshot.
+    /// The number of commands that the server has of a snapshot. Chunks count only within their
+    /// term: another leader, or the same after a restart, may list the same state in another order.
     fn received(&self, request: &InstallSnapshot<C>) -> usize {
-        let partial = self.server.partial.as_ref();
+        let is_current = request.term == self.server.hard.current_term;
+        let partial = self.server.partial.as_ref().filter(|_| is_current);
         partial.filter(|partial| request.is_of(partial)).map_or(0, |partial| partial.state.len())
     }
 

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::raft::InstallSnapshot;
+use crate::state_machine::Internal;
 
 /// Three servers that take a snapshot after every two entries and keep none of them. Messages hold
 /// one entry, or one part of a snapshot. Server 0 leads.
@@ -60,7 +61,7 @@ fn a_follower_far_behind_gets_a_snapshot_in_chunks() {
 }
 
 #[test]
-fn the_next_leader_goes_on_with_the_chunk_after_those_that_arrived() {
+fn the_next_leader_begins_the_transfer_again() {
     let mut cluster = compacting();
     proceed_without_2(&mut cluster, 1..=4);
     cluster.fire(0, Timer::Heartbeat);
@@ -72,10 +73,39 @@ fn the_next_leader_goes_on_with_the_chunk_after_those_that_arrived() {
     let mut offsets = Vec::new();
     cluster.fire(1, Timer::Election);
     cluster.deliver_if(|letter| {
-        offsets.extend(chunk(&letter.message).filter(|of| of.done).map(|of| of.offset));
+        offsets.extend(chunk(&letter.message).filter(|of| !of.data.is_empty()).map(|of| of.offset));
         true
     });
-    assert_eq!((cluster.counter(2), offsets), (4, vec![1]));
+    assert_eq!((cluster.counter(2), offsets), (4, vec![0, 1]));
+}
+
+/// The second sender lists the same state in another order. The follower enters the new term by a
+/// chunk, or by a campaign of its own.
+#[test]
+fn chunks_of_two_terms_are_never_joined() {
+    let chunk = |term, state: [u64; 2], offset: usize| {
+        Message::InstallSnapshot(Box::new(InstallSnapshot {
+            term: Term(term),
+            last_included_index: LogIndex(9),
+            last_included_term: Term(1),
+            offset,
+            data: [Internal::State(state[offset]).into()].into(),
+            done: offset == 1,
+        }))
+    };
+    for (sender, campaigns) in [(0, false), (1, false), (1, true)] {
+        for offsets in [&[0, 1][..], &[1, 0, 1]] {
+            let mut cluster = Cluster::new(figure_2(3));
+            cluster.hear(2, 0, chunk(1, [1, 10], 0));
+            if campaigns {
+                cluster.fire(2, Timer::Election);
+            }
+            for &offset in offsets {
+                cluster.hear(2, sender, chunk(2, [10, 1], offset));
+            }
+            assert_eq!(cluster.counter(2), 11);
+        }
+    }
 }
 
 #[test]
