@@ -56,7 +56,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     pub(super) fn fired(&mut self, timer: Timer) {
         match (timer, self.server.role) {
             (Timer::Election, Role::Looking) => self.lead(),
-            (Timer::Election, Role::Leading) if self.server.phase != Phase::Broadcast => {
+            (Timer::Election, Role::Leading) if self.server.phase == Phase::Discovery => {
                 self.give_up();
             }
             (Timer::Invite, Role::Leading) => self.invite_others(),

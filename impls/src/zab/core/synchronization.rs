@@ -1,7 +1,6 @@
 //! Phase 2, synchronization: the followers take over the history of the leader.
 
 use alloc::boxed::Box;
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::Turn;
@@ -13,12 +12,14 @@ use crate::zab::{
 };
 
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
-    /// The leader is the first to take over its history.
+    /// The leader is the first to take over its history. From now on it needs no timeout, however
+    /// long a transfer takes: a quorum is connected, and each follower answers or loses its link.
     pub(super) fn begin_synchronization(&mut self) {
         let accepted = self.server.epochs().accepted;
         let record = self.epochs(Epochs { accepted, current: accepted });
         self.write(record);
         self.server.phase = Phase::Synchronization;
+        self.out.cancel(Timer::Election);
     }
 
     /// l.2.1: the leader sends a follower what it lacks. Both have all transactions up to the
@@ -68,8 +69,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         else {
             return self.out.ignore(Ignored::Impossible);
         };
-        let discard_to = after.counter;
-        let compaction = snapshot.map(|snapshot| Arc::new(Compaction { snapshot, discard_to }));
+        let compaction = snapshot.map(Compaction::installing);
         if compaction.is_some() {
             self.server.committed = self.server.committed.max(after.counter);
         }
@@ -106,7 +106,6 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     pub(super) fn establish(&mut self) {
         self.server.phase = Phase::Broadcast;
         self.server.committed = self.server.history().last_index();
-        self.out.cancel(Timer::Election);
     }
 
     /// f.2.2: a follower delivers the history.
