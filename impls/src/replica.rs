@@ -8,8 +8,11 @@
 
 mod admission;
 mod apply;
+mod compaction;
 mod inner;
 pub(crate) mod proposals;
+#[cfg(test)]
+mod tests;
 
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
@@ -18,6 +21,7 @@ use crate::consensus::{Consensus, Request};
 use crate::protocol::{Event, NodeId, Out, Protocol};
 use crate::session::{ClientId, Limits, SequenceNumber};
 use crate::state_machine::{Applied, Command, LoggedOf, Replicated, Snapshot, StateMachine};
+use compaction::Room;
 use inner::Inner;
 use proposals::Proposals;
 
@@ -38,6 +42,8 @@ pub struct Replica<C, M: StateMachine> {
     last_applied: u64,
     /// The place of the next snapshot.
     next_snapshot: u64,
+    #[cfg_attr(feature = "serde", serde(skip))]
+    room: Room,
     /// See [`with_snapshots`](Self::with_snapshots).
     snapshot_every: u64,
     kept: u64,
@@ -111,6 +117,7 @@ impl<C, M: Snapshot> Replica<C, M> {
             replicated: Replicated::new(Limits::default()),
             last_applied: 0,
             next_snapshot: Self::SNAPSHOT_EVERY,
+            room: Room::default(),
             snapshot_every: Self::SNAPSHOT_EVERY,
             kept: Self::SNAPSHOT_EVERY,
             proposed: Proposals::new(Limits::default()),
@@ -123,12 +130,12 @@ impl<C, M: Snapshot> Replica<C, M> {
     pub const SNAPSHOT_EVERY: u64 = 16_384;
 
     /// Takes a snapshot after so many commands, and keeps the last `kept` commands before it for
-    /// nodes that are a little behind. If the state takes more than `every` commands, both numbers
-    /// grow in proportion: a snapshot then costs no more than the commands since the last one. The
-    /// log holds no more than `every + kept` decided commands.
+    /// nodes that are a little behind. The log holds no more than `every + kept` applied commands.
+    /// If the state takes more than `every` commands, or a multiple of 8 MiB, both numbers grow in
+    /// proportion: a large snapshot is taken rarely, and a follower has the time to receive it.
     ///
-    /// Replicas with the same numbers take the same snapshots. Then a node that is far behind can
-    /// get parts of one from different nodes.
+    /// Each of the two parts of the log is also bounded in bytes, by the greatest of 128 MiB, the
+    /// size of the last snapshot, and 8 KiB times its number as given here.
     #[must_use]
     pub fn with_snapshots(mut self, every: u64, kept: u64) -> Self {
         (self.snapshot_every, self.kept) = (every.max(1), kept);
@@ -206,6 +213,7 @@ where
             Event::Recover(durable) => {
                 self.replicated = Replicated::new(self.replicated.sessions().limits());
                 (self.last_applied, self.next_snapshot) = (0, self.snapshot_every);
+                self.room = Room::default();
                 self.proposed = Proposals::new(self.replicated.sessions().limits());
                 self.undecided = 0;
                 Event::Recover(durable)

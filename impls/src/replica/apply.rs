@@ -1,6 +1,6 @@
-//! The decided commands: each replica carries them out in order, and takes snapshots.
+//! The decided commands: each replica carries them out in order.
 
-use super::inner::Inner;
+use super::compaction::Room;
 use super::{Replica, proposals};
 use crate::consensus::{Consensus, Size as _};
 use crate::protocol::Out;
@@ -11,9 +11,9 @@ where
     M: Snapshot,
     C: Consensus<Command = LoggedOf<M>>,
 {
-    /// The most commands that one event carries out. The next events carry out the rest, a
-    /// heartbeat for example: a node that has much to catch up with still answers meanwhile.
-    const AT_ONCE: u64 = 10_000;
+    /// The most commands that one event applies, so that a node with a backlog still answers. The
+    /// next heartbeats apply the rest. Without heartbeats there may be no next event.
+    const AT_ONCE: u64 = if C::HEARTBEATS { 10_000 } else { u64::MAX };
 
     /// "If commitIndex > lastApplied: increment lastApplied, apply log\[lastApplied\] to state
     /// machine" (Raft, Figure 2), whatever the algorithm. The replica answers the clients whose
@@ -23,14 +23,15 @@ where
         if self.last_applied < place {
             self.replicated = Replicated::restore(self.replicated.sessions().limits(), state);
             self.last_applied = place;
-            self.next_snapshot = place.saturating_add(self.interval(state.len()));
+            self.next_snapshot = place.saturating_add(self.interval(state));
+            self.room = Room::default();
         }
         let leads = self.core.leads();
         let last = self.core.decided().min(self.last_applied.saturating_add(Self::AT_ONCE));
         while self.last_applied < last {
             self.last_applied += 1;
             self.carry_out_next(leads, out);
-            if self.last_applied == self.next_snapshot {
+            if self.count_applied() {
                 self.take_snapshot(out);
             }
         }
@@ -64,20 +65,5 @@ where
         if let Some(reply) = proposals::answer(name, output.cloned(), self.replicated.sessions()) {
             out.reply(out.latest_write(), reply);
         }
-    }
-
-    fn take_snapshot<O: Out<Self>>(&mut self, out: &mut O) {
-        // What was carried out needs no refusal any more.
-        self.proposed.prune(self.replicated.sessions());
-        let state = self.replicated.snapshot();
-        let interval = self.interval(state.len());
-        let kept = self.kept.saturating_mul(interval) / self.snapshot_every;
-        self.core.compact(self.last_applied, state, kept, &mut Inner::of(out));
-        self.next_snapshot = self.last_applied.saturating_add(interval);
-    }
-
-    /// The number of commands after a snapshot of this size until the next one.
-    fn interval(&self, size: usize) -> u64 {
-        self.snapshot_every.max(size as u64)
     }
 }
