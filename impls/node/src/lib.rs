@@ -13,6 +13,8 @@ mod network;
 mod node;
 mod requests;
 mod store;
+#[cfg(test)]
+mod tests;
 mod wire;
 
 pub use bisim::protocol::NodeId;

@@ -1,0 +1,94 @@
+//! A damaged folder is refused, or else has all its records.
+
+use std::fs;
+use std::path::Path;
+
+use bisim::consensus::Managed;
+use bisim::service::{Journal, Raft};
+
+use super::*;
+use crate::folder::Folder;
+use crate::store::Store;
+
+fn load(path: &Path) -> Result<Journal<<Raft as Managed>::Hard>, Error> {
+    Store::open(Folder::open(path)?)?.load()
+}
+
+/// Returns the files of a folder as a kill leaves them, and as a clean stop does.
+async fn images() -> [[(&'static str, Vec<u8>); 3]; 2] {
+    let (folders, _, client) = found(Algorithm::Raft, 1);
+    let node = open(&folders[0]).await.unwrap();
+    for _ in 0..30 {
+        client.call(ADD).await.unwrap();
+    }
+    node.stop().await.unwrap();
+    let path = folders[0].path();
+    let read = || {
+        ["member.json", "committed", "journal.redb"]
+            .map(|it| (it, fs::read(path.join(it)).unwrap()))
+    };
+    let stopped = read();
+    let mut record = load(path).unwrap().records().last().unwrap().clone();
+    record.serial += 1;
+    let mut store = Store::open(Folder::open(path).unwrap()).unwrap();
+    store.append(&[record]).unwrap();
+    [read(), stopped]
+}
+
+/// Damages each file in turn. It flips a bit in so many of the bytes that are in use.
+async fn damage(flips: usize) {
+    let (folder, mut rng) = (tempfile::tempdir().unwrap(), fastrand::Rng::with_seed(1));
+    let (path, mut rollbacks) = (folder.path(), 0);
+    for files in images().await {
+        let restore = || files.iter().for_each(|it| fs::write(path.join(it.0), &it.1).unwrap());
+        restore();
+        let intact = load(path).unwrap();
+        for (name, bytes) in &files {
+            let used = (0..bytes.len()).filter(|at| !matches!(bytes[*at], 0 | 0xff));
+            let pages = used.clone().filter(|at| at % 4096 == 2);
+            let places = rng.choose_multiple(used, flips).into_iter().chain(pages);
+            let flipped = places.map(|at| {
+                let mut bytes = bytes.clone();
+                bytes[at] ^= 1 << (at % 8);
+                bytes
+            });
+            let cut = [0, 9, bytes.len() / 2].map(|length| bytes[..length].to_vec());
+            for changed in flipped.chain(cut).chain([vec![0; bytes.len()]]) {
+                restore();
+                fs::write(path.join(name), changed).unwrap();
+                match load(path) {
+                    Ok(journal) => assert!(journal == intact, "damage to {name} was served"),
+                    Err(why) if why.to_string().contains("was committed") => rollbacks += 1,
+                    Err(why) if why.to_string().contains("run a newer one") => {}
+                    error => fails(error, ErrorKind::Damaged, "a new id"),
+                }
+            }
+            fs::remove_file(path.join(name)).unwrap();
+            fails(load(path), ErrorKind::Damaged, "is missing");
+        }
+    }
+    assert!(rollbacks > 0, "no damage has hit the last commit");
+}
+
+#[tokio::test]
+async fn damage_is_never_served() {
+    damage(20).await;
+}
+
+#[tokio::test]
+#[ignore = "deep: .ci/deep runs it"]
+async fn deep_damage_is_never_served() {
+    damage(1500).await;
+}
+
+#[test]
+fn the_identity_may_be_saved_again_but_not_changed() {
+    let (folders, ..) = found(Algorithm::Raft, 2);
+    let file = folders[0].path().join("member.json");
+    let text = fs::read_to_string(&file).unwrap();
+    let load = |text: String| fs::write(&file, text).map(|()| load(folders[0].path())).unwrap();
+    load(format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
+    fails(load(text.replace("\"id\": 1", "\"id\": 2")), ErrorKind::Damaged, "was changed");
+    fails(load(text.replace("raft", "zab")), ErrorKind::Damaged, "was changed");
+    fails(load("{\"format\": 2}".into()), ErrorKind::Refused, "has format 2");
+}

@@ -1,0 +1,101 @@
+//! The user's values come back as they were.
+
+use std::collections::{BTreeMap, HashMap};
+use std::fmt::Debug;
+use std::net::IpAddr;
+
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::json;
+
+use super::*;
+use crate::encoding::{MAX_DEPTH, decode, encode};
+
+fn convert<T: DeserializeOwned>(value: &impl Serialize) -> Option<T> {
+    decode(&encode(&[], value).unwrap(), MAX_DEPTH).ok()
+}
+
+/// Compares the printed forms, which tell -0 from 0, and equate NaN with itself.
+#[track_caller]
+fn survives<T: Serialize + DeserializeOwned + Debug>(value: T) {
+    assert_eq!(format!("{:?}", convert::<T>(&value)), format!("{:?}", Some(value)));
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+enum Plain {
+    A,
+    B(()),
+    C(u8, i8),
+    D { x: Option<Option<bool>> },
+}
+
+const PLAIN: [Plain; 4] = [Plain::A, Plain::B(()), Plain::C(200, -1), Plain::D { x: Some(None) }];
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Untagged {
+    Address(IpAddr),
+    Plain(Plain),
+    Nothing,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "kind")]
+enum Internal {
+    Empty,
+    Full { keys: BTreeMap<(u8, i64), f32> },
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(tag = "kind", content = "content")]
+enum Adjacent {
+    Empty,
+    Full(char, Bytes),
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Flat {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    note: Option<String>,
+    #[serde(flatten)]
+    inner: Internal,
+}
+
+#[test]
+fn every_shape_of_serde_survives() {
+    survives([f64::NAN, -0.0, f64::INFINITY, 0.1 + 0.2]);
+    survives((u128::MAX, i128::MIN, Some(()), HashMap::from([((1, 'é'), "x".repeat(70_000))])));
+    survives(PLAIN);
+    survives(PLAIN.map(Untagged::Plain));
+    survives([Untagged::Address([127, 0, 0, 1].into()), Untagged::Nothing]);
+    survives([Adjacent::Empty, Adjacent::Full('x', "\0".into())]);
+    survives(Flat { note: None, inner: Internal::Full { keys: [((1, -1), 0.5)].into() } });
+    survives(Flat { note: Some(String::new()), inner: Internal::Empty });
+    survives(json!({"a": [null, 1, -1, 1.5, {}], "b": []}));
+}
+
+#[test]
+fn the_stored_form_never_changes() {
+    let value = (PLAIN, true, 300_u16, 1_u128, -1_i128, 1_f32, 1_f64, 'c', Bytes::from("b"));
+    let stored = b"\x0e\x0e\x0c\x01A\x0f\x0c\x01B\0\x10\x0f\x0c\x01C\x0e\x04\xc8\x06\x01\x10\x10\
+        \x0f\x0c\x01D\x0f\x0c\x01x\x02\x01\x10\x10\x10\x03\x01\x05\xac\x02\x07\x01\x08\x01\
+        \x09\0\0\x80\x3f\x0a\0\0\0\0\0\0\xf0\x3f\x0b\x01c\x0d\x01b\x10";
+    assert_eq!(encode(&[], &value).unwrap(), stored);
+    for length in 0..=stored.len() {
+        let decoded = decode::<IgnoredAny>(&stored[..length], MAX_DEPTH);
+        assert_eq!(decoded.is_ok(), length == stored.len());
+    }
+}
+
+#[test]
+fn a_type_may_widen_but_loses_nothing() {
+    assert_eq!(convert(&7_u8), Some(Some(7_i64)));
+    assert_eq!(convert::<u8>(&300), None);
+    assert_eq!(convert::<(u8, u8)>(&(1, 2, 3)), None);
+}
+
+#[test]
+fn deep_nesting_is_refused() {
+    let nested = |depth| [vec![0x0e; depth], vec![0x10; depth]].concat();
+    assert!(decode::<IgnoredAny>(&nested(MAX_DEPTH), MAX_DEPTH).is_ok());
+    assert!(decode::<IgnoredAny>(&nested(500_000), MAX_DEPTH).is_err());
+}

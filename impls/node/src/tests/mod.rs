@@ -1,0 +1,77 @@
+//! The tests that need the inside of the crate. Those of real processes are in `tests/`.
+
+mod damage;
+mod driver;
+mod encoding;
+#[path = "../../examples/kv/ports.rs"]
+mod ports;
+mod power;
+mod requests;
+mod simulation;
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use tempfile::TempDir;
+
+use crate::*;
+
+const PATIENCE: Duration = Duration::from_secs(60);
+
+#[derive(Default, Serialize, Deserialize)]
+struct Counter(u64);
+
+#[derive(Serialize, Deserialize)]
+enum Order {
+    Add(Bytes),
+    AddAndPanic,
+}
+
+const ADD: Order = Order::Add(Bytes::new());
+
+impl StateMachine for Counter {
+    type Command = Order;
+    type Output = u64;
+    /// The size of the answer's padding.
+    type Query = usize;
+    type Answer = (u64, Bytes);
+
+    fn apply(&mut self, order: Order) -> u64 {
+        self.0 += 1;
+        assert!(matches!(order, Order::Add(_)), "as\nordered");
+        self.0
+    }
+
+    fn query(&self, padding: usize) -> (u64, Bytes) {
+        (self.0, vec![0; padding].into())
+    }
+}
+
+/// Creates the folders of a cluster. Returns them, their addresses and a client.
+fn found(algorithm: Algorithm, size: u32) -> (Vec<TempDir>, Vec<String>, Client<Counter>) {
+    let add = |all: Membership, id| all.with_voter(NodeId(id), ports::free_address().unwrap());
+    let founders = (1..=size).fold(Membership::default(), add);
+    let create = |id| {
+        let folder = tempfile::tempdir().unwrap();
+        Node::create(&folder, &Identity::founder("test", algorithm, id, &founders)).unwrap();
+        folder
+    };
+    let addresses: Vec<_> = founders.iter().map(|(_, address)| address.to_owned()).collect();
+    let client = Client::new("test", &addresses).unwrap().with_timeout(PATIENCE);
+    (founders.voters().map(create).collect(), addresses, client)
+}
+
+fn quick() -> Options {
+    Options::default().with_tick(Duration::from_millis(20)).with_snapshot_bytes(2000)
+}
+
+async fn open(folder: &TempDir) -> Result<Node, Error> {
+    Node::open::<Counter>(folder, quick()).await
+}
+
+#[track_caller]
+fn fails<T>(result: Result<T, Error>, kind: ErrorKind, words: &str) {
+    let error = result.err().expect("it fails");
+    assert!(error.kind() == kind && error.to_string().contains(words), "{error:?}");
+    assert!(!error.to_string().contains('\n'));
+}

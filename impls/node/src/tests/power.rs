@@ -1,0 +1,133 @@
+//! Members on disks that lose what was not synced, as in a power cut.
+
+use std::sync::{Arc, Mutex};
+use std::{fs, io, thread};
+
+use redb::{BackendError, StorageBackend};
+use tokio::time::timeout;
+
+use super::*;
+use crate::folder::Folder;
+use crate::store::{self, Store};
+
+#[derive(Clone, Debug, Default)]
+struct Disk(Arc<Mutex<Content>>);
+
+#[derive(Debug, Default)]
+struct Content {
+    cached: Vec<u8>,
+    durable: Vec<u8>,
+    is_off: bool,
+    /// The mutant: an fsync returns at once, and this image is durable only by the next one.
+    late: Option<Vec<u8>>,
+}
+
+impl Disk {
+    fn with<T>(&self, act: impl FnOnce(&mut Content) -> T) -> T {
+        act(&mut self.0.lock().unwrap())
+    }
+}
+
+impl StorageBackend for Disk {
+    fn len(&self) -> Result<u64, BackendError> {
+        Ok(self.with(|it| it.cached.len() as u64))
+    }
+
+    fn read(&self, at: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        self.with(|it| out.copy_from_slice(&it.cached[at as usize..][..out.len()]));
+        Ok(())
+    }
+
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
+        self.with(|it| it.cached.resize(length as usize, 0));
+        Ok(())
+    }
+
+    fn write(&self, at: u64, data: &[u8]) -> Result<(), BackendError> {
+        self.with(|it| it.cached[at as usize..][..data.len()].copy_from_slice(data));
+        Ok(())
+    }
+
+    /// Takes longer than an answer on loopback, so an early answer arrives before the data is safe.
+    fn sync_data(&self) -> Result<(), BackendError> {
+        thread::sleep(Duration::from_millis(10));
+        self.with(|it| {
+            match &mut it.late {
+                _ if it.is_off => return Err(io::Error::other("fsync failed").into()),
+                Some(late) => it.durable = std::mem::replace(late, it.cached.clone()),
+                None => it.durable.clone_from(&it.cached),
+            }
+            Ok(())
+        })
+    }
+}
+
+/// Starts a member on a [`Disk`] that holds its folder's journal.
+async fn boot(folder: &TempDir, answers_early: bool) -> (Node, Disk) {
+    let mut folder = Folder::open(folder.path()).unwrap();
+    // The mark is never synced, so the power cut has reset it.
+    folder.set_mark(0).unwrap();
+    let (image, disk) = (fs::read(folder.journal()).unwrap(), Disk::default());
+    disk.with(|it| {
+        it.late = answers_early.then(|| image.clone());
+        (it.cached, it.durable) = (image.clone(), image);
+    });
+    let store = Store::new(folder, store::builder().create_with_backend(disk.clone()).unwrap());
+    (Node::start::<Counter>(Box::new(|| Ok(store)), quick()).await.unwrap(), disk)
+}
+
+/// Cuts the power of all members right after an answer. Returns whether that ever lost a write.
+async fn loses_a_write(algorithm: Algorithm, size: u32, cuts: u64, answers_early: bool) -> bool {
+    let (folders, _, client) = found(algorithm, size);
+    let mut acknowledged = 0;
+    for cut in 0..=cuts {
+        let mut members = Vec::new();
+        for folder in &folders {
+            members.push(boot(folder, answers_early).await);
+        }
+        if client.read(0).await.unwrap().0 < acknowledged {
+            return true;
+        }
+        for _ in 0..=cut * 7 % 16 {
+            acknowledged += 1;
+            assert_eq!(client.call(ADD).await, Ok(acknowledged));
+        }
+        members.iter().for_each(|(_, disk)| disk.with(|it| it.is_off = true));
+        for ((node, disk), folder) in members.into_iter().zip(&folders) {
+            _ = node.stop().await;
+            disk.with(|it| fs::write(folder.path().join("journal.redb"), &it.durable)).unwrap();
+        }
+    }
+    false
+}
+
+#[tokio::test]
+async fn a_power_cut_loses_no_acknowledged_write() {
+    for algorithm in Algorithm::ALL {
+        let [one, three] = [1, 3].map(|size| loses_a_write(*algorithm, size, 4, false));
+        assert_eq!(tokio::join!(one, three), (false, false), "{algorithm}");
+    }
+}
+
+#[tokio::test]
+async fn a_member_that_answers_before_its_fsync_loses_one() {
+    for algorithm in Algorithm::ALL {
+        assert!(loses_a_write(*algorithm, 1, 100, true).await, "{algorithm}");
+    }
+}
+
+#[tokio::test]
+async fn a_failed_fsync_stops_the_member() {
+    let (folders, _, client) = found(Algorithm::Raft, 1);
+    let (node, disk) = boot(&folders[0], false).await;
+    client.call(ADD).await.unwrap();
+    disk.with(|it| it.is_off = true);
+    tokio::select! {
+        answer = client.call(ADD) => panic!("{answer:?}"),
+        why = timeout(PATIENCE, node.failure()) => {
+            fails(Err::<(), _>(why.unwrap()), ErrorKind::Io, "fsync failed");
+        }
+    }
+    let client = client.with_timeout(Duration::from_millis(100));
+    fails(client.read(0).await, ErrorKind::Unavailable, "check that");
+}

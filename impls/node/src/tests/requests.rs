@@ -1,0 +1,129 @@
+//! Clients and members in one process: limits, wrong requests, and sessions.
+
+use bisim::service::Machine as _;
+use bisim::session::ClientId;
+use tokio::task::JoinSet;
+use tokio::time::timeout;
+
+use super::ErrorKind::{Machine, Refused, Unavailable, Unknown};
+use super::*;
+use crate::machine::{Encoded, pack};
+use crate::wire::{Hello, MAX_MESSAGE};
+
+#[derive(Default, Serialize, Deserialize)]
+struct Other;
+
+impl StateMachine for Other {
+    type Command = f64;
+    type Output = ();
+    type Query = ();
+    type Answer = ();
+
+    fn apply(&mut self, _: f64) {}
+    fn query(&self, (): ()) {}
+}
+
+/// A command of this encoded size, which is at least 20 kB.
+fn sized(bytes: usize) -> Order {
+    Order::Add(vec![7; bytes - 11].into())
+}
+
+#[tokio::test]
+async fn a_bad_request_harms_no_member() {
+    let (folders, addresses, client) = found(Algorithm::Raft, 1);
+    let node = Node::open::<Counter>(&folders[0], Options::default()).await.unwrap();
+    fails(client.call(Order::AddAndPanic).await, Machine, "panicked: as\\nordered");
+    fails(client.read(usize::MAX).await, Machine, "panicked");
+    fails(client.read(MAX_ANSWER).await, Machine, "ask for less");
+    fails(client.call(sized(MAX_COMMAND + 1)).await, Refused, "split it");
+    let other = Client::<Other>::new("test", &addresses).unwrap();
+    fails(other.call(1.0).await, Refused, "use the same types");
+    fails(other.read(()).await, Machine, "use the same types");
+    fails(client.transfer_leadership(NodeId(9)).await, Refused, "no voter");
+    fails(client.change_members(|all| all.without(NodeId(1))).await, Refused, "needs a voter");
+    let twin = client.change_members(|all| all.with_voter(NodeId(2), &addresses[0]));
+    fails(twin.await, Refused, "give each a port");
+
+    let hello = Hello::Client { cluster: "test".into() };
+    let mut raw = network::dial(&addresses[0], &Security::default(), &hello).await.unwrap();
+    assert!(raw.outgoing.offer(wire::encode(&(0, wire::Ask::Read(vec![0; MAX_MESSAGE].into())))));
+    assert!(!matches!(timeout(PATIENCE, raw.incoming.message()).await.unwrap(), Ok(Some(_))));
+
+    node.stop().await.unwrap();
+    let _node = open(&folders[0]).await.unwrap();
+    assert_eq!(client.call(sized(MAX_COMMAND)).await, Ok(2), "the panic has counted once");
+}
+
+#[test]
+fn a_member_stops_at_a_command_or_a_snapshot_of_other_types() {
+    let halts = |run: fn()| {
+        let error = std::panic::catch_unwind(run).map_err(|panic| *panic.downcast().unwrap());
+        fails(error, Machine, "cannot decode");
+    };
+    halts(|| _ = Encoded::<Other>::default().apply(&pack([0; 8], &ADD).unwrap()));
+    halts(|| _ = Encoded::<Other>::restore(&Encoded::<Counter>::default().snapshot()));
+}
+
+#[tokio::test]
+async fn clients_that_draw_one_id_count_apart() {
+    let (folders, addresses, _) = found(Algorithm::Raft, 1);
+    let _node = open(&folders[0]).await.unwrap();
+    let clients = [(); 3].map(|()| Client::<Counter>::new("test", &addresses).unwrap());
+    clients.iter().for_each(|client| client.sessions.skip(ClientId(1 << 63)));
+    for (count, client) in (1..).zip([0, 1, 0, 2, 1, 2]) {
+        assert_eq!(clients[client].call(ADD).await, Ok(count));
+    }
+}
+
+#[tokio::test]
+async fn a_crowd_beyond_every_queue_counts_exactly_once() {
+    for algorithm in Algorithm::ALL {
+        let (folders, _, client) = found(*algorithm, 3);
+        let mut nodes = Vec::new();
+        for folder in &folders {
+            nodes.push(Node::open::<Counter>(folder, Options::default()).await.unwrap());
+        }
+        let calls = JoinSet::from_iter((0..400).map(|number| {
+            let client = client.clone();
+            async move {
+                let (order, padding) =
+                    if number < 14 { (sized(MAX_COMMAND), MAX_COMMAND) } else { (ADD, 0) };
+                let count = client.call(order).await.unwrap();
+                assert!(client.read(padding).await.unwrap().0 >= count);
+                count
+            }
+        }));
+        let mut counts = calls.join_all().await;
+        counts.sort_unstable();
+        assert_eq!(counts, Vec::from_iter(1..=400), "{algorithm}");
+    }
+}
+
+#[tokio::test]
+async fn an_error_tells_whether_a_call_may_have_counted() {
+    let (folders, _, client) = found(Algorithm::Raft, 2);
+    let hasty = client.clone().with_timeout(Duration::from_millis(300));
+    let options = Options::default().with_tick(Duration::from_millis(500));
+    let first = Node::open::<Counter>(&folders[0], options.clone()).await.unwrap();
+    fails(hasty.call(ADD).await, Unavailable, "check that");
+    let mut nodes = vec![first, Node::open::<Counter>(&folders[1], options).await.unwrap()];
+    assert_eq!(client.call(ADD).await, Ok(1));
+    let follower = usize::from(client.status().await.unwrap().id == NodeId(1));
+    nodes.remove(follower).stop().await.unwrap();
+    fails(hasty.call(ADD).await, Unknown, "the outcome is unknown");
+}
+
+/// `check` only reads the text of an address.
+#[test]
+fn plain_text_needs_loopback_or_an_option() {
+    for address in ["127.0.0.1:1", "localhost:65535", "[::1]:7001"] {
+        Security::default().check(address).unwrap();
+    }
+    for address in ["0.0.0.0:7001", "[::]:7001", "localhost.test:7001"] {
+        fails(Security::default().check(address), Refused, "use TLS");
+        Security::insecure_plain_text().check(address).unwrap();
+    }
+    for address in ["", "a", ":1", "a:0", "a:65536", "http://a:1", "a:1/", "b@a:1", "::1:1"] {
+        fails(Security::insecure_plain_text().check(address), Refused, "is no address");
+    }
+}

@@ -1,0 +1,183 @@
+//! Processes of the example, and clusters of them.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::PathBuf;
+use std::process::{Child, Command};
+use std::time::{Duration, Instant};
+
+use bisim_node::{Algorithm, Client, Identity, Membership, Node, NodeId};
+use tempfile::{NamedTempFile, TempDir};
+
+use crate::ports::free_address;
+use crate::proxy::Proxies;
+use crate::store::Store;
+
+pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
+pub(crate) const NAME: &str = "test-cluster";
+
+pub(crate) fn kv() -> Command {
+    let program = std::env::current_exe().unwrap().with_file_name("../examples/kv");
+    assert!(program.exists(), "first run `cargo build -p bisim-node --example kv`");
+    Command::new(program)
+}
+
+pub(crate) async fn pause(milliseconds: u64) {
+    tokio::time::sleep(Duration::from_millis(milliseconds)).await;
+}
+
+/// Returns whether a condition comes true in time.
+#[must_use]
+pub(crate) async fn soon(mut condition: impl AsyncFnMut() -> bool) -> bool {
+    let start = Instant::now();
+    while start.elapsed() < PATIENCE {
+        if condition().await {
+            return true;
+        }
+        pause(30).await;
+    }
+    false
+}
+
+/// A process that ends when it is dropped.
+pub(crate) struct Process {
+    pub(crate) child: Child,
+    output: NamedTempFile,
+}
+
+impl Process {
+    pub(crate) fn start(command: &mut Command) -> Self {
+        let output = NamedTempFile::new().unwrap();
+        let file = || output.as_file().try_clone().unwrap();
+        Self { child: command.stdout(file()).stderr(file()).spawn().unwrap(), output }
+    }
+
+    pub(crate) fn output(&self) -> String {
+        fs::read_to_string(&self.output).unwrap()
+    }
+
+    pub(crate) fn signal(&self, name: &str) {
+        let line = format!("kill -{name} {}", self.child.id());
+        assert!(Command::new("sh").args(["-c", &line]).status().unwrap().success());
+    }
+
+    pub(crate) fn runs(&mut self) -> bool {
+        self.child.try_wait().unwrap().is_none()
+    }
+
+    pub(crate) async fn prints(&self, words: &str) {
+        assert!(soon(async || self.output().contains(words)).await, "no line has {words:?}");
+    }
+
+    /// Waits for the exit code, and returns the output.
+    pub(crate) async fn exits(mut self, code: i32) -> String {
+        assert!(soon(async || !self.runs()).await);
+        assert_eq!(self.child.wait().unwrap().code(), Some(code));
+        self.output()
+    }
+
+    /// Waits for a failure with one line, apart from the log.
+    pub(crate) async fn fails(self, words: &str) {
+        let output = self.exits(1).await;
+        let lines = output.lines().filter(|it| !it.contains(" INFO ") && !it.contains(" WARN "));
+        assert!(matches!(Vec::from_iter(lines)[..], [line] if line.contains(words)), "{output}");
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        _ = self.child.kill();
+        _ = self.child.wait();
+        if std::thread::panicking() {
+            eprintln!("{}", self.output());
+        }
+    }
+}
+
+pub(crate) struct Cluster {
+    pub(crate) running: BTreeMap<NodeId, Process>,
+    pub(crate) members: Membership,
+    pub(crate) client: Client<Store>,
+    /// If there are proxies, they listen on the members' addresses.
+    pub(crate) proxies: Option<Proxies>,
+    flags: Vec<String>,
+    algorithm: Algorithm,
+    root: TempDir,
+}
+
+impl Cluster {
+    /// Starts the members 1, 2 and 3.
+    pub(crate) fn new(algorithm: Algorithm, flags: &[&str], proxies: Option<Proxies>) -> Self {
+        let add = |all: Membership, id| all.with_voter(NodeId(id), free_address().unwrap());
+        let members = (1..=3).fold(Membership::default(), add);
+        let client = Client::new(NAME, members.iter().map(|(_, address)| address)).unwrap();
+        let mut cluster = Self {
+            running: BTreeMap::new(),
+            members: members.clone(),
+            client: client.with_timeout(PATIENCE),
+            proxies,
+            flags: flags.iter().map(ToString::to_string).collect(),
+            algorithm,
+            root: tempfile::tempdir().unwrap(),
+        };
+        for id in members.voters() {
+            let identity = Identity::founder(NAME, algorithm, id, &members);
+            Node::create(cluster.folder(id), &identity).unwrap();
+            cluster.start(id);
+        }
+        cluster
+    }
+
+    pub(crate) fn folder(&self, id: NodeId) -> PathBuf {
+        self.root.path().join(id.to_string())
+    }
+
+    pub(crate) fn address(&self, id: NodeId) -> &str {
+        self.members.address(id).unwrap()
+    }
+
+    pub(crate) fn start(&mut self, id: NodeId) {
+        let mut command = kv();
+        command.arg("serve").arg(self.folder(id)).args(&self.flags);
+        if let Some(proxies) = &mut self.proxies {
+            command.args(["--listen", proxies.behind(id, self.members.address(id).unwrap())]);
+        }
+        self.running.insert(id, Process::start(&mut command));
+    }
+
+    pub(crate) fn kill(&mut self, id: NodeId) {
+        let mut process = self.running.remove(&id).unwrap();
+        assert!(process.runs(), "{id} has stopped by itself");
+    }
+
+    pub(crate) async fn leader(&self) -> NodeId {
+        self.client.status().await.unwrap().id
+    }
+
+    /// Waits until a member has applied all that the leader has now.
+    pub(crate) async fn catches_up(&self, id: NodeId) {
+        let goal = self.client.status().await.unwrap().applied;
+        let status = || self.client.status_of(self.address(id));
+        assert!(
+            soon(async || status().await.is_ok_and(|it| it.applied >= goal)).await,
+            "{id} lags"
+        );
+    }
+
+    /// Kills and wipes a member, and replaces it. Returns the new one.
+    pub(crate) async fn replace(&mut self, old: NodeId) -> NodeId {
+        self.kill(old);
+        fs::remove_dir_all(self.folder(old)).unwrap();
+        let new = NodeId(self.members.voters().last().unwrap().0 + 1);
+        self.members = self.members.clone().without(old).with_voter(new, free_address().unwrap());
+        let identity = Identity::joiner(NAME, self.algorithm, new, self.address(new));
+        Node::create(self.folder(new), &identity).unwrap();
+        self.start(new);
+        self.running[&new].prints("Joining").await;
+        // On a loaded machine, a member can be silent for long enough to have the change refused.
+        let client = self.client.clone().with_timeout(PATIENCE / 10);
+        let change = || client.change_members(|_| self.members.clone());
+        assert!(soon(async || change().await.inspect_err(|why| println!("{why}")).is_ok()).await);
+        new
+    }
+}
