@@ -11,8 +11,8 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use stateright::Model;
 
 use crate::fault::{Fault, FaultKind, guarded};
+use crate::found::End;
 use crate::report::{changes, to_value};
-use crate::search::End;
 use crate::{Untyped, UntypedAction, UntypedModel, fingerprint};
 
 /// A choice of fingerprints that is halved each time it has chosen `ROUND` of them.

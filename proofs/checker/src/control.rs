@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex};
 
 use super::audit::Audit;
+use super::hosts::Status;
 use super::{Cut, Options, memory};
 
 /// The bounds of a search, and how far it is.
@@ -69,17 +70,7 @@ impl Control {
 
     /// Distinct states so far.
     pub(super) fn distinct(&self) -> u64 {
-        self.own() + self.elsewhere.load(Relaxed)
-    }
-
-    /// Distinct states so far of this process.
-    pub(super) fn own(&self) -> u64 {
-        self.distinct.load(Relaxed)
-    }
-
-    /// Notes that another process has met so many more distinct states.
-    pub(super) fn met_elsewhere(&self, distinct: u64) {
-        self.elsewhere.fetch_add(distinct, Relaxed);
+        self.distinct.load(Relaxed) + self.elsewhere.load(Relaxed)
     }
 
     /// Ends the search because another process has ended it, or the model has a fault.
@@ -192,6 +183,19 @@ impl Control {
             Some(Cut::Depth)
         } else {
             None
+        }
+    }
+}
+
+impl Status for Control {
+    fn own(&self) -> (u64, bool) {
+        (self.distinct.load(Relaxed), self.ended())
+    }
+
+    fn update(&self, new: u64, ended: bool) {
+        self.elsewhere.fetch_add(new, Relaxed);
+        if ended {
+            self.end();
         }
     }
 }

@@ -35,9 +35,9 @@ use timely::worker::Worker;
 use super::batch::{Batch, Contents};
 use super::control::Control;
 use super::fault::Payload;
+use super::found::Found;
 use super::hosts;
 use super::progress::Progress;
-use super::search::Found;
 
 /// The work of one worker. The dataflow knows nothing of the type of its states.
 pub(super) trait Work: Send {

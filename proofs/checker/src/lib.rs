@@ -48,9 +48,11 @@ mod classes;
 mod codec;
 mod control;
 mod dataflow;
+mod engine;
 pub mod explorer;
 mod fault;
 mod fingerprint;
+mod found;
 mod hosts;
 mod identity;
 mod indexed;
@@ -72,7 +74,6 @@ mod safety;
 pub mod scope;
 mod search;
 mod stateright;
-mod steps;
 mod store;
 mod table;
 mod target_model;
@@ -89,6 +90,7 @@ use bisim_models::common::{Params, Plain};
 pub use bisim_models::common::{Fairness, StepProperty, TemporalProperty};
 pub(crate) use classes::is_deadlock;
 pub use classes::{Classes, NO_DEADLOCK};
+pub use engine::Engine;
 pub use fault::{Fault, FaultKind};
 pub use fingerprint::{ByFingerprint, Unhashed, fingerprint};
 pub use hosts::{Hosts, LOST};
@@ -97,11 +99,12 @@ pub use instance::Instance;
 pub use interrupt::on_signals;
 pub use lasso::breaks;
 pub use mutation::{Mutated, Mutation, step_with};
-pub use options::{Engine, Options};
+pub use options::Options;
 pub use outcome::{
-    ActionCount, Cut, GraphFigures, Outcome, Path, PropertyOutcome, PropertyVerdict, Verdict,
+    ActionCount, Cut, GraphFigures, Outcome, Path, PropertyOutcome, PropertyVerdict,
+    UntypedOutcome, Verdict,
 };
-pub use prepared::{Prepared, UntypedOutcome};
+pub use prepared::Prepared;
 pub use replay::{replay_path, stale, verdict_of};
 pub use stateright::explore as stateright_search;
 pub use target_model::{TargetModel, params_of};

@@ -3,22 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use serde::{Deserialize, Serialize};
-
-use super::Hosts;
-
-/// Which search explores the model.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Engine {
-    /// The suite's own level-synchronous breadth-first search.
-    #[default]
-    Bisim,
-    /// Stateright's breadth-first search.
-    StaterightBfs,
-    /// Stateright's depth-first search.
-    StaterightDfs,
-}
+use super::{Engine, Hosts};
 
 /// The options of a check.
 #[derive(Clone, Debug)]

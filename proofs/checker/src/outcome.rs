@@ -7,7 +7,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stateright::Expectation;
 
-use super::Engine;
+use super::{Engine, Untyped, UntypedAction};
+
+/// The outcome of a check without the types of the model.
+pub type UntypedOutcome = Outcome<Untyped, UntypedAction>;
 
 /// The verdict on a target, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,8 +3,8 @@
 
 use super::audit::{OTHER_START, OTHER_STEPS};
 use super::fault::{Failure, Fault, guarded};
+use super::found::{End, Found};
 use super::identity::Key;
-use super::search::{End, Found};
 use super::{Path, Untyped, UntypedAction, UntypedModel};
 use crate::explorer::{step_to, try_walk};
 

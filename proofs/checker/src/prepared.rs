@@ -11,11 +11,8 @@ use super::fault::{Failure, Fault, FaultKind, guarded};
 use super::search::{Explore, Search};
 use super::{
     Classes, Cut, Engine, Hosts, Mutation, NO_DEADLOCK, Options, Outcome, PropertyOutcome,
-    PropertyVerdict, Untyped, UntypedAction, UntypedModel, memory, safety, stateright, temporal,
+    PropertyVerdict, Untyped, UntypedModel, UntypedOutcome, memory, safety, stateright, temporal,
 };
-
-/// The outcome of a check without the types of the model.
-pub type UntypedOutcome = Outcome<Untyped, UntypedAction>;
 
 /// A model without its types, with all that a check needs.
 #[derive(Clone)]

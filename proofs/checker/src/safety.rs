@@ -9,10 +9,10 @@ use stateright::Expectation;
 use super::audit::Audit;
 use super::control::Control;
 use super::fault::{Failure, Fault, guarded};
+use super::found::{End, Found, StepEnd};
 use super::identity::Key;
 use super::paths::{self, UntypedPath};
-use super::search::{End, Explore, Found};
-use super::steps::StepEnd;
+use super::search::Explore;
 use super::{
     ActionCount, Classes, Cut, NO_DEADLOCK, Options, Outcome, PropertyOutcome, Untyped,
     UntypedAction, UntypedModel, UntypedOutcome, fingerprint, memory, omission_probability,
@@ -80,7 +80,7 @@ pub(super) fn search_here(
 ) -> (Vec<Found>, Arc<Control>) {
     let control = Arc::new(Control::new(options.clone(), Some(Audit::new(model.clone()))));
     if let Some(hosts) = &options.hosts {
-        hosts.keep_in_touch(&control);
+        hosts.keep_in_touch(Arc::clone(&control) as _);
     }
     let mut found = search.run(&control);
     if let Some(audit) = &control.audit

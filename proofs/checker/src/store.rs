@@ -1,15 +1,14 @@
 //! The parents of states, and the states that a worker has reached lately.
 
-use std::sync::Arc;
-
-use super::hosts::Line;
+/// Asks another process for the parent of a state.
+type Remote = dyn Fn(u64) -> Option<u64> + Send;
 
 /// Fingerprints with those of their parents, in blocks of one size, so that growth copies nothing.
 #[derive(Default)]
 pub(super) struct Parents {
     blocks: Vec<Vec<(u64, u64)>>,
-    /// If another process has the entries: the line to it, and the number of its worker.
-    elsewhere: Option<(Arc<Line>, usize)>,
+    /// Set if another process has the entries.
+    elsewhere: Option<Box<Remote>>,
 }
 
 impl Parents {
@@ -24,15 +23,15 @@ impl Parents {
     }
 
     /// Notes that a worker of another process has the entries.
-    pub(super) fn are_elsewhere(&mut self, line: Arc<Line>, worker: usize) {
-        self.elsewhere = Some((line, worker));
+    pub(super) fn are_elsewhere(&mut self, remote: Box<Remote>) {
+        self.elsewhere = Some(remote);
     }
 
     /// Finds the parents of some states, each an ancestor of the one before. The entries are read
     /// once, from the newest to the oldest: a parent comes after its children.
     pub(super) fn finder(&self) -> Box<dyn FnMut(u64) -> Option<u64> + '_> {
-        if let Some((line, worker)) = &self.elsewhere {
-            return Box::new(|of| line.parent(*worker, of));
+        if let Some(remote) = &self.elsewhere {
+            return Box::new(remote);
         }
         let mut entries = self.blocks.iter().rev().flat_map(|block| block.iter().rev());
         Box::new(move |of| entries.find(|(state, _)| *state == of).map(|(_, parent)| *parent))

@@ -11,15 +11,26 @@ use std::time::Duration;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::LOST;
 use crate::Cut;
-use crate::control::Control;
-use crate::search::Found;
+use crate::found::Found;
+
+/// The exit code of a process whose search has lost another process.
+pub const LOST: i32 = 69;
 
 /// The time between two signs of life.
 const EVERY: Duration = Duration::from_millis(500);
 /// After this time without a sign of life a process is lost.
 pub(super) const SILENCE: Duration = Duration::from_secs(20);
+
+/// The part of a running search that the signs of life read and change.
+pub(crate) trait Status: Send + Sync {
+    /// The distinct states of this process, and whether the search is over early.
+    fn own(&self) -> (u64, bool);
+
+    /// Takes the number of states that another process has found since its last sign of life, and
+    /// whether it has ended the search.
+    fn update(&self, new: u64, ended: bool);
+}
 
 /// The words that process 0 and another process exchange during a search.
 #[derive(Serialize, Deserialize)]
@@ -39,7 +50,7 @@ pub(super) enum Word {
 }
 
 /// A connection between process 0 and another process.
-pub(crate) struct Line {
+pub(super) struct Line {
     /// The other process.
     name: String,
     reader: Mutex<Option<BufReader<TcpStream>>>,
@@ -89,7 +100,7 @@ impl Line {
     }
 
     /// Asks for the parent of a state in the shard of a worker there.
-    pub(crate) fn parent(&self, worker: usize, of: u64) -> Option<u64> {
+    pub(super) fn parent(&self, worker: usize, of: u64) -> Option<u64> {
         self.say(&Word::Parent { worker, of });
         match self.hear() {
             Word::Is(parent) => parent,
@@ -104,27 +115,37 @@ impl Line {
     }
 
     /// Listens to the other process, and tells it that this one is alive, as long as there is a
-    /// search.
-    pub(super) fn keep_in_touch(self: &Arc<Self>, control: &Arc<Control>) {
+    /// search. Its loss is reported on the lines `to_notify`.
+    pub(super) fn keep_in_touch(
+        self: &Arc<Self>,
+        status: &Arc<dyn Status>,
+        to_notify: Vec<Arc<Self>>,
+    ) {
         let reader = self.reader.lock().unwrap_or_else(PoisonError::into_inner).take();
         let reader = reader.filter(|reader| {
             // From now on there are signs of life.
             reader.get_ref().set_read_timeout(Some(SILENCE)).is_ok()
         });
-        let (line, shared) = (Arc::clone(self), Arc::clone(control));
+        let (line, shared) = (Arc::clone(self), Arc::clone(status));
         if let Some(reader) = reader {
-            thread::spawn(move || line.listen(reader, &shared));
+            thread::spawn(move || line.listen(reader, &*shared, &to_notify));
         }
-        let (line, shared) = (Arc::clone(self), Arc::clone(control));
+        let (line, shared) = (Arc::clone(self), Arc::clone(status));
         thread::spawn(move || {
             while !line.over.load(Ordering::Relaxed) {
-                line.say(&Word::Alive(shared.own(), shared.ended()));
+                let (distinct, ended) = shared.own();
+                line.say(&Word::Alive(distinct, ended));
                 thread::sleep(EVERY);
             }
         });
     }
 
-    fn listen(&self, mut reader: BufReader<TcpStream>, control: &Control) {
+    fn listen(
+        &self,
+        mut reader: BufReader<TcpStream>,
+        status: &dyn Status,
+        to_notify: &[Arc<Self>],
+    ) {
         let mut last = 0;
         loop {
             let word = read(&mut reader);
@@ -133,31 +154,26 @@ impl Line {
             }
             match word {
                 Ok(Word::Alive(distinct, ended)) => {
-                    control.met_elsewhere(distinct.saturating_sub(last));
+                    status.update(distinct.saturating_sub(last), ended);
                     last = distinct;
-                    if ended {
-                        control.end();
-                    }
                 }
-                Ok(Word::Lost(why)) => lost(control, &why),
+                Ok(Word::Lost(why)) => lost(to_notify, &why),
                 Ok(word) => {
                     self.over.fetch_or(matches!(word, Word::Over), Ordering::Relaxed);
                     // This line has the receiver.
                     let _ = self.heard.0.send(word);
                 }
-                Err(why) => lost(control, &format!("{} {why}", self.name)),
+                Err(why) => lost(to_notify, &format!("{} {why}", self.name)),
             }
         }
     }
 }
 
 /// Ends this process, because another one is lost. The others hear of it from process 0.
-fn lost(control: &Control, why: &str) -> ! {
+fn lost(to_notify: &[Arc<Line>], why: &str) -> ! {
     // Other lines break at the same time. One tells of it.
     let mut stderr = std::io::stderr().lock();
-    if let Some(hosts) = control.options.hosts.as_ref().filter(|hosts| hosts.is_first()) {
-        hosts.lines.iter().for_each(|line| line.say(&Word::Lost(why.to_owned())));
-    }
+    to_notify.iter().for_each(|line| line.say(&Word::Lost(why.to_owned())));
     let _ = writeln!(stderr, "error: {why}");
     std::process::exit(LOST)
 }

@@ -21,14 +21,11 @@ use timely::communication::allocator::zero_copy::initialize::initialize_networki
 use timely::communication::{AllocatorBuilder, Hooks};
 
 use super::Cut;
-use super::control::Control;
-use super::search::Found;
+use super::found::Found;
 use congestion::Congestion;
-pub(super) use line::Line;
-use line::Word;
-
-/// The exit code of a process whose search has lost another process.
-pub const LOST: i32 = 69;
+pub use line::LOST;
+pub(crate) use line::Status;
+use line::{Line, Word};
 
 /// A process of a search, with its connections to all others.
 pub struct Hosts {
@@ -85,8 +82,9 @@ impl Hosts {
     }
 
     /// Begins to listen to the others, and to tell them that this process is alive.
-    pub(super) fn keep_in_touch(&self, control: &Arc<Control>) {
-        self.lines.iter().for_each(|line| line.keep_in_touch(control));
+    pub(super) fn keep_in_touch(&self, status: Arc<dyn Status>) {
+        let to_notify = if self.is_first() { &self.lines[..] } else { &[] };
+        self.lines.iter().for_each(|line| line.keep_in_touch(&status, to_notify.to_vec()));
     }
 
     /// Process 0: waits for the findings of all other workers, in their order, and for the reasons
@@ -96,7 +94,8 @@ impl Hosts {
         for line in &self.lines {
             let Word::Found(found, cut) = line.hear() else { continue };
             all.extend(found.into_iter().enumerate().map(|(worker, mut found)| {
-                found.parents.are_elsewhere(Arc::clone(line), worker);
+                let line = Arc::clone(line);
+                found.parents.are_elsewhere(Box::new(move |of| line.parent(worker, of)));
                 found
             }));
             cuts.push(cut);

@@ -5,7 +5,7 @@ use stateright::{Expectation, Model, Property};
 
 use super::{End, Worker};
 use crate::fingerprint::fingerprint;
-use crate::steps;
+use crate::found::StepEnd;
 
 /// Returns whether a state violates an invariant, or is one that must be reachable.
 #[inline]
@@ -41,14 +41,18 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
     /// Judges a step from a state that is explored.
     #[inline]
     pub(super) fn judge_step(&mut self, from: End, step: (&M::State, &M::Action, &M::State)) {
+        let (search, (state, action, next)) = (&*self.search, step);
         for &place in &self.undecided {
-            let end = &mut self.found.step_ends[place];
-            steps::judge(
-                (&self.search, &self.control),
-                (&self.search.steps[place], end),
-                from,
-                step,
-            );
+            let (property, end) = (&search.steps[place], &mut self.found.step_ends[place]);
+            let known = end.is_some_and(|end| end.from < from);
+            if known || !property.is_decided_by(&search.model, state, action, next) {
+                continue;
+            }
+            let here = StepEnd { from, to: search.key(&self.control, next) };
+            *end = Some(end.map_or(here, |end| end.min(here)));
+            if property.expectation == Expectation::Always {
+                self.control.met_violation(from.depth + 1);
+            }
         }
     }
 

@@ -9,7 +9,6 @@ use stateright::{Model, Property};
 
 mod arrival;
 mod faults;
-mod found;
 mod judge;
 mod queues;
 mod sleep;
@@ -17,7 +16,6 @@ mod visited;
 
 use arrival::{Arrival, ArrivalOf};
 use faults::Cursor;
-pub(crate) use found::{End, Found};
 use queues::Queues;
 use visited::Visited;
 
@@ -28,6 +26,7 @@ use super::control::Control;
 use super::dataflow::{self, Work};
 use super::fault::{Fault, Payload};
 use super::fingerprint::fingerprint;
+use super::found::{End, Found};
 use super::identity::Key;
 use super::store::Recent;
 use super::{Classes, Untyped, state_properties};

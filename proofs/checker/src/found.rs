@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use crate::fault::Fault;
-use crate::steps::StepEnd;
 use crate::store::Parents;
 
 /// The last state of the shortest path that decides a property: of the smallest depth, and among
@@ -13,6 +12,16 @@ use crate::store::Parents;
 pub(crate) struct End {
     pub(crate) depth: u32,
     pub(crate) fingerprint: u64,
+}
+
+/// The last step of the shortest path that decides a property of steps. As with [`End`], the choice
+/// does not depend on the schedule.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) struct StepEnd {
+    /// The state before the step.
+    pub(crate) from: End,
+    /// The fingerprint of the state after it.
+    pub(crate) to: u64,
 }
 
 /// The findings of one worker, without the types of the model.
