@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use bisim_models::common::{Draft, Spec, StepProperty, TemporalProperty};
 use stateright::actor::{Actor, ActorModel, ActorModelAction as Action};
-use stateright::{Expectation, Model};
+use stateright::{Expectation, Model, Representative};
 
 use super::codec::Codec;
 use super::fingerprint::fingerprint;
-use super::identity::{Identity, Key};
+use super::identity::{Identity, Key, fingerprint_by, form};
 use super::report::{from_debug, state_from_debug, to_value};
-use super::value::ToJson;
+use super::value::{HashInto, ToJson, by_hash};
 
 /// The classes of a model's actions: each is counted, and none may be dead. And the other facts
 /// about a model: the properties of its steps, its temporal properties, the states in which it may
@@ -22,10 +22,13 @@ pub struct Classes<M: Model> {
     pub(super) of: fn(&M::Action) -> usize,
     pub(super) step: Step<M>,
     pub(super) to_json: (ToJson<M::State>, ToJson<M::Action>),
+    pub(super) hash_action: HashInto<M::Action>,
     pub(super) identity: Identity<M::State>,
     /// The fingerprint of the state that stands for all states that differ from one in the names of
     /// equal processes only; `None` if the model knows no such processes.
-    pub(super) symmetry: Option<Arc<Key<M::State>>>,
+    pub(super) symmetry: Option<Arc<OrbitKey<M::State>>>,
+    /// The state that has this fingerprint, if the audit is to compare it.
+    pub(super) representative: Option<Represent<M::State>>,
     /// None if the states cannot travel to another process.
     pub(super) codec: Option<Codec<M::State>>,
     pub(crate) steps: Vec<StepProperty<M>>,
@@ -35,6 +38,12 @@ pub struct Classes<M: Model> {
     /// None for a model that may stop anywhere.
     pub(crate) is_final: Option<Arc<IsFinal<M>>>,
 }
+
+/// The fingerprint of a state under symmetry, given the key that tells states apart without it.
+pub(crate) type OrbitKey<S> = dyn Fn(&S, Option<&Key<S>>) -> u64 + Send + Sync;
+
+/// Finds the representative of a state.
+pub(crate) type Represent<S> = fn(&S) -> S;
 
 /// Returns whether a model may stop in a state.
 pub(crate) type IsFinal<M> = dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync;
@@ -98,9 +107,11 @@ impl<M: Model> Classes<M> {
             of,
             step,
             to_json: (state_from_debug, from_debug),
+            hash_action: |action, hasher| hasher.write_u64(form::digest(action)),
             identity: Identity::by_debug(),
             codec: None,
             symmetry: None,
+            representative: None,
             steps: Vec::new(),
             temporal: Vec::new(),
             lanes: Vec::new(),
@@ -128,15 +139,17 @@ impl<M: Model> Classes<M> {
             next.begin(last.is_some_and(|last| model.sleeps_after(last, action)));
             model.step_into(state, action, next).is_ok()
         };
-        let symmetry = spec.symmetry().map(|symmetry| -> Arc<Key<M::State>> {
-            Arc::new(move |state| fingerprint(&symmetry.representative(state)))
+        let symmetry = spec.symmetry().map(|symmetry| -> Arc<OrbitKey<M::State>> {
+            Arc::new(move |state, _| fingerprint(&symmetry.representative(state)))
         });
         Self {
             symmetry,
+            representative: None,
             names,
             of: M::class_of,
             step,
             to_json: (to_value, to_value),
+            hash_action: by_hash,
             identity: Identity::by_hash(Some(PartialEq::eq)),
             codec: Some(Codec::new()),
             steps: spec.step_properties(),
@@ -178,6 +191,20 @@ impl<M: Model> Classes<M> {
     #[must_use]
     pub fn trusting_hash(self) -> Self {
         Self { identity: Identity::by_hash(None), ..self }
+    }
+
+    /// The same with symmetry reduction by Stateright's [`Representative`]. A search uses it if
+    /// [`Options::symmetry`](crate::Options::symmetry) is set.
+    #[must_use]
+    pub fn with_representative(self) -> Self
+    where
+        M: Model<State: Representative + Hash>,
+    {
+        Self {
+            symmetry: Some(Arc::new(|state, key| fingerprint_by(key, &state.representative()))),
+            representative: Some(Representative::representative),
+            ..self
+        }
     }
 
     /// The same with properties of steps.

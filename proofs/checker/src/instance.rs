@@ -9,6 +9,7 @@ use super::{
     Untyped, UntypedAction, UntypedOutcome, Verdict, breaks, is_deadlock, replay_path, stale,
     state_properties, verdict_of,
 };
+use crate::PlainAction;
 use crate::log::Steps;
 use crate::replay::replay_cycle;
 use crate::report::{
@@ -65,7 +66,7 @@ impl Instance {
     /// As [`UntypedModel::new`](super::UntypedModel::new).
     pub fn of_model<M>(name: &'static str, model: M, classes: Classes<M>) -> Self
     where
-        M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let model = Arc::new(model);
         let properties = state_properties(&*model);
@@ -93,7 +94,7 @@ impl Instance {
         states: Vec<PropertyInfo>,
     ) -> Self
     where
-        M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let lane_of = classes.lane_of;
         Self {

@@ -6,13 +6,14 @@ use std::collections::BTreeSet;
 use bisim_models::common::{FairActions, Model, Plain, Strength, TemporalKind, TemporalProperty};
 
 use crate::Path;
+use crate::PlainAction;
 
 /// Checks that a behaviour breaks a temporal property: the path, and then the cycle for ever, or
 /// the last state for ever if there is none.
 ///
 /// # Errors
 /// The reason why it does not: the property holds, or the behaviour is not fair.
-pub fn breaks<M: Model<State: Plain + PartialEq, Action: Plain>>(
+pub fn breaks<M: Model<State: Plain + PartialEq, Action: PlainAction>>(
     model: &M,
     property: &TemporalProperty<M>,
     path: &Path<M::State, M::Action>,
@@ -52,7 +53,7 @@ fn is_missed<M: Model>(
 }
 
 /// Checks that a cycle is fair to these actions.
-fn judge<M: Model<State: Plain + PartialEq, Action: Plain>>(
+fn judge<M: Model<State: Plain + PartialEq, Action: PlainAction>>(
     model: &M,
     fair: &FairActions<M>,
     last: &M::State,
@@ -91,7 +92,7 @@ fn judge<M: Model<State: Plain + PartialEq, Action: Plain>>(
 }
 
 /// The actions that are enabled in a state.
-fn enabled<M: Model<State: Plain + PartialEq, Action: Plain>>(
+fn enabled<M: Model<State: Plain + PartialEq, Action: PlainAction>>(
     model: &M,
     fair: &FairActions<M>,
     state: &M::State,

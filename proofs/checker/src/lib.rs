@@ -109,7 +109,7 @@ pub use replay::{replay_path, stale, verdict_of};
 pub use stateright::explore as stateright_search;
 pub use target_model::{TargetModel, params_of};
 pub use untyped::UntypedModel;
-pub use value::{Untyped, UntypedAction};
+pub use value::{PlainAction, Untyped, UntypedAction};
 
 /// Explores a model with the engine that the options name, and decides its properties.
 ///
@@ -121,7 +121,7 @@ pub fn check<M>(
     options: &Options,
 ) -> Outcome<M::State, M::Action>
 where
-    M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+    M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
 {
     let outcome = Prepared::new(model, classes).check(options);
     outcome.map(|state| state.get::<M::State>().clone(), |action| action.get::<M::Action>().clone())
@@ -151,7 +151,7 @@ pub fn report<M>(
     options: &Options,
 ) -> report::CheckReport
 where
-    M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+    M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
 {
     match indexed::within_limit(model.properties().len()) {
         Ok(()) => Instance::of_model(name, model, classes).run(&Params::default(), None, options),

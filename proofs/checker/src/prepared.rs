@@ -8,11 +8,12 @@ use ::stateright::Model;
 use bisim_models::common::Plain;
 
 use super::fault::{Failure, Fault, FaultKind, guarded};
-use super::search::{Explore, Search};
+use super::search::{Eraser, Explore, Search};
 use super::{
-    Classes, Cut, Engine, Hosts, Mutation, NO_DEADLOCK, Options, Outcome, PropertyOutcome,
-    PropertyVerdict, Untyped, UntypedModel, UntypedOutcome, memory, safety, stateright, temporal,
+    Classes, Cut, Engine, Hosts, Mutation, NO_DEADLOCK, Options, PropertyOutcome, PropertyVerdict,
+    UntypedModel, UntypedOutcome, memory, safety, stateright, temporal,
 };
+use crate::PlainAction;
 
 /// A model without its types, with all that a check needs.
 #[derive(Clone)]
@@ -32,14 +33,17 @@ impl Prepared {
     /// As [`UntypedModel::new`].
     pub fn new<M>(model: Arc<M>, classes: &Classes<M>) -> Self
     where
-        M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
-        let (key, to_json) = (classes.identity.key(), classes.to_json.0);
-        let shared = key.clone();
-        let untyped = move |it: &M::State| Untyped::keyed(it.clone(), to_json, shared.clone(), 0);
-        let typed = Search::new(Arc::clone(&model), classes, key.clone(), Box::new(untyped));
-        let (model, classes) = UntypedModel::keyed(model, classes, None, key);
-        Self { model, classes, typed: Some(Arc::new(typed)) }
+        let key = classes.identity.key();
+        let untyped = UntypedModel::keyed(Arc::clone(&model), classes, None, key.clone());
+        let eraser = Eraser::<M> {
+            model: untyped.0.clone(),
+            state: |untyped, _, state| untyped.copy_state(state),
+            action: |untyped, _, action| untyped.copy_action(action),
+        };
+        let typed = Arc::new(Search::new(model, classes, key, eraser));
+        Self { model: untyped.0, classes: untyped.1, typed: Some(typed) }
     }
 
     /// Prepares a model with a bug.
@@ -48,7 +52,7 @@ impl Prepared {
     /// As [`UntypedModel::new`].
     pub fn mutated<M>(model: Arc<M>, classes: &Classes<M>, mutation: Mutation<M>) -> Self
     where
-        M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let (model, classes) = UntypedModel::new(model, classes, Some(mutation));
         Self { model, classes, typed: None }
@@ -169,7 +173,12 @@ impl Prepared {
 
     fn search(&self) -> Arc<dyn Explore> {
         let untyped = || {
-            Search::new(Arc::new(self.model.clone()), &self.classes, None, Box::new(Untyped::clone))
+            let eraser = Eraser::<UntypedModel> {
+                model: self.model.clone(),
+                state: |_, _, state| state.clone(),
+                action: |_, _, action| action.clone(),
+            };
+            Search::new(Arc::new(self.model.clone()), &self.classes, None, eraser)
         };
         self.typed.clone().unwrap_or_else(|| Arc::new(untyped()))
     }

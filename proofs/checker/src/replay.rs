@@ -5,6 +5,7 @@ use bisim_models::common::{Expectation, Model, Plain};
 use serde::Serialize;
 use serde_json::Value;
 
+use crate::PlainAction;
 use crate::report::{TraceError, TraceFile, changes, to_value};
 use crate::{Path, Verdict};
 
@@ -46,7 +47,7 @@ pub fn verdict_of<M: Model>(
 ///
 /// # Errors
 /// The first step that no longer applies, or the difference in the last state.
-pub fn replay_path<M: Model<State: Plain + Serialize, Action: Plain + Serialize>>(
+pub fn replay_path<M: Model<State: Plain + Serialize, Action: PlainAction + Serialize>>(
     model: &M,
     file: &TraceFile,
 ) -> Result<PathOf<M>, TraceError> {
@@ -63,7 +64,7 @@ pub fn replay_path<M: Model<State: Plain + Serialize, Action: Plain + Serialize>
 }
 
 /// Takes recorded steps from a state on.
-fn follow<M: Model<State: Plain + Serialize, Action: Plain + Serialize>>(
+fn follow<M: Model<State: Plain + Serialize, Action: PlainAction + Serialize>>(
     model: &M,
     from: &M::State,
     steps: &[Value],
@@ -84,7 +85,7 @@ fn follow<M: Model<State: Plain + Serialize, Action: Plain + Serialize>>(
 
 /// Takes the cycle of a trace, which must come back to the state where it begins.
 pub(super) fn replay_cycle<
-    M: Model<State: Plain + PartialEq + Serialize, Action: Plain + Serialize>,
+    M: Model<State: Plain + PartialEq + Serialize, Action: PlainAction + Serialize>,
 >(
     model: &M,
     file: &TraceFile,

@@ -43,8 +43,11 @@ pub(super) fn decide(
         .map(|(class, name)| ActionCount { name, taken: taken(class) })
         .collect();
     let initial: u64 = found.iter().map(|part| part.initial).sum();
-    let symmetry = classes.symmetry.as_deref().filter(|_| options.symmetry);
-    let key = symmetry.unwrap_or(&fingerprint::<Untyped>);
+    let symmetry = classes.symmetry.clone().filter(|_| options.symmetry);
+    let key = &move |state: &Untyped| match &symmetry {
+        Some(orbit) => orbit(state, None),
+        None => fingerprint(state),
+    };
     let mut findings = Findings { model, classes, key, first: &found, again: Vec::new() };
     let mut failure = findings.failure(&control);
     let whole_levels = !matches!(cut, Some(Cut::States | Cut::Memory | Cut::Interrupt));

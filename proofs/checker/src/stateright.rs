@@ -24,6 +24,7 @@ use super::{
     ActionCount, Classes, Cut, Engine, NO_DEADLOCK, Options, Outcome, Path, PropertyOutcome,
     PropertyVerdict, memory, omission_probability, state_properties,
 };
+use crate::PlainAction;
 
 /// Explores a model with one of Stateright's searches. The command line does so without the types
 /// of the model; a benchmark, which compares speeds, does so with them. Temporal properties stay
@@ -34,7 +35,7 @@ pub fn explore<M>(
     options: &Options,
 ) -> Outcome<M::State, M::Action>
 where
-    M: Model<State: Plain + PartialEq, Action: Plain + PartialEq> + Send + Sync + 'static,
+    M: Model<State: Plain + PartialEq, Action: PlainAction + PartialEq> + Send + Sync + 'static,
 {
     let started = Instant::now();
     let memory = memory::Watch::start();
@@ -111,7 +112,7 @@ fn supervise<M>(
     stop: &AtomicBool,
 ) -> Found<M::State, M::Action>
 where
-    M: Model<State: Plain + PartialEq, Action: Plain + PartialEq> + Send + Sync + 'static,
+    M: Model<State: Plain + PartialEq, Action: PlainAction + PartialEq> + Send + Sync + 'static,
 {
     let mut progress = Progress::start(options);
     let handles = checker.handles();

@@ -8,15 +8,19 @@ use std::sync::Arc;
 use bisim_models::common::{Plain, StepProperty, TemporalProperty};
 use stateright::{Expectation, Model, Property};
 
+use super::classes::OrbitKey;
 use super::fingerprint::fingerprint;
 use super::identity::{Identity, Key};
 use super::indexed::{Conditions, conditions_by_index, within_limit};
-use super::value::ToJson;
+use super::value::{HashInto, ToJson, by_hash};
 use super::{Classes, Mutation, Untyped, UntypedAction};
+use crate::PlainAction;
 
 /// A model whose types are not known.
 trait AnyModel: Send + Sync {
     fn as_any(&self) -> &dyn Any;
+    fn copy_state(&self, state: &dyn Any) -> Option<Untyped>;
+    fn copy_action(&self, action: &dyn Any) -> Option<UntypedAction>;
     fn init_states(&self) -> Vec<Untyped>;
     fn actions(&self, state: &Untyped, actions: &mut Vec<UntypedAction>);
     fn next_state(&self, last: &Untyped, action: &UntypedAction) -> Option<Untyped>;
@@ -31,13 +35,19 @@ struct Typed<M: Model> {
     model: Arc<M>,
     class_of: fn(&M::Action) -> usize,
     to_json: (ToJson<M::State>, ToJson<M::Action>),
+    hash_action: HashInto<M::Action>,
     properties: Vec<Property<M>>,
     mutation: Option<Mutation<M>>,
     identity: Identity<M::State>,
     key: Option<Arc<Key<M::State>>>,
 }
 
-impl<M: Model<State: Plain>> Typed<M> {
+impl<M: Model<State: Plain, Action: PlainAction>> Typed<M> {
+    fn action(&self, action: M::Action) -> UntypedAction {
+        let class = (self.class_of)(&action);
+        UntypedAction::new(action, class, self.to_json.1, self.hash_action)
+    }
+
     fn state(&self, state: M::State, memory: u64) -> Untyped {
         Untyped::keyed(state, self.to_json.0, self.key.clone(), memory)
     }
@@ -45,10 +55,18 @@ impl<M: Model<State: Plain>> Typed<M> {
 
 impl<M> AnyModel for Typed<M>
 where
-    M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+    M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
 {
     fn as_any(&self) -> &dyn Any {
         &*self.model
+    }
+
+    fn copy_state(&self, state: &dyn Any) -> Option<Untyped> {
+        Some(self.state(state.downcast_ref::<M::State>()?.clone(), 0))
+    }
+
+    fn copy_action(&self, action: &dyn Any) -> Option<UntypedAction> {
+        Some(self.action(action.downcast_ref::<M::Action>()?.clone()))
     }
 
     fn init_states(&self) -> Vec<Untyped> {
@@ -61,10 +79,7 @@ where
         if let Some(mutation) = &self.mutation {
             mutation.offer(&self.model, state.get(), state.memory, &mut typed);
         }
-        actions.extend(typed.into_iter().map(|action| UntypedAction {
-            class: (self.class_of)(&action),
-            action: Untyped::new(action, self.to_json.1, 0),
-        }));
+        actions.extend(typed.into_iter().map(|action| self.action(action)));
     }
 
     fn next_state(&self, last: &Untyped, action: &UntypedAction) -> Option<Untyped> {
@@ -119,7 +134,7 @@ impl UntypedModel {
         mutation: Option<Mutation<M>>,
     ) -> (Self, Classes<Self>)
     where
-        M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         Self::keyed(model, classes, mutation, classes.identity.key())
     }
@@ -132,7 +147,7 @@ impl UntypedModel {
         key: Option<Arc<Key<M::State>>>,
     ) -> (Self, Classes<Self>)
     where
-        M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let (properties, class_of, to_json) = (model.properties(), classes.of, classes.to_json);
         within_limit(properties.len()).unwrap_or_else(|fault| panic!("{fault}"));
@@ -147,22 +162,41 @@ impl UntypedModel {
             }),
         };
         let codec = classes.codec.clone().map(|codec| codec.untyped(to_json.0));
-        let symmetry = classes.symmetry.clone().map(|key| -> Arc<Key<Untyped>> {
-            Arc::new(move |state| match (key(state.get()), state.memory) {
+        let symmetry = classes.symmetry.clone().map(|orbit| -> Arc<OrbitKey<Untyped>> {
+            let key = key.clone();
+            Arc::new(move |state, _| match (orbit(state.get(), key.as_deref()), state.memory) {
                 (key, 0) => key,
                 with_memory => fingerprint(&with_memory),
             })
         });
-        let untyped = Classes { codec, symmetry, ..untyped };
-        let identity = classes.identity.clone();
-        let model =
-            Arc::new(Typed { model, class_of, to_json, properties, mutation, identity, key });
+        let untyped = Classes { codec, symmetry, hash_action: by_hash, ..untyped };
+        let (identity, hash_action) = (classes.identity.clone(), classes.hash_action);
+        let model = Arc::new(Typed {
+            model,
+            class_of,
+            to_json,
+            hash_action,
+            properties,
+            mutation,
+            identity,
+            key,
+        });
         (Self { model, only: None }, untyped)
     }
 
     /// The same model with no property of states but the one of this name, if there is one.
     pub(super) fn judged_by(&self, property: &'static str) -> Self {
         Self { only: Some(property), ..self.clone() }
+    }
+
+    /// Copies a state of the model with its types.
+    pub(crate) fn copy_state(&self, state: &dyn Any) -> Untyped {
+        self.model.copy_state(state).expect("a model is given its own states")
+    }
+
+    /// Copies an action of the model with its types.
+    pub(crate) fn copy_action(&self, action: &dyn Any) -> UntypedAction {
+        self.model.copy_action(action).expect("a model is given its own actions")
     }
 
     /// Returns whether two states with one fingerprint are equal.

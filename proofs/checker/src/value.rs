@@ -12,6 +12,20 @@ use serde_json::Value;
 use super::fingerprint;
 use super::identity::Key;
 
+/// The bounds that the checker puts on the actions of a model. Unlike a state, an action needs no
+/// `Hash`.
+pub trait PlainAction: Clone + Debug + Send + Sync + 'static {}
+
+impl<T: Clone + Debug + Send + Sync + 'static> PlainAction for T {}
+
+/// Feeds a value to a hasher.
+pub(crate) type HashInto<T> = fn(&T, &mut dyn Hasher);
+
+/// Hashes a value by its own `Hash`.
+pub(crate) fn by_hash<T: Hash>(value: &T, mut hasher: &mut dyn Hasher) {
+    value.hash(&mut hasher);
+}
+
 /// Writes a value as JSON.
 pub(crate) type ToJson<T> = fn(&T) -> Value;
 
@@ -27,10 +41,11 @@ trait Object: Send + Sync {
 struct Typed<T> {
     value: T,
     to_json: ToJson<T>,
+    hash: HashInto<T>,
     key: Option<Arc<Key<T>>>,
 }
 
-impl<T: Plain> Object for Typed<T> {
+impl<T: Debug + Send + Sync + 'static> Object for Typed<T> {
     fn as_any(&self) -> &dyn Any {
         &self.value
     }
@@ -39,10 +54,10 @@ impl<T: Plain> Object for Typed<T> {
         &self.value
     }
 
-    fn hash_into(&self, mut hasher: &mut dyn Hasher) {
+    fn hash_into(&self, hasher: &mut dyn Hasher) {
         match &self.key {
             Some(key) => hasher.write_u64(key(&self.value)),
-            None => self.value.hash(&mut hasher),
+            None => (self.hash)(&self.value, hasher),
         }
     }
 
@@ -75,7 +90,7 @@ impl Untyped {
         key: Option<Arc<Key<T>>>,
         memory: u64,
     ) -> Self {
-        Self { value: Arc::new(Typed { value, to_json, key }), memory }
+        Self { value: Arc::new(Typed { value, to_json, hash: by_hash, key }), memory }
     }
 
     /// Returns the value.
@@ -129,6 +144,16 @@ pub struct UntypedAction {
 }
 
 impl UntypedAction {
+    pub(crate) fn new<A: PlainAction>(
+        value: A,
+        class: usize,
+        to_json: ToJson<A>,
+        hash: HashInto<A>,
+    ) -> Self {
+        let value = Arc::new(Typed { value, to_json, hash, key: None });
+        Self { class, action: Untyped { value, memory: 0 } }
+    }
+
     /// Returns the action.
     ///
     /// # Panics

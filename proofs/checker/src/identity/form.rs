@@ -10,6 +10,11 @@ pub(super) fn same(a: &dyn Debug, b: &dyn Debug) -> bool {
     a == b || Form::read(&mut a.as_bytes(), false) == Form::read(&mut b.as_bytes(), false)
 }
 
+/// A digest of the form of a value.
+pub(crate) fn digest(value: &dyn Debug) -> u64 {
+    fingerprint(&Form::read(&mut format!("{value:?}").as_bytes(), false))
+}
+
 /// A digest of each outermost set and map of a value, in their order.
 pub(super) fn sets(value: &dyn Debug) -> Vec<u64> {
     Form::read(&mut format!("{value:?}").as_bytes(), false).sets

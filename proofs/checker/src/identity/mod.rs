@@ -4,7 +4,7 @@
 //! sets and maps hash without their length, and a hand-written `Hash` may leave out a field.
 
 mod actors;
-mod form;
+pub(crate) mod form;
 mod pool;
 
 use std::fmt::Debug;
@@ -18,6 +18,15 @@ use pool::Pool;
 
 /// Makes the key of a state.
 pub(crate) type Key<S> = dyn Fn(&S) -> u64 + Send + Sync;
+
+/// The fingerprint of a state, or of its key if it has one.
+#[inline]
+pub(crate) fn fingerprint_by<S: Hash>(key: Option<&Key<S>>, state: &S) -> u64 {
+    match key {
+        Some(key) => fingerprint(&key(state)),
+        None => fingerprint(state),
+    }
+}
 
 /// The way in which the states of a model are told apart.
 pub(crate) struct Identity<S> {

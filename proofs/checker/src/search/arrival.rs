@@ -4,6 +4,7 @@ use bisim_models::common::Plain;
 use stateright::Model;
 
 use super::{Cursor, End, Worker};
+use crate::PlainAction;
 use crate::batch::{Batch, Contents};
 use crate::codec::{Codec, number};
 
@@ -29,7 +30,7 @@ pub(super) struct Arrival<S, A> {
 /// An arrival of the states of a model.
 pub(super) type ArrivalOf<M> = Arrival<<M as Model>::State, <M as Model>::Action>;
 
-impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
+impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     /// Puts a state of the next level with the others of its shard, and delivers them when they are
     /// many.
     #[inline]

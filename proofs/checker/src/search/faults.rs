@@ -4,6 +4,7 @@ use bisim_models::common::Plain;
 use stateright::Model;
 
 use super::{End, Worker};
+use crate::PlainAction;
 use crate::fault::{Fault, guarded};
 
 /// The state that a worker passes to the model, and the index of the action that it takes there.
@@ -20,7 +21,7 @@ impl Cursor {
     }
 }
 
-impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
+impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     /// Ends the search with a fault at the cursor. The states that the worker has reached before
     /// are still judged, so that their violations are kept.
     #[cold]
@@ -35,14 +36,17 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
     #[inline]
     pub(super) fn audited_key(&mut self, state: &M::State) -> u64 {
         let key = self.search.key(&self.control, state);
-        // Under symmetry, unequal states share a key by design.
-        if let Some(audit) = &self.control.audit
-            && !(self.control.options.symmetry && self.search.symmetry.is_some())
-        {
+        let Some(audit) = &self.control.audit else { return key };
+        if !(self.control.options.symmetry && self.search.symmetry.is_some()) {
             self.reached.push(key);
             if audit.to_compare.takes(key) {
-                audit.compare(key, (self.search.untyped)(state));
+                audit.compare(key, self.search.untyped(state));
             }
+        } else if let Some(represent) = self.search.representative
+            && audit.to_compare.takes(key)
+        {
+            // Unequal states share a key by design, but unequal representatives must not.
+            audit.compare(key, self.search.untyped(&represent(state)));
         }
         key
     }
@@ -52,7 +56,7 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
     pub(super) fn audit_steps(&mut self, state: &M::State, at: End) {
         if let Some(audit) = &self.control.audit
             && audit.to_repeat.takes(at.fingerprint)
-            && let Err(fault) = audit.repeat(at, (self.search.untyped)(state), &self.reached)
+            && let Err(fault) = audit.repeat(at, self.search.untyped(state), &self.reached)
         {
             self.fail(fault);
         }

@@ -4,6 +4,7 @@ use bisim_models::common::Plain;
 use stateright::{Expectation, Model, Property};
 
 use super::{End, Worker};
+use crate::PlainAction;
 use crate::fingerprint::fingerprint;
 use crate::found::StepEnd;
 
@@ -13,7 +14,7 @@ fn decides<M: Model>(model: &M, property: &Property<M>, state: &M::State) -> boo
     (property.condition)(model, state) == (property.expectation == Expectation::Sometimes)
 }
 
-impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
+impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     /// Evaluates the properties that this state can still decide.
     #[inline]
     pub(super) fn judge(&mut self, state: &M::State, here: End) {

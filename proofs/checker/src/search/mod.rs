@@ -20,16 +20,16 @@ use queues::Queues;
 use visited::Visited;
 
 use super::batch::Batch;
-use super::classes::{IsFinal, Step};
+use super::classes::{IsFinal, OrbitKey, Represent, Step};
 use super::codec::Codec;
 use super::control::Control;
 use super::dataflow::{self, Work};
-use super::fault::{Fault, Payload};
-use super::fingerprint::fingerprint;
+use super::fault::{Fault, Payload, guarded};
 use super::found::{End, Found};
-use super::identity::Key;
+use super::identity::{Key, fingerprint_by};
 use super::store::Recent;
-use super::{Classes, Untyped, state_properties};
+use super::{Classes, Untyped, UntypedAction, UntypedModel, state_properties};
+use crate::PlainAction;
 
 /// The subject of a search: a model with its types, and its properties. Nothing but the search
 /// itself is compiled for each model.
@@ -42,14 +42,19 @@ pub(crate) struct Search<M: Model> {
     class_of: fn(&M::Action) -> usize,
     classes: usize,
     codec: Option<Codec<M::State>>,
-    symmetry: Option<Arc<Key<M::State>>>,
+    symmetry: Option<Arc<OrbitKey<M::State>>>,
+    representative: Option<Represent<M::State>>,
     /// The key that is hashed in place of a state, if there is one.
     key: Option<Arc<Key<M::State>>>,
-    untyped: Box<ToUntyped<M::State>>,
+    eraser: Eraser<M>,
 }
 
-/// Copies a state for the code that is not compiled for each model.
-type ToUntyped<S> = dyn Fn(&S) -> Untyped + Send + Sync;
+/// Copies states and actions for the code that is not compiled for each model.
+pub(crate) struct Eraser<M: Model> {
+    pub(crate) model: UntypedModel,
+    pub(crate) state: fn(&UntypedModel, &M, &M::State) -> Untyped,
+    pub(crate) action: fn(&UntypedModel, &M, &M::Action) -> UntypedAction,
+}
 
 /// A search whose model has lost its types.
 pub(crate) trait Explore: Send + Sync {
@@ -62,11 +67,11 @@ impl<M: Model> Search<M> {
         model: Arc<M>,
         classes: &Classes<M>,
         key: Option<Arc<Key<M::State>>>,
-        untyped: Box<ToUntyped<M::State>>,
+        eraser: Eraser<M>,
     ) -> Self {
         Self {
             key,
-            untyped,
+            eraser,
             properties: state_properties(&*model),
             steps: classes.steps.clone(),
             is_final: classes.is_final.clone(),
@@ -76,6 +81,7 @@ impl<M: Model> Search<M> {
             classes: classes.names.len(),
             codec: classes.codec.clone(),
             symmetry: classes.symmetry.clone(),
+            representative: classes.representative,
         }
     }
 }
@@ -84,15 +90,22 @@ impl<M: Model<State: Plain>> Search<M> {
     /// The fingerprint of a state, or of the one that stands for it.
     #[inline]
     pub(crate) fn key(&self, control: &Control, state: &M::State) -> u64 {
-        match (&self.symmetry, &self.key) {
-            (Some(key), _) if control.options.symmetry => key(state),
-            (_, Some(key)) => fingerprint(&key(state)),
-            _ => fingerprint(state),
+        match &self.symmetry {
+            Some(orbit) if control.options.symmetry => orbit(state, self.key.as_deref()),
+            _ => fingerprint_by(self.key.as_deref(), state),
         }
+    }
+
+    fn untyped(&self, state: &M::State) -> Untyped {
+        (self.eraser.state)(&self.eraser.model, &self.model, state)
+    }
+
+    fn untyped_action(&self, action: &M::Action) -> UntypedAction {
+        (self.eraser.action)(&self.eraser.model, &self.model, action)
     }
 }
 
-impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Explore for Search<M> {
+impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Explore for Search<M> {
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found> {
         let shared = Arc::clone(control);
         let visited = Arc::new(Visited::new(control.options.workers));
@@ -151,7 +164,7 @@ struct Worker<M: Model> {
     found: Found,
 }
 
-impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
+impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     /// Takes every step from these states.
     fn expand(
         &mut self,
@@ -217,7 +230,7 @@ impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
     }
 }
 
-impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Worker<M> {
+impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Work for Worker<M> {
     fn start(&mut self, send: &mut dyn FnMut(Batch)) {
         // One worker makes the initial states.
         if self.index > 0 {
@@ -270,7 +283,10 @@ impl<M: Model<State: Plain, Action: Plain> + Send + Sync + 'static> Work for Wor
 
     fn panicked(&mut self, payload: &Payload) {
         let action = self.cursor.action.and_then(|index| self.actions.get(index));
-        self.fail(Fault::panic(payload, action.map(|action| action as _)));
+        // The class of the action may be what panics.
+        let own = action.and_then(|action| guarded(|| self.search.untyped_action(action)).ok());
+        let named = own.as_ref().map(|own| own as _).or(action.map(|action| action as _));
+        self.fail(Fault::panic(payload, named));
     }
 
     fn depth(&self) -> u32 {

@@ -12,11 +12,12 @@ use bisim_models::common::Plain;
 use stateright::Model;
 
 use super::Worker;
+use crate::PlainAction;
 
 /// The most next states of sleeping steps that a worker keeps in mind for one level.
 const MOST_EXPECTED: usize = 1 << 20;
 
-impl<M: Model<State: Plain, Action: Plain>> Worker<M> {
+impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     /// In a debug build, notes where a step that sleeps leads to. (Not with several processes: one
     /// of them may end before the others know.)
     ///

@@ -57,6 +57,7 @@ pub use report::{Finding, WalkReport, WalkVerdict, WalkedProperty};
 use rules::Rules;
 use walker::{Tally, Walker};
 
+use crate::PlainAction;
 use crate::indexed::within_limit;
 use crate::report::count;
 use crate::{Classes, Instance, Untyped, UntypedAction, UntypedModel};
@@ -131,7 +132,7 @@ pub fn walk<M>(
     options: &WalkOptions,
 ) -> WalkReport
 where
-    M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+    M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
 {
     walk_weighted(name, model, classes, |_, _, _| 1, options)
 }
@@ -146,7 +147,7 @@ pub fn walk_weighted<M>(
     options: &WalkOptions,
 ) -> WalkReport
 where
-    M: Model<State: Plain, Action: Plain> + Send + Sync + 'static,
+    M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
 {
     if let Err(fault) = within_limit(model.properties().len()) {
         return WalkReport::empty(name, options, Some(fault));
