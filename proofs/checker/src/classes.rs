@@ -23,6 +23,8 @@ pub struct Classes<M: Model> {
     pub(super) step: Step<M>,
     pub(super) to_json: (ToJson<M::State>, ToJson<M::Action>),
     pub(super) hash_action: HashInto<M::Action>,
+    /// None if no step sleeps, so that actions need not be compared.
+    pub(super) same_action: Option<Same<M::Action>>,
     pub(super) identity: Identity<M::State>,
     /// The fingerprint of the state that stands for all states that differ from one in the names of
     /// equal processes only; `None` if the model knows no such processes.
@@ -41,6 +43,9 @@ pub struct Classes<M: Model> {
 
 /// The fingerprint of a state under symmetry, given the key that tells states apart without it.
 pub(crate) type OrbitKey<S> = dyn Fn(&S, Option<&Key<S>>) -> u64 + Send + Sync;
+
+/// Returns whether two values are equal.
+pub(crate) type Same<T> = fn(&T, &T) -> bool;
 
 /// Finds the representative of a state.
 pub(crate) type Represent<S> = fn(&S) -> S;
@@ -108,6 +113,7 @@ impl<M: Model> Classes<M> {
             step,
             to_json: (state_from_debug, from_debug),
             hash_action: |action, hasher| hasher.write_u64(form::digest(action)),
+            same_action: None,
             identity: Identity::by_debug(),
             codec: None,
             symmetry: None,
@@ -150,6 +156,7 @@ impl<M: Model> Classes<M> {
             step,
             to_json: (to_value, to_value),
             hash_action: by_hash,
+            same_action: Some(PartialEq::eq),
             identity: Identity::by_hash(Some(PartialEq::eq)),
             codec: Some(Codec::new()),
             steps: spec.step_properties(),

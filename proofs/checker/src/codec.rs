@@ -33,7 +33,7 @@ impl<S: Serialize + DeserializeOwned + 'static> Codec<S> {
     pub(super) fn new() -> Self {
         Self {
             write: Arc::new(|state, out| {
-                *out = postcard::to_extend(state, std::mem::take(out)).expect(SAME);
+                postcard::serialize_with_flavor(state, Append(out)).expect(SAME);
             }),
             read: Arc::new(|bytes| {
                 let (state, rest) = postcard::take_from_bytes(bytes).expect(SAME);
@@ -61,8 +61,59 @@ impl<S: bisim_models::common::Plain> Codec<S> {
     }
 }
 
+/// Appends to a vector. Postcard's own `to_extend` makes an iterator of each byte.
+struct Append<'v>(&'v mut Vec<u8>);
+
+impl postcard::ser_flavors::Flavor for Append<'_> {
+    type Output = ();
+
+    fn try_push(&mut self, byte: u8) -> postcard::Result<()> {
+        self.0.push(byte);
+        Ok(())
+    }
+
+    fn try_extend(&mut self, bytes: &[u8]) -> postcard::Result<()> {
+        match bytes {
+            &[byte] => self.0.push(byte),
+            bytes => self.0.extend_from_slice(bytes),
+        }
+        Ok(())
+    }
+
+    fn finalize(self) -> postcard::Result<()> {
+        Ok(())
+    }
+}
+
+/// An encoded state, with all that the receiver needs before it decodes the state.
+pub(super) struct Frame<'b> {
+    pub(super) fingerprint: u64,
+    pub(super) parent: u64,
+    /// The name of the action that led to the state, or 0.
+    pub(super) last: u64,
+    pub(super) state: &'b [u8],
+}
+
+impl<'b> Frame<'b> {
+    pub(super) fn write(&self, out: &mut Vec<u8>) {
+        let head = [self.fingerprint, self.parent, self.last, self.state.len() as u64];
+        out.extend_from_slice(head.map(u64::to_le_bytes).as_flattened());
+        out.extend_from_slice(self.state);
+    }
+
+    pub(super) fn read_all(mut bytes: &'b [u8]) -> Vec<Self> {
+        let mut frames = Vec::new();
+        while !bytes.is_empty() {
+            let [fingerprint, parent, last, length] = [(); 4].map(|()| number(&mut bytes));
+            let state = bytes.split_off(..length as usize).expect(SAME);
+            frames.push(Self { fingerprint, parent, last, state });
+        }
+        frames
+    }
+}
+
 /// Takes a number off the front.
-pub(super) fn number(bytes: &mut &[u8]) -> u64 {
+fn number(bytes: &mut &[u8]) -> u64 {
     let (number, rest) = bytes.split_first_chunk().expect(SAME);
     *bytes = rest;
     u64::from_le_bytes(*number)

@@ -22,6 +22,13 @@ pub(crate) fn fingerprint_and_digests<T: Hash>(value: &T) -> (u64, bool) {
     (hasher.finish().max(1), hasher.words >> 32 != 0)
 }
 
+/// The fingerprint of all that a function writes.
+pub(crate) fn fingerprint_with(write: &dyn Fn(&mut dyn Hasher)) -> u64 {
+    let mut hasher = Fingerprinter { buffer: [0; BUFFER], used: 0, sip: None, words: 0 };
+    write(&mut hasher);
+    hasher.finish().max(1)
+}
+
 const BUFFER: usize = 192;
 
 /// Collects the many small numbers of a state, which SipHash takes faster in one piece.

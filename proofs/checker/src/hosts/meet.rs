@@ -14,7 +14,7 @@ use crate::fingerprint::fingerprint;
 
 /// The time that the processes have to find each other.
 const PATIENCE: Duration = Duration::from_secs(25);
-const PAUSE: Duration = Duration::from_millis(50);
+const PAUSE: Duration = Duration::from_millis(10);
 /// The time in which a new connection must say who it is.
 const FIRST_WORD: Duration = Duration::from_secs(1);
 
@@ -167,7 +167,7 @@ impl Meeting<'_> {
             let address = self.addresses[process].to_socket_addrs();
             let mut addresses = address.map_err(|why| format!("{}: {why}", self.name(process)))?;
             let connected =
-                addresses.find_map(|to| TcpStream::connect_timeout(&to, PAUSE * 20).ok());
+                addresses.find_map(|to| TcpStream::connect_timeout(&to, PAUSE * 100).ok());
             if let Some(stream) = connected {
                 return ready(stream).map_err(|why| why.to_string());
             }

@@ -6,7 +6,6 @@ use stateright::Model;
 use super::{Cursor, End, Worker};
 use crate::PlainAction;
 use crate::batch::{Batch, Contents};
-use crate::codec::{Codec, number};
 
 /// The number of states that are looked up or sent together: enough to make a lock or a message
 /// cheap, few enough to stay in the cache.
@@ -22,8 +21,7 @@ pub(super) struct Arrival<S, A> {
     pub(super) fingerprint: u64,
     /// The fingerprint of the state that it was reached from; its own for an initial state.
     pub(super) parent: u64,
-    /// The action that led to it; none for an initial state, for one from another process, and with
-    /// symmetry.
+    /// The action that led to it; none for an initial state, and wherever no step may sleep.
     pub(super) last: Option<A>,
 }
 
@@ -158,29 +156,5 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     #[inline]
     fn shard_of(&self, fingerprint: u64) -> usize {
         (fingerprint % self.outgoing.len() as u64) as usize
-    }
-
-    fn codec(&self) -> &Codec<M::State> {
-        self.search.codec.as_ref().expect("the states of each model of the suite can travel")
-    }
-
-    fn write(&self, states: &[ArrivalOf<M>]) -> Vec<u8> {
-        let mut out = Vec::new();
-        for Arrival { state, fingerprint, parent, .. } in states {
-            out.extend([*fingerprint, *parent].map(u64::to_le_bytes).as_flattened());
-            (self.codec().write)(state, &mut out);
-        }
-        out
-    }
-
-    pub(super) fn read(&self, mut bytes: &[u8]) -> Vec<ArrivalOf<M>> {
-        let mut states = Vec::with_capacity(BATCH);
-        while !bytes.is_empty() {
-            let (fingerprint, parent) = (number(&mut bytes), number(&mut bytes));
-            let state = (self.codec().read)(&mut bytes);
-            debug_assert_eq!(self.search.key(&self.control, &state), fingerprint, "it is the same");
-            states.push(Arrival { state, fingerprint, parent, last: None });
-        }
-        states
     }
 }

@@ -10,17 +10,20 @@ use stateright::{Model, Property};
 mod arrival;
 mod faults;
 mod judge;
+mod names;
 mod queues;
+mod remote;
 mod sleep;
 mod visited;
 
 use arrival::{Arrival, ArrivalOf};
 use faults::Cursor;
+use names::Names;
 use queues::Queues;
 use visited::Visited;
 
 use super::batch::Batch;
-use super::classes::{IsFinal, OrbitKey, Represent, Step};
+use super::classes::{IsFinal, OrbitKey, Represent, Same, Step};
 use super::codec::Codec;
 use super::control::Control;
 use super::dataflow::{self, Work};
@@ -28,6 +31,7 @@ use super::fault::{Fault, Payload, guarded};
 use super::found::{End, Found};
 use super::identity::{Key, fingerprint_by};
 use super::store::Recent;
+use super::value::HashInto;
 use super::{Classes, Untyped, UntypedAction, UntypedModel, state_properties};
 use crate::PlainAction;
 
@@ -40,6 +44,8 @@ pub(crate) struct Search<M: Model> {
     is_final: Option<Arc<IsFinal<M>>>,
     step: Step<M>,
     class_of: fn(&M::Action) -> usize,
+    hash_action: HashInto<M::Action>,
+    same_action: Option<Same<M::Action>>,
     classes: usize,
     codec: Option<Codec<M::State>>,
     symmetry: Option<Arc<OrbitKey<M::State>>>,
@@ -78,6 +84,8 @@ impl<M: Model> Search<M> {
             model,
             step: classes.step,
             class_of: classes.of,
+            hash_action: classes.hash_action,
+            same_action: classes.same_action,
             classes: classes.names.len(),
             codec: classes.codec.clone(),
             symmetry: classes.symmetry.clone(),
@@ -121,6 +129,8 @@ impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Explor
                 at: 0,
                 recent: Recent::new(),
                 actions: Vec::new(),
+                named: Vec::new(),
+                names: Names::default(),
                 cursor: Cursor::default(),
                 reached: Vec::new(),
                 old: Vec::new(),
@@ -152,6 +162,9 @@ struct Worker<M: Model> {
     at: u32,
     recent: Recent,
     actions: Vec<M::Action>,
+    /// The actions that have gone to another process, and their names.
+    named: Vec<M::Action>,
+    names: Names,
     cursor: Cursor,
     /// The fingerprints of the states that were reached from the one that is explored.
     reached: Vec<u64>,

@@ -2,6 +2,7 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use crate::codec::Frame;
 use crate::control::Control;
 use crate::store::Parents;
 use crate::table::Table;
@@ -33,6 +34,14 @@ impl Visited {
     /// Returns whether another worker uses a shard of this process at the moment.
     pub(super) fn is_busy(&self, shard: usize) -> bool {
         self.0[shard % self.0.len()].try_lock().is_err()
+    }
+
+    /// Keeps the frames whose states a shard does not have.
+    pub(super) fn unvisited<'b>(&self, shard: usize, mut frames: Vec<Frame<'b>>) -> Vec<Frame<'b>> {
+        let table = &self.lock(shard).table;
+        table.touch(frames.iter().map(|frame| frame.fingerprint));
+        frames.retain(|frame| !table.contains(frame.fingerprint));
+        frames
     }
 
     /// Inserts the fingerprints of states, each with that of its parent. Returns for each whether
