@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use super::audit::Audit;
 use super::hosts::Status;
+use super::temporal::Recording;
 use super::{Cut, Options, memory};
 
 /// The bounds of a search, and how far it is.
@@ -13,6 +14,7 @@ pub(super) struct Control {
     /// The options, with the number of workers that this process really starts.
     pub(super) options: Options,
     pub(super) audit: Option<Audit>,
+    pub(super) recording: Option<Arc<Recording>>,
     /// Distinct states so far: those of this process, and those of the others.
     distinct: AtomicU64,
     elsewhere: AtomicU64,
@@ -34,7 +36,11 @@ pub(super) struct Control {
 }
 
 impl Control {
-    pub(super) fn new(options: Options, audit: Option<Audit>) -> Self {
+    pub(super) fn new(
+        options: Options,
+        audit: Option<Audit>,
+        recording: Option<Arc<Recording>>,
+    ) -> Self {
         let workers = match &options.hosts {
             Some(hosts) => hosts.workers,
             None => options.workers.clamp(1, memory::room_for_workers()),
@@ -42,6 +48,7 @@ impl Control {
         Self {
             options: Options { workers, ..options },
             audit,
+            recording,
             distinct: AtomicU64::new(0),
             elsewhere: AtomicU64::new(0),
             promised: AtomicU64::new(0),
@@ -60,7 +67,7 @@ impl Control {
     pub(super) fn alone(depth: u32, symmetry: bool, interrupt: &Arc<AtomicBool>) -> Self {
         let (max_depth, interrupt) = (Some(depth), Arc::clone(interrupt));
         let options = Options { workers: 1, keep_going: true, ..Options::default() };
-        Self::new(Options { max_depth, symmetry, interrupt, ..options }, None)
+        Self::new(Options { max_depth, symmetry, interrupt, ..options }, None, None)
     }
 
     /// Returns whether a worker, and the shard of its number, belong to another process.

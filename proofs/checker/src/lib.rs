@@ -63,6 +63,7 @@ pub mod liveness;
 pub mod log;
 mod memory;
 mod mutation;
+mod numbering;
 mod options;
 mod outcome;
 mod paths;

@@ -9,6 +9,7 @@ use bisim_models::common::Plain;
 
 use super::fault::{Failure, Fault, FaultKind, guarded};
 use super::search::{Eraser, Explore, Search};
+use super::temporal::Recording;
 use super::{
     Classes, Cut, Engine, Hosts, Mutation, NO_DEADLOCK, Options, PropertyOutcome, PropertyVerdict,
     UntypedModel, UntypedOutcome, memory, safety, stateright, temporal,
@@ -103,8 +104,12 @@ impl Prepared {
 
     fn decide(&self, options: &Options) -> (UntypedOutcome, Option<Failure>) {
         let memory = memory::Watch::start();
-        let (mut outcome, mut failure) = self.decide_safety(options);
         let properties = self.classes.temporal(&self.model);
+        let sees_all =
+            options.engine == Engine::Bisim && options.hosts.is_none() && !options.symmetry;
+        let recording = Recording::new(&self.model, &properties, self.classes.temporal.len());
+        let recording = recording.filter(|_| options.temporal && sees_all);
+        let (mut outcome, mut failure) = self.decide_safety(options, recording.clone());
         if options.temporal && !properties.is_empty() {
             let first = outcome.properties.len();
             let undecided = properties.iter().map(|it| PropertyOutcome::undecided(it.name));
@@ -114,7 +119,8 @@ impl Prepared {
             if !stopped && failure.is_none() && !options.symmetry {
                 let started = Instant::now();
                 let outcomes = &mut outcome.properties[first..];
-                match temporal::decide(&self.model, &properties, options, outcomes) {
+                let recorded = (recording.as_deref(), outcome.cut);
+                match temporal::decide(&self.model, &properties, options, recorded, outcomes) {
                     Ok(figures) => outcome.graph = Some(figures),
                     Err(temporal::Stop::Cut(cut)) => outcome.cut = outcome.cut.max(Some(cut)),
                     Err(temporal::Stop::Failed(failed)) => failure = Some(failed),
@@ -131,8 +137,12 @@ impl Prepared {
         (outcome, failure)
     }
 
-    fn decide_safety(&self, options: &Options) -> (UntypedOutcome, Option<Failure>) {
-        let own = || safety::decide(&self.model, &self.classes, self.search(), options);
+    fn decide_safety(
+        &self,
+        options: &Options,
+        recording: Option<Arc<Recording>>,
+    ) -> (UntypedOutcome, Option<Failure>) {
+        let own = || safety::decide(&self.model, &self.classes, self.search(), options, recording);
         if options.engine == Engine::Bisim {
             return own();
         }
@@ -156,7 +166,7 @@ impl Prepared {
     /// only the states of a `Spec` can travel.
     pub fn assist(&self, hosts: &Arc<Hosts>, options: &Options) -> u64 {
         let options = Options { hosts: Some(Arc::clone(hosts)), ..options.clone() };
-        let (found, control) = safety::search_here(&self.model, self.search(), &options);
+        let (found, control) = safety::search_here(&self.model, self.search(), &options, None);
         let share = found.iter().map(|part| part.distinct).sum();
         hosts.report(found, control.cut());
         if let Some(payload) = control.take_panic() {

@@ -13,6 +13,7 @@ use super::found::{End, Found, StepEnd};
 use super::identity::Key;
 use super::paths::{self, UntypedPath};
 use super::search::Explore;
+use super::temporal::Recording;
 use super::{
     ActionCount, Classes, Cut, NO_DEADLOCK, Options, Outcome, PropertyOutcome, Untyped,
     UntypedAction, UntypedModel, UntypedOutcome, fingerprint, memory, omission_probability,
@@ -25,12 +26,13 @@ pub(super) fn decide(
     classes: &Classes<UntypedModel>,
     search: Arc<dyn Explore>,
     options: &Options,
+    recording: Option<Arc<Recording>>,
 ) -> (UntypedOutcome, Option<Failure>) {
     /// As many distinct states as one worker explores in a second or so.
     const SOON: u64 = 1_000_000;
     let started = Instant::now();
     let memory = memory::Watch::start();
-    let (mut found, control) = search_here(model, Arc::clone(&search), options);
+    let (mut found, control) = search_here(model, Arc::clone(&search), options, recording);
     let mut cut = control.cut();
     if let Some(hosts) = &options.hosts {
         let (others, cuts) = hosts.gather();
@@ -80,8 +82,10 @@ pub(super) fn search_here(
     model: &UntypedModel,
     search: Arc<dyn Explore>,
     options: &Options,
+    recording: Option<Arc<Recording>>,
 ) -> (Vec<Found>, Arc<Control>) {
-    let control = Arc::new(Control::new(options.clone(), Some(Audit::new(model.clone()))));
+    let control =
+        Arc::new(Control::new(options.clone(), Some(Audit::new(model.clone())), recording));
     if let Some(hosts) = &options.hosts {
         hosts.keep_in_touch(Arc::clone(&control) as _);
     }

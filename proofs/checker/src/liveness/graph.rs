@@ -1,6 +1,6 @@
 //! The states and the steps between them.
 
-use std::collections::HashMap;
+use crate::numbering::Numbering;
 
 /// A set of fairness conditions, or of facts about a state: one bit for each.
 pub type Conditions = u128;
@@ -32,23 +32,7 @@ pub struct Graph {
     parents: Vec<Id>,
     /// The number of steps from an initial state.
     pub(super) depths: Vec<u32>,
-    sets: Sets,
-}
-
-/// Sets, each stored once.
-#[derive(Debug, Default)]
-struct Sets {
-    numbers: HashMap<Conditions, u32>,
-    sets: Vec<Conditions>,
-}
-
-impl Sets {
-    fn number(&mut self, set: Conditions) -> u32 {
-        *self.numbers.entry(set).or_insert_with(|| {
-            self.sets.push(set);
-            u32::try_from(self.sets.len() - 1).expect("there are fewer sets than states and edges")
-        })
-    }
+    sets: Numbering<Conditions>,
 }
 
 /// The state at which a behaviour begins to break a property.
@@ -120,7 +104,7 @@ impl Graph {
         let id = self.next_id();
         self.parents.push(parent);
         self.depths.push(depth);
-        let facts = self.sets.number(facts);
+        let facts = self.sets.number(&facts);
         self.facts.push(facts);
         id
     }
@@ -135,10 +119,10 @@ impl Graph {
         for (conditions, target) in steps {
             enabled |= conditions | Self::STEP;
             let Some(target) = target else { continue };
-            let label = self.sets.number(conditions);
+            let label = self.sets.number(&conditions);
             self.edges.push(Edge { target, label });
         }
-        let enabled = self.sets.number(enabled);
+        let enabled = self.sets.number(&enabled);
         self.enabled.push(enabled);
         // Several actions of one kind may lead to the same state: one edge says it.
         self.edges[first..].sort_unstable_by_key(|edge| (edge.target, edge.label));
@@ -178,12 +162,12 @@ impl Graph {
 
     /// The conditions of an edge.
     pub(super) fn conditions(&self, edge: Edge) -> Conditions {
-        self.sets.sets[edge.label as usize]
+        self.sets.values[edge.label as usize]
     }
 
     /// The conditions that are enabled in a state.
     pub(super) fn enabled(&self, state: Id) -> Conditions {
-        self.sets.sets[self.enabled[state as usize] as usize]
+        self.sets.values[self.enabled[state as usize] as usize]
     }
 
     /// Returns whether no step leads away from a state.
@@ -193,7 +177,7 @@ impl Graph {
 
     /// Returns whether one of these facts is true of a state.
     pub(super) fn has(&self, state: Id, fact: Conditions) -> bool {
-        self.sets.sets[self.facts[state as usize] as usize] & fact != 0
+        self.sets.values[self.facts[state as usize] as usize] & fact != 0
     }
 
     /// Returns whether a behaviour may begin to break the claim in a state.

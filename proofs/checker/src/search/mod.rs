@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::Arc;
 
 use bisim_models::common::{Draft, Plain, StepProperty};
-use stateright::{Model, Property};
+use stateright::{Expectation, Model, Property};
 
 mod arrival;
 mod faults;
@@ -31,8 +31,9 @@ use super::fault::{Fault, Payload, guarded};
 use super::found::{End, Found};
 use super::identity::{Key, fingerprint_by};
 use super::store::Recent;
+use super::temporal::{OUTSIDE, Recorder};
 use super::value::HashInto;
-use super::{Classes, Untyped, UntypedAction, UntypedModel, state_properties};
+use super::{Classes, Untyped, UntypedAction, UntypedModel};
 use crate::PlainAction;
 
 /// The subject of a search: a model with its types, and its properties. Nothing but the search
@@ -40,6 +41,8 @@ use crate::PlainAction;
 pub(crate) struct Search<M: Model> {
     pub(crate) model: Arc<M>,
     properties: Vec<Property<M>>,
+    /// Stateright's properties of the kind `eventually`.
+    goals: Vec<Property<M>>,
     pub(crate) steps: Vec<StepProperty<M>>,
     is_final: Option<Arc<IsFinal<M>>>,
     step: Step<M>,
@@ -75,10 +78,18 @@ impl<M: Model> Search<M> {
         key: Option<Arc<Key<M::State>>>,
         eraser: Eraser<M>,
     ) -> Self {
+        let (mut goals, mut properties) = (Vec::new(), Vec::new());
+        for property in model.properties() {
+            match property.expectation {
+                Expectation::Eventually => goals.push(property),
+                _ => properties.push(property),
+            }
+        }
         Self {
             key,
             eraser,
-            properties: state_properties(&*model),
+            properties,
+            goals,
             steps: classes.steps.clone(),
             is_final: classes.is_final.clone(),
             model,
@@ -128,6 +139,7 @@ impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Explor
                 outgoing: (0..peers).map(|_| Vec::new()).collect(),
                 at: 0,
                 recent: Recent::new(),
+                recorder: Recorder::new(shared.recording.clone()),
                 actions: Vec::new(),
                 named: Vec::new(),
                 names: Names::default(),
@@ -161,6 +173,7 @@ struct Worker<M: Model> {
     /// The depth of the level that is being explored.
     at: u32,
     recent: Recent,
+    recorder: Recorder,
     actions: Vec<M::Action>,
     /// The actions that have gone to another process, and their names.
     named: Vec<M::Action>,
@@ -197,6 +210,11 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             }
             let from = End { depth: at, fingerprint: parent };
             self.cursor = Cursor::at(from);
+            if self.recorder.is_on() {
+                let holds = |goal: usize| (search.goals[goal].condition)(&search.model, state);
+                self.recorder
+                    .state(parent, (search.goals.len(), &holds), &|| search.untyped(state));
+            }
             self.reached.clear();
             actions.clear();
             search.model.actions(state, actions);
@@ -213,32 +231,55 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
                     self.note_sleeping_step(state, action);
                     continue;
                 }
-                let unchanged = next.is_unchanged();
-                let Some(to) = next.written() else {
-                    debug_assert!(self.may_write_nothing(state, action, unchanged), "{action:?}");
-                    if unchanged {
-                        self.judge_step(from, (state, action, state));
-                    }
-                    continue;
-                };
-                self.judge_step(from, (state, action, to));
-                if !search.model.within_boundary(to) && !self.is_decisive(to, at + 1) {
-                    continue;
-                }
-                let fingerprint = self.audited_key(to);
-                if self.recent.insert(fingerprint) {
-                    let last = (!self.control.options.symmetry).then(|| action.clone());
-                    self.pack(Arrival { state: next.take(), fingerprint, parent, last }, send);
-                    if let Some(old) = self.old.pop() {
-                        next.put(old);
-                    }
-                }
+                self.follow(from, (state, action), &mut next, send);
             }
             self.cursor.action = None;
             if !goes_on {
                 self.judge_end(state, from);
             }
             self.audit_steps(state, from);
+        }
+    }
+
+    /// Judges and records a step that was just taken, and passes its next state on.
+    #[inline]
+    fn follow(
+        &mut self,
+        from: End,
+        (state, action): (&M::State, &M::Action),
+        next: &mut Draft<M::State>,
+        send: &mut dyn FnMut(Batch),
+    ) {
+        let unchanged = next.is_unchanged();
+        let Some(to) = next.written() else {
+            debug_assert!(self.may_write_nothing(state, action, unchanged), "{action:?}");
+            return match unchanged {
+                true => self.judge_step(from, (state, action, state)),
+                false => self.record_step(action, OUTSIDE),
+            };
+        };
+        self.judge_step(from, (state, action, to));
+        let is_outside = !self.search.model.within_boundary(to);
+        if is_outside && !self.is_decisive(to, from.depth + 1) {
+            return self.record_step(action, OUTSIDE);
+        }
+        let (fingerprint, parent) = (self.audited_key(to), from.fingerprint);
+        self.record_step(action, if is_outside { OUTSIDE } else { fingerprint });
+        if self.recent.insert(fingerprint) {
+            // A graph needs every step.
+            let may_sleep = !self.control.options.symmetry && self.control.recording.is_none();
+            let last = (may_sleep && self.search.same_action.is_some()).then(|| action.clone());
+            self.pack(Arrival { state: next.take(), fingerprint, parent, last }, send);
+            if let Some(old) = self.old.pop() {
+                next.put(old);
+            }
+        }
+    }
+
+    #[inline]
+    fn record_step(&mut self, action: &M::Action, to: u64) {
+        if self.recorder.is_on() {
+            self.recorder.step(to, &|| self.search.untyped_action(action));
         }
     }
 }
@@ -253,6 +294,7 @@ impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Work f
         self.found.initial = states.len() as u64;
         for state in states {
             let fingerprint = self.audited_key(&state);
+            self.recorder.initial(fingerprint);
             self.pack(Arrival { state, fingerprint, parent: fingerprint, last: None }, send);
         }
         self.end_level(send);
@@ -309,6 +351,7 @@ impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Work f
     fn finish(mut self: Box<Self>) -> Found {
         let next = self.at + 1;
         self.check_sleeping_steps(next);
+        self.recorder.finish();
         let parents = std::mem::take(&mut self.visited.lock(self.index).parents);
         Found { parents, ..self.found }
     }

@@ -4,7 +4,8 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 use bisim_checker::report::CheckReport;
 use bisim_checker::{
-    Fairness, FaultKind, MOST_PROPERTIES, Options, PropertyVerdict, TemporalProperty, Verdict,
+    Engine, Fairness, FaultKind, MOST_PROPERTIES, Options, PropertyVerdict, TemporalProperty,
+    Verdict,
 };
 
 use super::{Small, classes, counter, searches};
@@ -41,8 +42,10 @@ fn a_property_or_a_boundary_that_panics_has_its_trace() {
     for options in searches() {
         let invariant = counter(9).always(|_, &n| 1 / (3 - n) < 2);
         assert_eq!(fault(&invariant.report(&options)), (FaultKind::Panic, 3));
+        // After Stateright's search, the trace ends before the step to that state.
+        let steps = if options.engine == Engine::Bisim { 3 } else { 2 };
         let temporal = counter(9).eventually(|_, &n| 1 / (3 - n) > 2);
-        assert_eq!(fault(&temporal.report(&options)), (FaultKind::Panic, 2));
+        assert_eq!(fault(&temporal.report(&options)), (FaultKind::Panic, steps));
         let boundary = Small { within: |&n| 1 / (3 - n) < 2, ..counter(9) };
         assert_eq!(fault(&boundary.report(&options)), (FaultKind::Panic, 2));
     }

@@ -1,150 +1,129 @@
-//! Temporal properties: after the search the model is explored once more, breadth first and by one
-//! worker, and its graph is stored; the properties are decided on the graph.
-//!
-//! Only a model that has temporal properties pays for this, and the search itself stores no edges.
-//! The graph takes about 60 bytes a state and 8 an edge; edges between the same states that belong
-//! to the same conditions are one.
+//! The graph for a group of temporal properties, and the way back from its lassos to the model.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::time::{Duration, Instant};
 
-use bisim_models::common::{FairActions, Strength, TemporalKind, TemporalProperty};
+use bisim_models::common::{FairActions, Strength, TemporalKind};
 use stateright::Model;
 
-use super::fault::{Failure, Fault, FaultKind, guarded};
-use super::fingerprint::fingerprint;
-use super::paths::{self, UntypedPath};
-use super::{
-    Cut, GraphFigures, Options, PropertyOutcome, Untyped, UntypedAction, UntypedModel, memory,
-};
+use super::linked::{Linked, Position, Target};
+use super::recording::{Property, facts_of, fairness_of};
 use crate::explorer::{Explorer, Id, Visit};
+use crate::fault::{Failure, Fault, FaultKind, guarded};
 use crate::liveness::{Claim, Conditions, Graph, Lasso, Start};
-
-type Property = TemporalProperty<UntypedModel>;
-
-type Decided = PropertyOutcome<Untyped, UntypedAction>;
+use crate::paths::{self, UntypedPath};
+use crate::{Cut, Options, Untyped, UntypedAction, UntypedModel, fingerprint, memory};
 
 /// One instance of a property.
 #[derive(Clone, Copy)]
-struct Instance<'m> {
+pub(super) struct Instance<'m> {
     /// The index of the property.
-    of: usize,
-    property: &'m Property,
-    number: usize,
+    pub(super) of: usize,
+    pub(super) property: &'m Property,
+    pub(super) number: usize,
 }
 
 /// The reason why not all properties were examined.
-pub(super) enum Stop {
+pub(crate) enum Stop {
     Cut(Cut),
     Failed(Failure),
 }
 
-/// Decides the temporal properties within the bounds of a search, and overwrites the outcome of
-/// each one that is decided.
-///
-/// A graph has room for a fixed number of facts and of fairness conditions. Instances that need
-/// more are decided in groups, each on a graph of its own.
-pub(super) fn decide(
-    model: &UntypedModel,
-    properties: &[Property],
-    options: &Options,
-    outcomes: &mut [Decided],
-) -> Result<GraphFigures, Stop> {
-    let started = Instant::now();
-    let instances = properties.iter().enumerate().flat_map(|(of, property)| {
-        (0..property.instances).map(move |number| Instance { of, property, number })
-    });
-    let instances: Vec<_> = instances.collect();
-    let mut groups: Vec<_> = instances.chunks(Graph::MOST / 2).rev().collect();
-    let mut figures = GraphFigures { edges: 0, elapsed: Duration::ZERO, left_boundary: false };
-    let mut open = vec![false; properties.len()];
-    while let Some(group) = groups.pop() {
-        let mut builder = Builder::new(model, group, options.max_states.unwrap_or(u64::MAX));
-        match builder.build(options) {
-            Err(_) if builder.is_overfull() && group.len() > 1 => {
-                groups.extend(group.chunks(group.len().div_ceil(2)).rev());
-                continue;
-            }
-            built => built?,
-        }
-        figures.edges = figures.edges.max(builder.graph.edges() as u64);
-        figures.left_boundary |= !builder.exits.is_empty();
-        for (index, &Instance { of, property, .. }) in group.iter().enumerate() {
-            if options.interrupt.load(Relaxed) {
-                return Err(Stop::Cut(Cut::Interrupt));
-            }
-            let claim = builder.claim(index);
-            match builder.graph.lasso(&claim) {
-                None => open[of] |= builder.may_break_outside(&claim, property),
-                // The counterexample is the shortest of several instances, and of those the first.
-                Some(lasso) if lasso.stem.len() + lasso.cycle.len() < length(&outcomes[of]) => {
-                    let found = builder.path(&lasso).map_err(Stop::Failed)?;
-                    outcomes[of] = outcome(property, Some(found));
-                }
-                Some(_) => {}
-            }
-        }
-    }
-    for (of, property) in properties.iter().enumerate() {
-        if !open[of] && outcomes[of].path.is_none() {
-            outcomes[of] = outcome(property, None);
-        }
-    }
-    Ok(GraphFigures { elapsed: started.elapsed(), ..figures })
-}
-
 /// A path, and the cycle in which it goes on.
-type PathAndCycle = (UntypedPath, Vec<(UntypedAction, Untyped)>);
+pub(super) type PathAndCycle = (UntypedPath, Vec<(UntypedAction, Untyped)>);
 
-fn outcome(property: &Property, found: Option<PathAndCycle>) -> Decided {
-    let plain = PropertyOutcome::of(property.name, &property.expectation(), found.is_some());
-    let (path, cycle) = found.unzip();
-    PropertyOutcome { path, cycle, ..plain }
-}
-
-/// The number of states in the lasso of an outcome.
-fn length(outcome: &Decided) -> usize {
-    let lasso = outcome.path.as_ref().zip(outcome.cycle.as_ref());
-    lasso.map_or(usize::MAX, |(path, cycle)| 1 + path.steps.len() + cycle.len())
-}
-
-/// Explores a model into a graph.
-struct Builder<'m> {
+/// Makes a graph from a recording, or by exploring the model.
+pub(super) struct Builder<'m> {
     model: &'m UntypedModel,
     instances: &'m [Instance<'m>],
     /// The fairness of all properties, each once.
     fairness: Vec<FairActions<UntypedModel>>,
     /// The number of each condition: one for each action that some behaviour must be fair to.
     conditions: BTreeMap<(usize, usize), u32>,
-    graph: Graph,
+    pub(super) graph: Graph,
+    /// The fingerprint of each state of the graph.
+    fingerprints: Vec<u64>,
     states: Explorer<Untyped>,
     /// The states with a step over the boundary; `None` for an initial state outside it.
-    exits: BTreeSet<Option<Id>>,
+    pub(super) exits: BTreeSet<Option<Id>>,
+}
+
+/// The numbers that the graph has given to recorded states.
+struct Order {
+    /// The number of the state at each position; `Id::MAX` if it has none yet.
+    ids: Vec<Id>,
+    positions: Vec<Position>,
 }
 
 impl<'m> Builder<'m> {
-    fn new(model: &'m UntypedModel, instances: &'m [Instance<'m>], most: u64) -> Self {
-        let mut fairness: Vec<FairActions<UntypedModel>> = Vec::new();
-        for fair in instances.iter().flat_map(|instance| &instance.property.fairness.to) {
-            if !fairness.iter().any(|known| Arc::ptr_eq(&known.key, &fair.key)) {
-                fairness.push(fair.clone());
-            }
-        }
+    pub(super) fn new(model: &'m UntypedModel, instances: &'m [Instance<'m>], most: u64) -> Self {
         Self {
             model,
             instances,
-            fairness,
+            fairness: fairness_of(instances.iter().map(|instance| instance.property)),
             conditions: BTreeMap::new(),
             graph: Graph::default(),
+            fingerprints: Vec::new(),
             states: Explorer::new(most),
             exits: BTreeSet::new(),
         }
     }
 
-    /// Builds the graph within the bounds.
-    fn build(&mut self, options: &Options) -> Result<(), Stop> {
+    /// Builds the graph from a recording. It numbers the states as [`build`](Self::build) does,
+    /// whichever worker has recorded them.
+    pub(super) fn build_from(&mut self, linked: &Linked, options: &Options) -> Result<(), Stop> {
+        let mut order = Order { ids: vec![Id::MAX; linked.positions()], positions: Vec::new() };
+        for &target in &linked.initial {
+            self.reach(linked, &mut order, target, None);
+        }
+        let (mut labels, mut steps) = (vec![None; linked.labels.len()], Vec::new());
+        while let Some(&position) = order.positions.get(self.graph.explored()) {
+            let id = self.graph.explored() as Id;
+            may_go_on(id, options)?;
+            for (label, target) in linked.steps(position) {
+                // Each `eventually` of Stateright is fair to every step, and has no recorded key.
+                let key = |index, _: &_| *linked.labels[label].get(index).unwrap_or(&Some(0));
+                let conditions = *labels[label].get_or_insert_with(|| self.conditions_by(key));
+                steps.push((conditions, self.reach(linked, &mut order, target, Some(id))));
+            }
+            self.graph.explore(steps.drain(..));
+            self.within_limit().map_err(Stop::Failed)?;
+        }
+        Ok(())
+    }
+
+    /// The number of the state that a recorded step leads to, which is added if it is new.
+    fn reach(
+        &mut self,
+        linked: &Linked,
+        order: &mut Order,
+        target: Target,
+        parent: Option<Id>,
+    ) -> Option<Id> {
+        if target == Target::OUTSIDE {
+            self.exits.insert(parent);
+        }
+        let position = target.position()?;
+        let id = &mut order.ids[position as usize];
+        if *id == Id::MAX {
+            let (fingerprint, facts) = linked.state(position);
+            *id = self.add(fingerprint, facts, parent);
+            order.positions.push(position);
+        }
+        Some(*id)
+    }
+
+    fn add(&mut self, fingerprint: u64, facts: Conditions, parent: Option<Id>) -> Id {
+        self.fingerprints.push(fingerprint);
+        match parent {
+            None => self.graph.begin(facts),
+            Some(parent) => self.graph.find(parent, facts),
+        }
+    }
+
+    /// Builds the graph by exploring the model within the bounds.
+    pub(super) fn build(&mut self, options: &Options) -> Result<(), Stop> {
         let begin = || {
             for state in self.model.init_states() {
                 self.visit(fingerprint(&state), state, None);
@@ -161,13 +140,7 @@ impl<'m> Builder<'m> {
                 self.states.close();
             }
             for (id, state) in level {
-                if options.interrupt.load(Relaxed) {
-                    return Err(Stop::Cut(Cut::Interrupt));
-                }
-                // Tables and lists double: the next states may need as much again as all so far.
-                if id % 0x1_0000 == 0x8000 && !memory::has_room(64 * u64::from(id)) {
-                    return Err(Stop::Cut(Cut::Memory));
-                }
+                may_go_on(id, options)?;
                 self.try_explore(id, &state).map_err(Stop::Failed)?;
             }
         }
@@ -175,7 +148,7 @@ impl<'m> Builder<'m> {
     }
 
     /// Returns whether there are more fairness conditions than the graph has room for.
-    fn is_overfull(&self) -> bool {
+    pub(super) fn is_overfull(&self) -> bool {
         self.conditions.len() > Graph::MOST
     }
 
@@ -188,6 +161,10 @@ impl<'m> Builder<'m> {
             failure.path = paths::along(self.model, self.states.ancestors(id), &fingerprint).ok();
             return Err(failure);
         }
+        self.within_limit()
+    }
+
+    fn within_limit(&self) -> Result<(), Failure> {
         if self.is_overfull() {
             let (name, most) = (self.instances[0].property.name, Graph::MOST);
             let message = format!(
@@ -200,7 +177,7 @@ impl<'m> Builder<'m> {
 
     /// Adds the steps of a state, and keeps the action that it is taking in `taking`.
     fn explore(&mut self, id: Id, state: &Untyped, taking: &mut Option<UntypedAction>) {
-        let here = self.states.fingerprint(id);
+        let here = self.fingerprints[id as usize];
         let mut actions = Vec::new();
         self.model.actions(state, &mut actions);
         let mut steps = Vec::with_capacity(actions.len());
@@ -226,34 +203,28 @@ impl<'m> Builder<'m> {
             self.exits.insert(parent);
             return None;
         }
-        let facts = self.facts_of(&state);
+        let instances = self.instances.iter().map(|it| (it.property, it.number));
+        let facts = facts_of(self.model, instances, &state);
         let Visit::New(id) = self.states.visit(place, state, parent) else { return None };
-        let same = match parent {
-            None => self.graph.begin(facts),
-            Some(parent) => self.graph.find(parent, facts),
-        };
+        let same = self.add(place, facts, parent);
         debug_assert_eq!(id, same, "the graph numbers the states in the same order");
         Some(id)
     }
 
-    /// Two facts for each instance of each property: its cause and its goal.
-    fn facts_of(&self, state: &Untyped) -> Conditions {
-        let mut facts = 0;
-        let mut bit = 1;
-        for &Instance { property, number, .. } in self.instances {
-            for condition in [&property.cause, &property.goal] {
-                facts |= if condition(self.model, state, number) { bit } else { 0 };
-                bit <<= 1;
-            }
-        }
-        facts
-    }
-
     /// The conditions that a step belongs to.
     fn conditions_of(&mut self, state: &Untyped, action: &UntypedAction) -> Conditions {
+        let model = self.model;
+        self.conditions_by(|_, fair| (fair.key)(model, state, action))
+    }
+
+    /// The same, given the key of the step for each fairness.
+    fn conditions_by(
+        &mut self,
+        key: impl Fn(usize, &FairActions<UntypedModel>) -> Option<usize>,
+    ) -> Conditions {
         let mut set = 0;
         for (index, fair) in self.fairness.iter().enumerate() {
-            let Some(key) = (fair.key)(self.model, state, action) else { continue };
+            let Some(key) = key(index, fair) else { continue };
             let next = self.conditions.len();
             let number = *self.conditions.entry((index, key)).or_insert(next as u32);
             if !self.is_overfull() {
@@ -275,7 +246,7 @@ impl<'m> Builder<'m> {
 
     /// Returns whether a behaviour that leaves the boundary could break a claim. Only a claim about
     /// the start of a behaviour can be settled before that.
-    fn may_break_outside(&self, claim: &Claim, property: &Property) -> bool {
+    pub(super) fn may_break_outside(&self, claim: &Claim, property: &Property) -> bool {
         let exits_waiting = || {
             let mut waiting = self.graph.waiting(claim).into_iter().map(Some).chain([None]);
             waiting.any(|state| self.exits.contains(&state))
@@ -285,7 +256,7 @@ impl<'m> Builder<'m> {
     }
 
     /// The claim of the instance with this index.
-    fn claim(&self, index: usize) -> Claim {
+    pub(super) fn claim(&self, index: usize) -> Claim {
         let property = self.instances[index].property;
         let cause = 1 << (2 * index);
         let goal = cause << 1;
@@ -301,11 +272,11 @@ impl<'m> Builder<'m> {
     }
 
     /// The lasso with its states and actions: the model is run again along it.
-    fn path(&mut self, lasso: &Lasso) -> Result<PathAndCycle, Failure> {
-        let stem = lasso.stem.iter().map(|&id| self.states.fingerprint(id));
+    pub(super) fn path(&mut self, lasso: &Lasso) -> Result<PathAndCycle, Failure> {
+        let stem = lasso.stem.iter().map(|&id| self.fingerprints[id as usize]);
         let mut path = paths::along(self.model, stem.collect(), &fingerprint)?;
         for &(conditions, id) in &lasso.cycle {
-            let to = self.states.fingerprint(id);
+            let to = self.fingerprints[id as usize];
             path = paths::extended(self.model, path, (to, &fingerprint), |from, action, _| {
                 conditions == self.conditions_of(from, action)
             })?;
@@ -313,4 +284,16 @@ impl<'m> Builder<'m> {
         let cycle = path.steps.split_off(lasso.stem.len() - 1);
         Ok((path, cycle))
     }
+}
+
+/// Looks for an interrupt and at the memory, before the steps of a state are added.
+fn may_go_on(id: Id, options: &Options) -> Result<(), Stop> {
+    if options.interrupt.load(Relaxed) {
+        return Err(Stop::Cut(Cut::Interrupt));
+    }
+    // Tables and lists double: the next states may need as much again as all so far.
+    if id % 0x1_0000 == 0x8000 && !memory::has_room(64 * u64::from(id)) {
+        return Err(Stop::Cut(Cut::Memory));
+    }
+    Ok(())
 }

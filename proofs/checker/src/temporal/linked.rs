@@ -1,0 +1,99 @@
+//! The logs of all workers as one, in which a step leads to a position, not to a fingerprint.
+
+use std::collections::HashMap;
+
+use super::recording::{BLOCK, Block, Label, Log, OUTSIDE};
+use crate::liveness::Conditions;
+use crate::{ByFingerprint, memory};
+
+/// The index of a state's block times [`BLOCK`], plus its index in the block.
+pub(super) type Position = u32;
+
+/// The end of a step.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) struct Target(Position);
+
+impl Target {
+    /// A state outside the boundary.
+    pub(super) const OUTSIDE: Self = Self(Position::MAX);
+    /// A state that a search with a bound on the depth has not explored.
+    const CUT: Self = Self(Position::MAX - 1);
+
+    pub(super) fn position(self) -> Option<Position> {
+        (self.0 < Self::CUT.0).then_some(self.0)
+    }
+}
+
+pub(super) struct Linked {
+    pub(super) initial: Vec<Target>,
+    /// The first label has no keys.
+    pub(super) labels: Vec<Label>,
+    facts: Vec<Conditions>,
+    blocks: Vec<Block<Target>>,
+}
+
+impl Linked {
+    /// Links the logs of a search, with a thread for each. `None` if they are too large for that.
+    pub(super) fn new(logs: Vec<Log>, is_complete: bool) -> Option<Self> {
+        let positions = positions(&logs)?;
+        let unexplored = if is_complete { Target::OUTSIDE } else { Target::CUT };
+        let target = |fingerprint: &u64| match positions.get(fingerprint) {
+            Some(&position) => Target(position),
+            None if *fingerprint == OUTSIDE => Target::OUTSIDE,
+            None => unexplored,
+        };
+        let initial = logs.iter().flat_map(|log| &log.initial).map(target).collect();
+        let (mut labels, mut facts) = (vec![Label::new()], Vec::new());
+        let blocks = std::thread::scope(|scope| {
+            let start = |log: Log| {
+                let (first_label, first_fact) = (labels.len() as u32, facts.len() as u32);
+                labels.extend(log.labels.values);
+                facts.extend(log.facts.values);
+                let link = move |Block { mut nodes, targets, mut labels }: Block<u64>| {
+                    nodes.iter_mut().for_each(|node| node.facts += first_fact);
+                    labels.iter_mut().for_each(|label| *label += first_label);
+                    Block { nodes, targets: targets.iter().map(target).collect(), labels }
+                };
+                scope.spawn(move || log.blocks.into_iter().map(link).collect::<Vec<_>>())
+            };
+            let threads: Vec<_> = logs.into_iter().map(start).collect();
+            threads.into_iter().flat_map(|it| it.join().expect("it calls no model")).collect()
+        });
+        Some(Self { initial, labels, facts, blocks })
+    }
+
+    /// A bound on all positions.
+    pub(super) fn positions(&self) -> usize {
+        self.blocks.len() * BLOCK
+    }
+
+    /// The fingerprint and the facts of a state.
+    pub(super) fn state(&self, position: Position) -> (u64, Conditions) {
+        let node = &self.blocks[position as usize / BLOCK].nodes[position as usize % BLOCK];
+        (node.fingerprint, self.facts[node.facts as usize])
+    }
+
+    /// The steps of a state in the model's order, each with the index of its label.
+    pub(super) fn steps(&self, position: Position) -> impl Iterator<Item = (usize, Target)> {
+        let Block { nodes, targets, labels } = &self.blocks[position as usize / BLOCK];
+        let first = |index: usize| nodes.get(index).map_or(targets.len(), |it| it.first as usize);
+        let index = position as usize % BLOCK;
+        let steps = first(index)..first(index + 1);
+        steps.map(|step| (labels.get(step).map_or(0, |&label| label as usize), targets[step]))
+    }
+}
+
+/// The position of each state by its fingerprint.
+fn positions(logs: &[Log]) -> Option<HashMap<u64, Position, ByFingerprint>> {
+    let blocks = || logs.iter().flat_map(|log| &log.blocks);
+    let states: usize = blocks().map(|block| block.nodes.len()).sum();
+    let end = Position::try_from(blocks().count() * BLOCK).ok()?;
+    if states > BLOCK && !memory::has_room(64 * states as u64) {
+        return None;
+    }
+    let mut positions = HashMap::with_capacity_and_hasher(states, ByFingerprint::default());
+    for (block, first) in blocks().zip((0..end).step_by(BLOCK)) {
+        positions.extend(block.nodes.iter().map(|node| node.fingerprint).zip(first..));
+    }
+    Some(positions)
+}

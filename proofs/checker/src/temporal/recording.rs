@@ -1,0 +1,215 @@
+//! The states and steps that the workers of a search record for the temporal properties.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use bisim_models::common::{FairActions, TemporalProperty};
+
+use crate::liveness::{Conditions, Graph};
+use crate::numbering::Numbering;
+use crate::{Untyped, UntypedAction, UntypedModel, memory};
+
+pub(super) type Property = TemporalProperty<UntypedModel>;
+
+/// The key of a step for each declared fairness.
+pub(super) type Label = Vec<Option<usize>>;
+
+/// Stands for the fingerprint of a state outside the boundary. No fingerprint is 0.
+pub(crate) const OUTSIDE: u64 = 0;
+
+/// The most states of a block.
+pub(super) const BLOCK: usize = 1 << 12;
+
+/// The recording of one search.
+pub(crate) struct Recording {
+    model: UntypedModel,
+    /// The properties that the classes declare. Stateright's `eventually` come after them, and the
+    /// workers evaluate those on the model's own types.
+    declared: Vec<Property>,
+    fairness: Vec<FairActions<UntypedModel>>,
+    /// The log of each worker that has finished; `None` for one that had no memory for it.
+    logs: Mutex<Vec<Option<Log>>>,
+}
+
+/// The states that one worker has explored.
+#[derive(Default)]
+pub(super) struct Log {
+    pub(super) initial: Vec<u64>,
+    pub(super) blocks: Vec<Block<u64>>,
+    pub(super) facts: Numbering<Conditions>,
+    pub(super) labels: Numbering<Label>,
+}
+
+/// Some states with their steps, each of which leads to a `T`.
+#[derive(Default)]
+pub(super) struct Block<T> {
+    pub(super) nodes: Vec<Node>,
+    pub(super) targets: Vec<T>,
+    /// The number of each step's label; empty if no fairness is declared.
+    pub(super) labels: Vec<u32>,
+}
+
+pub(super) struct Node {
+    pub(super) fingerprint: u64,
+    /// The number of the state's set of facts.
+    pub(super) facts: u32,
+    /// The index of its first step in the block.
+    pub(super) first: u32,
+}
+
+impl Recording {
+    /// A recording for these properties, of which so many are declared. `None` if there is nothing
+    /// to record, or more than one graph has room for.
+    pub(crate) fn new(
+        model: &UntypedModel,
+        all: &[Property],
+        declared: usize,
+    ) -> Option<Arc<Self>> {
+        let instances: usize = all.iter().map(|property| property.instances).sum();
+        let declared = all[..declared].iter().filter(|property| property.instances > 0);
+        (1..=Graph::MOST / 2).contains(&instances).then(|| {
+            Arc::new(Self {
+                model: model.clone(),
+                fairness: fairness_of(declared.clone()),
+                declared: declared.cloned().collect(),
+                logs: Mutex::default(),
+            })
+        })
+    }
+
+    /// Takes the logs, if the recording is whole.
+    pub(super) fn take(&self) -> Option<Vec<Log>> {
+        self.logs.lock().unwrap_or_else(PoisonError::into_inner).drain(..).collect()
+    }
+}
+
+/// The part of a worker that records. It does nothing in a search without a recording.
+pub(crate) struct Recorder(Option<Box<Active>>);
+
+struct Active {
+    recording: Arc<Recording>,
+    log: Log,
+    block: Block<u64>,
+    /// The size of the log.
+    bytes: usize,
+    /// The state that is explored, if a declared property needs it.
+    state: Option<Untyped>,
+    label: Label,
+}
+
+impl Recorder {
+    pub(crate) fn new(recording: Option<Arc<Recording>>) -> Self {
+        Self(recording.map(|recording| {
+            let (log, block, label) = Default::default();
+            Box::new(Active { recording, log, block, bytes: 0, state: None, label })
+        }))
+    }
+
+    #[inline]
+    pub(crate) fn is_on(&self) -> bool {
+        self.0.is_some()
+    }
+
+    pub(crate) fn initial(&mut self, fingerprint: u64) {
+        if let Some(active) = &mut self.0 {
+            active.log.initial.push(fingerprint);
+        }
+    }
+
+    /// Begins the steps of a state, given the value of each of Stateright's `eventually` in it.
+    pub(crate) fn state(
+        &mut self,
+        fingerprint: u64,
+        (goals, holds): (usize, &dyn Fn(usize) -> bool),
+        state: &dyn Fn() -> Untyped,
+    ) {
+        // The search for violations goes before the graph, if there is no memory for both.
+        if let Some(active) = self.0.take_if(|active| !active.make_room()) {
+            active.recording.logs.lock().unwrap_or_else(PoisonError::into_inner).push(None);
+        }
+        let Some(active) = self.0.as_deref_mut() else { return };
+        let Recording { model, declared, .. } = &*active.recording;
+        // The cause of an `eventually` is always true.
+        let pair = |goal| if holds(goal) { 0b11 } else { 0b01 };
+        let mut facts = (0..goals).fold(0, |facts, goal| facts | pair(goal) << (2 * goal));
+        if !declared.is_empty() {
+            let instances = declared.iter().flat_map(|it| (0..it.instances).map(move |n| (it, n)));
+            facts <<= 2 * instances.clone().count();
+            facts |= facts_of(model, instances, active.state.insert(state()));
+        }
+        let first = u32::try_from(active.block.targets.len()).expect("a large block is closed");
+        active.block.nodes.push(Node {
+            fingerprint,
+            facts: active.log.facts.number(&facts),
+            first,
+        });
+    }
+
+    /// Adds a step of that state.
+    pub(crate) fn step(&mut self, to: u64, action: &dyn Fn() -> UntypedAction) {
+        let Some(active) = self.0.as_deref_mut() else { return };
+        if active.block.nodes.last().is_some_and(|from| from.fingerprint == to) {
+            return;
+        }
+        active.block.targets.push(to);
+        let Recording { model, fairness, .. } = &*active.recording;
+        if let Some(state) = active.state.as_ref().filter(|_| !fairness.is_empty()) {
+            let action = action();
+            active.label.clear();
+            active.label.extend(fairness.iter().map(|fair| (fair.key)(model, state, &action)));
+            active.block.labels.push(active.log.labels.number(&active.label));
+        }
+    }
+
+    /// Hands the log to the recording.
+    pub(crate) fn finish(&mut self) {
+        let Some(active) = self.0.take() else { return };
+        let Active { recording, mut log, block, .. } = *active;
+        log.blocks.push(block);
+        recording.logs.lock().unwrap_or_else(PoisonError::into_inner).push(Some(log));
+    }
+}
+
+impl Active {
+    /// Closes a full block. Returns whether the memory allows the log to grow.
+    fn make_room(&mut self) -> bool {
+        if self.block.nodes.len() < BLOCK && self.block.targets.len() < 1 << 24 {
+            return true;
+        }
+        let (mut block, before) = (std::mem::take(&mut self.block), self.bytes);
+        block.targets.shrink_to_fit();
+        block.labels.shrink_to_fit();
+        self.bytes +=
+            size_of_val(&*block.nodes) + size_of_val(&*block.targets) + size_of_val(&*block.labels);
+        self.log.blocks.push(block);
+        before >> 22 == self.bytes >> 22 || memory::has_room(self.bytes as u64)
+    }
+}
+
+/// The fairness of these properties, each once.
+pub(super) fn fairness_of<'p>(
+    properties: impl Iterator<Item = &'p Property>,
+) -> Vec<FairActions<UntypedModel>> {
+    let mut fairness: Vec<FairActions<UntypedModel>> = Vec::new();
+    for fair in properties.flat_map(|property| &property.fairness.to) {
+        if !fairness.iter().any(|known| Arc::ptr_eq(&known.key, &fair.key)) {
+            fairness.push(fair.clone());
+        }
+    }
+    fairness
+}
+
+/// Two facts for each of these instances of properties: its cause and its goal.
+pub(super) fn facts_of<'p>(
+    model: &UntypedModel,
+    instances: impl Iterator<Item = (&'p Property, usize)>,
+    state: &Untyped,
+) -> Conditions {
+    let (mut facts, mut bit) = (0, 1);
+    for (property, number) in instances {
+        for condition in [&property.cause, &property.goal] {
+            facts |= if condition(model, state, number) { bit } else { 0 };
+            bit <<= 1;
+        }
+    }
+    facts
+}
