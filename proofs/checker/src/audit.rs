@@ -5,7 +5,6 @@
 //! that its cost grows with the logarithm of the number of steps.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use stateright::Model;
@@ -13,31 +12,9 @@ use stateright::Model;
 use crate::fault::{Fault, FaultKind, guarded};
 use crate::found::End;
 use crate::report::{changes, to_value};
+use crate::sample::{COMPARED, Sample};
 use crate::{Untyped, UntypedAction, UntypedModel, fingerprint};
 
-/// A choice of fingerprints that is halved each time it has chosen `ROUND` of them.
-#[derive(Default)]
-pub(crate) struct Sample<const ROUND: u64>(AtomicU64);
-
-impl<const ROUND: u64> Sample<ROUND> {
-    #[inline]
-    fn has(&self, fingerprint: u64) -> bool {
-        u64::from(fingerprint.leading_zeros()) >= self.0.load(Relaxed) / ROUND
-    }
-
-    /// Returns whether a fingerprint is in the sample, and counts it if so.
-    #[inline]
-    pub(crate) fn takes(&self, fingerprint: u64) -> bool {
-        let has = self.has(fingerprint);
-        if has {
-            self.0.fetch_add(1, Relaxed);
-        }
-        has
-    }
-}
-
-/// The steps that are compared before the sample thins out.
-const COMPARED: u64 = 1 << 14;
 /// The states that are explored again before the sample thins out.
 const REPEATED: u64 = 1 << 8;
 
@@ -78,8 +55,13 @@ impl Audit {
             return;
         };
         drop(firsts);
-        if !self.model.same(&first, &state) {
-            self.collision.get_or_init(|| collision(&first, &state));
+        self.compare_pair(&first, &state);
+    }
+
+    /// Compares two states that have one fingerprint.
+    pub(crate) fn compare_pair(&self, first: &Untyped, second: &Untyped) {
+        if !self.model.same(first, second) {
+            self.collision.get_or_init(|| collision(first, second));
         }
     }
 

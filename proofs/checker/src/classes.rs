@@ -4,10 +4,12 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::Arc;
 
-use bisim_models::common::{Draft, Spec, StepProperty, TemporalProperty};
-use stateright::actor::{Actor, ActorModel, ActorModelAction as Action};
+use bisim_models::common::{Draft, Plain, Spec, StepProperty, TemporalProperty};
+use stateright::actor::{Actor, ActorModel, ActorModelAction as Action, ActorModelState};
 use stateright::{Expectation, Model, Representative};
 
+use super::PlainAction;
+use super::actors::{Actors, InternOf, System};
 use super::codec::Codec;
 use super::fingerprint::fingerprint;
 use super::identity::{Identity, Key, fingerprint_by, form};
@@ -26,6 +28,10 @@ pub struct Classes<M: Model> {
     /// None if no step sleeps, so that actions need not be compared.
     pub(super) same_action: Option<Same<M::Action>>,
     pub(super) identity: Identity<M::State>,
+    /// Set for an actor system. Its tables then make the keys of states.
+    pub(super) intern: Option<Arc<InternOf<M>>>,
+    /// The properties of an actor system that read only its history.
+    pub(super) of_history: Vec<&'static str>,
     /// The fingerprint of the state that stands for all states that differ from one in the names of
     /// equal processes only; `None` if the model knows no such processes.
     pub(super) symmetry: Option<Arc<OrbitKey<M::State>>>,
@@ -46,6 +52,8 @@ pub(crate) type OrbitKey<S> = dyn Fn(&S, Option<&Key<S>>) -> u64 + Send + Sync;
 
 /// Returns whether two values are equal.
 pub(crate) type Same<T> = fn(&T, &T) -> bool;
+
+type Keys<S> = (Option<Arc<Key<S>>>, Option<Arc<dyn System>>);
 
 /// Finds the representative of a state.
 pub(crate) type Represent<S> = fn(&S) -> S;
@@ -86,6 +94,8 @@ impl<M: Model> Clone for Classes<M> {
         Self {
             names: self.names.clone(),
             identity: self.identity.clone(),
+            intern: self.intern.clone(),
+            of_history: self.of_history.clone(),
             codec: self.codec.clone(),
             symmetry: self.symmetry.clone(),
             steps: self.steps.clone(),
@@ -118,6 +128,8 @@ impl<M: Model> Classes<M> {
             codec: None,
             symmetry: None,
             representative: None,
+            intern: None,
+            of_history: Vec::new(),
             steps: Vec::new(),
             temporal: Vec::new(),
             lanes: Vec::new(),
@@ -151,6 +163,8 @@ impl<M: Model> Classes<M> {
         Self {
             symmetry,
             representative: None,
+            intern: None,
+            of_history: Vec::new(),
             names,
             of: M::class_of,
             step,
@@ -190,14 +204,14 @@ impl<M: Model> Classes<M> {
     where
         M: Model<State: Clone + Hash + PartialEq>,
     {
-        Self { identity: Identity::by_equality(), codec: None, ..self }
+        Self { identity: Identity::by_equality(), intern: None, codec: None, ..self }
     }
 
     /// The same for a model whose `Hash` defines which states are one, as a `VIEW` of TLC does. The
     /// search then neither adds to the hash nor looks for unequal states that share one.
     #[must_use]
     pub fn trusting_hash(self) -> Self {
-        Self { identity: Identity::by_hash(None), ..self }
+        Self { identity: Identity::by_hash(None), intern: None, ..self }
     }
 
     /// The same with symmetry reduction by Stateright's [`Representative`]. A search uses it if
@@ -233,6 +247,16 @@ impl<M: Model> Classes<M> {
         Self { lanes, lane_of, ..self }
     }
 
+    /// The function whose result is hashed in place of a state, and the tables of an actor system.
+    pub(super) fn keys(&self, model: &Arc<M>) -> Keys<M::State>
+    where
+        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
+    {
+        let Some(intern) = &self.intern else { return (self.identity.key(), None) };
+        let (key, system) = intern.intern(Arc::clone(model));
+        (Some(key), Some(system))
+    }
+
     /// The temporal properties, and with them Stateright's own, of the kind `eventually`.
     pub(super) fn temporal(&self, model: &M) -> Vec<TemporalProperty<M>>
     where
@@ -250,10 +274,19 @@ where
     H: Clone + Debug + Hash,
 {
     /// One class for all actions of an actor system, which may stop anywhere, with a lane for each
-    /// actor. The search compares the state, timers and storage of each actor by `==`.
+    /// actor.
+    ///
+    /// The search stores each local state and each message once, and tells them apart by `==`. It
+    /// runs a handler once for each local state and event, and again only for traces and spot
+    /// checks.
     pub fn of_actors(model: &ActorModel<A, C, H>) -> Self {
         let lanes = (0..model.actors.len()).map(|actor| format!("actor {actor}")).collect();
-        let classes = Self { identity: Identity::of_actors(), ..Self::one("step") };
+        let same: Same<ActorModelState<A, H>> = |a, b| form::same(&a.history, &b.history);
+        let classes = Self {
+            identity: Identity::audited_by(same),
+            intern: Some(Arc::new(Actors)),
+            ..Self::one("step")
+        };
         classes.stopping_anywhere().with_lanes(lanes, |_, action| match action {
             Action::Deliver { dst: actor, .. }
             | Action::Timeout(actor, _)
@@ -262,5 +295,17 @@ where
             | Action::SelectRandom { actor, .. } => Some(usize::from(*actor)),
             Action::Drop(_) => None,
         })
+    }
+
+    /// The same with the promise that the property of this name, if there is one, reads only
+    /// `state.history`, as a test of linearizability does. A search [of actors](Self::of_actors)
+    /// then reuses its value for states with the same history.
+    ///
+    /// A false promise can hide a violation. Each worker tests it during its first 16,384 steps,
+    /// and then in one state of 128; a failed test counts as a panic of the model.
+    #[must_use]
+    pub fn history_only(mut self, property: &'static str) -> Self {
+        self.of_history.push(property);
+        self
     }
 }

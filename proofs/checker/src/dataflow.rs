@@ -40,7 +40,7 @@ use super::hosts;
 use super::progress::Progress;
 
 /// The work of one worker. The dataflow knows nothing of the type of its states.
-pub(super) trait Work: Send {
+pub(super) trait Work {
     /// Visits or sends the initial states, as states of depth 1.
     fn start(&mut self, send: &mut dyn FnMut(Batch));
 

@@ -153,6 +153,8 @@ impl Instance {
         let mut report = self.report(params, bug, outcome);
         if let Some((fault, last)) = fault.zip(report.properties.last_mut()) {
             last.info = PropertyInfo::of_fault(fault);
+        } else if let Some(note) = self.prepared.note() {
+            report.properties.push(PropertyReport::note(note));
         }
         report
     }

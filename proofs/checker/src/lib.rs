@@ -41,6 +41,7 @@
 
 #![forbid(unsafe_code)]
 
+mod actors;
 mod audit;
 mod batch;
 mod browse;
@@ -57,13 +58,16 @@ mod hosts;
 mod identity;
 mod indexed;
 mod instance;
+mod interned;
 mod interrupt;
 mod lasso;
 pub mod liveness;
 pub mod log;
+mod memo;
 mod memory;
 mod mutation;
 mod numbering;
+mod one_line;
 mod options;
 mod outcome;
 mod paths;
@@ -72,6 +76,7 @@ mod progress;
 mod replay;
 pub mod report;
 mod safety;
+mod sample;
 pub mod scope;
 mod search;
 mod stateright;
@@ -86,7 +91,7 @@ pub mod walk;
 use std::sync::Arc;
 
 use ::stateright::{Expectation, Model, Property};
-use bisim_models::common::{Params, Plain};
+use bisim_models::common::Plain;
 
 pub use bisim_models::common::{Fairness, StepProperty, TemporalProperty};
 pub(crate) use classes::is_deadlock;
@@ -99,7 +104,9 @@ pub use indexed::MOST_PROPERTIES;
 pub use instance::Instance;
 pub use interrupt::on_signals;
 pub use lasso::breaks;
+pub use memo::Memo;
 pub use mutation::{Mutated, Mutation, step_with};
+pub use one_line::{Check, report};
 pub use options::Options;
 pub use outcome::{
     ActionCount, Cut, GraphFigures, Outcome, Path, PropertyOutcome, PropertyVerdict,
@@ -140,22 +147,4 @@ fn state_properties<M: Model>(model: &M) -> Vec<Property<M>> {
 fn omission_probability(distinct: u64) -> f64 {
     let n = distinct as f64;
     n * (n - 1.0).max(0.0) / 2.0 / 2f64.powi(64)
-}
-
-/// Checks any model of Stateright's trait, and reports what `bisim check` does. Print the report,
-/// or read its [`verdict`](report::CheckReport::verdict). A [`Fault`] of the model, such as a
-/// panic, is part of the report.
-pub fn report<M>(
-    name: &'static str,
-    model: M,
-    classes: Classes<M>,
-    options: &Options,
-) -> report::CheckReport
-where
-    M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
-{
-    match indexed::within_limit(model.properties().len()) {
-        Ok(()) => Instance::of_model(name, model, classes).run(&Params::default(), None, options),
-        Err(fault) => report::CheckReport::refused(name, options.engine, fault),
-    }
 }

@@ -7,7 +7,9 @@ use std::time::Instant;
 use ::stateright::Model;
 use bisim_models::common::Plain;
 
+use super::actors::System;
 use super::fault::{Failure, Fault, FaultKind, guarded};
+use super::interned::InternedSearch;
 use super::search::{Eraser, Explore, Search};
 use super::temporal::Recording;
 use super::{
@@ -36,15 +38,34 @@ impl Prepared {
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
-        let key = classes.identity.key();
+        let (key, system) = classes.keys(&model);
         let untyped = UntypedModel::keyed(Arc::clone(&model), classes, None, key.clone());
         let eraser = Eraser::<M> {
             model: untyped.0.clone(),
             state: |untyped, _, state| untyped.copy_state(state),
             action: |untyped, _, action| untyped.copy_action(action),
         };
-        let typed = Arc::new(Search::new(model, classes, key, eraser));
-        Self { model: untyped.0, classes: untyped.1, typed: Some(typed) }
+        Self::with_search(untyped, Arc::new(Search::new(model, classes, key, eraser)), system)
+    }
+
+    fn with_search(
+        (model, classes): (UntypedModel, Classes<UntypedModel>),
+        plain: Arc<dyn Explore>,
+        system: Option<Arc<dyn System>>,
+    ) -> Self {
+        let typed = match system {
+            None => plain,
+            Some(system) => {
+                let (model, classes) = (model.clone(), classes.clone());
+                Arc::new(InternedSearch { system, model, classes, plain })
+            }
+        };
+        Self { model, classes, typed: Some(typed) }
+    }
+
+    /// As [`Explore::note`].
+    pub(crate) fn note(&self) -> Option<String> {
+        self.typed.as_ref()?.note()
     }
 
     /// Prepares a model with a bug.

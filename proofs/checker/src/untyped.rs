@@ -136,7 +136,8 @@ impl UntypedModel {
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
-        Self::keyed(model, classes, mutation, classes.identity.key())
+        let (key, _) = classes.keys(&model);
+        Self::keyed(model, classes, mutation, key)
     }
 
     /// The same with the key that a search on the model's own types uses too.
@@ -169,7 +170,8 @@ impl UntypedModel {
                 with_memory => fingerprint(&with_memory),
             })
         });
-        let untyped = Classes { codec, symmetry, hash_action: by_hash, ..untyped };
+        let of_history = classes.of_history.clone();
+        let untyped = Classes { of_history, codec, symmetry, hash_action: by_hash, ..untyped };
         let (identity, hash_action) = (classes.identity.clone(), classes.hash_action);
         let model = Arc::new(Typed {
             model,

@@ -5,7 +5,7 @@ use std::fmt::Debug;
 use crate::fingerprint;
 
 /// Returns whether two values have the same form.
-pub(super) fn same(a: &dyn Debug, b: &dyn Debug) -> bool {
+pub(crate) fn same(a: &dyn Debug, b: &dyn Debug) -> bool {
     let (a, b) = (format!("{a:?}"), format!("{b:?}"));
     a == b || Form::read(&mut a.as_bytes(), false) == Form::read(&mut b.as_bytes(), false)
 }

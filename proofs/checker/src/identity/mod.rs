@@ -3,7 +3,6 @@
 //! `Hash` promises only that equal values hash alike. Unequal ones may too, always: Stateright's
 //! sets and maps hash without their length, and a hand-written `Hash` may leave out a field.
 
-mod actors;
 pub(crate) mod form;
 mod pool;
 
@@ -73,12 +72,18 @@ impl<S> Identity<S> {
         Self { keying: Keying::WithSets, same: Some(|a, b| form::same(a, b)) }
     }
 
+    /// For states that have a key of another origin. `same` compares by `Debug` what that key only
+    /// hashes.
+    pub(crate) fn audited_by(same: fn(&S, &S) -> bool) -> Self {
+        Self { keying: Keying::WithSets, same: Some(same) }
+    }
+
     /// Every state is kept, and compared with those of its hash.
     pub(crate) fn by_equality() -> Self
     where
         S: Clone + Hash + PartialEq,
     {
-        let key = |state: &S, pool: &Pool<S>| pool.key(fingerprint(state), state, |it| it == state);
+        let key = |state: &S, pool: &Pool<S>| pool.key(fingerprint(state), state);
         Self { keying: Keying::Compared(key), same: None }
     }
 
@@ -109,7 +114,7 @@ impl<S> Identity<S> {
 /// Stateright's collections hash as the digests of their members, and nothing else. Only the
 /// `Debug` form shows which collection has which member. Formatting is slow, so a value without
 /// digests is not formatted.
-fn with_sets<T: Debug + Hash>(value: &T) -> u64 {
+pub(crate) fn with_sets<T: Debug + Hash>(value: &T) -> u64 {
     match fingerprint_and_digests(value) {
         (hash, false) => hash,
         (hash, true) => fingerprint(&(hash, form::sets(value))),

@@ -8,8 +8,7 @@ use crate::{ByFingerprint, fingerprint};
 /// Enough shards that workers seldom wait for one.
 const SHARDS: u64 = 61;
 
-/// For each hash, one state for each value that has had this hash. A value is a whole state, or
-/// a part of one.
+/// For each hash, the unequal states that have had it.
 pub(super) struct Pool<S>(Vec<Mutex<HashMap<u64, Vec<S>, ByFingerprint>>>);
 
 impl<S: Clone> Pool<S> {
@@ -17,12 +16,16 @@ impl<S: Clone> Pool<S> {
         Self((0..SHARDS).map(|_| Mutex::default()).collect())
     }
 
-    /// The key of a value in `state`, given its hash and a test for states with an equal value.
-    pub(super) fn key(&self, hash: u64, state: &S, has_equal: impl Fn(&S) -> bool) -> u64 {
+    /// The key of a state, given its hash.
+    pub(super) fn key(&self, hash: u64, state: &S) -> u64
+    where
+        S: PartialEq,
+    {
+        let has_equal = |other: &S| other == state;
         let shard = &self.0[(hash % SHARDS) as usize];
         let mut shard = shard.lock().unwrap_or_else(PoisonError::into_inner);
         let known = shard.entry(hash).or_insert_with(|| Vec::with_capacity(1));
-        let index = known.iter().position(&has_equal).unwrap_or_else(|| {
+        let index = known.iter().position(has_equal).unwrap_or_else(|| {
             // A value with a NaN equals nothing, and would be new each time.
             if !has_equal(state) {
                 return usize::MAX;

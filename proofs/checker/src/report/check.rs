@@ -45,6 +45,18 @@ pub struct PropertyReport {
     pub file: Option<TraceFile>,
 }
 
+impl PropertyReport {
+    /// The name under which a report lists a note, after the properties.
+    pub(super) const NOTE: &str = "the model's Hash leaves something out";
+
+    /// A note as a situation that was reached, so that it changes no verdict. Like the message of a
+    /// fault, it is never freed.
+    pub(crate) fn note(message: String) -> Self {
+        let info = PropertyInfo::new(Self::NOTE, &Expectation::Sometimes, message.leak());
+        Self { info, verdict: PropertyVerdict::Reached, trace: None, file: None }
+    }
+}
+
 /// The result of a check for one target.
 #[derive(Clone, Debug)]
 pub struct CheckReport {

@@ -134,6 +134,9 @@ fn titled(title: &str, property: &PropertyReport) -> Option<String> {
 
 /// The verdict on a property. A search that was cut decides less.
 fn property_line(property: &PropertyReport, report: &CheckReport) -> String {
+    if property.info.name == PropertyReport::NOTE {
+        return format!("  ! {:<9} {} · {}", "note", property.info.name, property.info.source);
+    }
     let steps = property.trace.as_ref().map(Trace::extent);
     let steps = steps.map(|steps| format!(" in {steps}")).unwrap_or_default();
     let is_temporal = property.info.fairness.is_some();

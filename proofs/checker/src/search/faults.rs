@@ -39,7 +39,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         let Some(audit) = &self.control.audit else { return key };
         if !(self.control.options.symmetry && self.search.symmetry.is_some()) {
             self.reached.push(key);
-            if audit.to_compare.takes(key) {
+            if !self.search.is_packed && audit.to_compare.takes(key) {
                 audit.compare(key, self.search.untyped(state));
             }
         } else if let Some(represent) = self.search.representative

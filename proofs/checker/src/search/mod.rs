@@ -56,6 +56,9 @@ pub(crate) struct Search<M: Model> {
     /// The key that is hashed in place of a state, if there is one.
     key: Option<Arc<Key<M::State>>>,
     eraser: Eraser<M>,
+    /// True if the model must unpack a state to look at it. The search then asks for the boundary
+    /// only in new states, and leaves the comparison of states to the model.
+    pub(crate) is_packed: bool,
 }
 
 /// Copies states and actions for the code that is not compiled for each model.
@@ -69,6 +72,12 @@ pub(crate) struct Eraser<M: Model> {
 pub(crate) trait Explore: Send + Sync {
     /// Searches, and returns the findings of each worker.
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found>;
+
+    /// A sentence about a `Hash` of the model that gives unequal values one hash, if a search has
+    /// met them and has told them apart.
+    fn note(&self) -> Option<String> {
+        None
+    }
 }
 
 impl<M: Model> Search<M> {
@@ -88,6 +97,7 @@ impl<M: Model> Search<M> {
         Self {
             key,
             eraser,
+            is_packed: false,
             properties,
             goals,
             steps: classes.steps.clone(),
@@ -126,38 +136,47 @@ impl<M: Model<State: Plain>> Search<M> {
 
 impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Explore for Search<M> {
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found> {
-        let shared = Arc::clone(control);
-        let visited = Arc::new(Visited::new(control.options.workers));
-        let queues = Arc::new(Queues::new(control.options.workers));
-        let worker = move |index, peers| -> Box<dyn Work> {
-            Box::new(Worker {
-                search: Arc::clone(&self),
-                control: Arc::clone(&shared),
-                visited: Arc::clone(&visited),
-                queues: Arc::clone(&queues),
-                index,
-                outgoing: (0..peers).map(|_| Vec::new()).collect(),
-                at: 0,
-                recent: Recent::new(),
-                recorder: Recorder::new(shared.recording.clone()),
-                actions: Vec::new(),
-                named: Vec::new(),
-                names: Names::default(),
-                cursor: Cursor::default(),
-                reached: Vec::new(),
-                old: Vec::new(),
-                expected: Vec::new(),
-                undecided: Vec::new(),
-                found: Found {
-                    taken: vec![0; self.classes],
-                    ends: vec![None; self.properties.len()],
-                    step_ends: vec![None; self.steps.len()],
-                    ..Found::default()
-                },
-            })
-        };
-        dataflow::run(control, Arc::new(worker))
+        run(control, move || Arc::clone(&self))
     }
+}
+
+/// Searches, and returns the findings of each worker. Each worker calls `subject` on its thread.
+pub(crate) fn run<M: Model<State: Plain, Action: PlainAction> + 'static>(
+    control: &Arc<Control>,
+    subject: impl Fn() -> Arc<Search<M>> + Send + Sync + 'static,
+) -> Vec<Found> {
+    let shared = Arc::clone(control);
+    let visited = Arc::new(Visited::new(control.options.workers));
+    let queues = Arc::new(Queues::new(control.options.workers));
+    let worker = move |index, peers| -> Box<dyn Work> {
+        let search = subject();
+        Box::new(Worker {
+            search: Arc::clone(&search),
+            control: Arc::clone(&shared),
+            visited: Arc::clone(&visited),
+            queues: Arc::clone(&queues),
+            index,
+            outgoing: (0..peers).map(|_| Vec::new()).collect(),
+            at: 0,
+            recent: Recent::new(),
+            recorder: Recorder::new(shared.recording.clone()),
+            actions: Vec::new(),
+            named: Vec::new(),
+            names: Names::default(),
+            cursor: Cursor::default(),
+            reached: Vec::new(),
+            old: Vec::new(),
+            expected: Vec::new(),
+            undecided: Vec::new(),
+            found: Found {
+                taken: vec![0; search.classes],
+                ends: vec![None; search.properties.len()],
+                step_ends: vec![None; search.steps.len()],
+                ..Found::default()
+            },
+        })
+    };
+    dataflow::run(control, Arc::new(worker))
 }
 
 /// One worker, with its share of the counts.
@@ -202,7 +221,10 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         let mut next = Draft::OF_SEARCH;
         // The states have left the cache since they were queued. A short look at each loads them
         // side by side; the steps would wait for one after the other.
-        black_box(block.iter().all(|arrival| search.model.within_boundary(&arrival.state)));
+        black_box(
+            search.is_packed
+                || block.iter().all(|arrival| search.model.within_boundary(&arrival.state)),
+        );
         for Arrival { state, fingerprint: parent, last, .. } in block {
             let (at, parent) = (self.at, *parent);
             if self.control.ended() {
@@ -259,7 +281,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             };
         };
         self.judge_step(from, (state, action, to));
-        let is_outside = !self.search.model.within_boundary(to);
+        let is_outside = !self.search.is_packed && !self.search.model.within_boundary(to);
         if is_outside && !self.is_decisive(to, from.depth + 1) {
             return self.record_step(action, OUTSIDE);
         }
@@ -284,7 +306,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     }
 }
 
-impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Work for Worker<M> {
+impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
     fn start(&mut self, send: &mut dyn FnMut(Batch)) {
         // One worker makes the initial states.
         if self.index > 0 {

@@ -1,0 +1,194 @@
+//! The local states and the messages of a system, each stored once and told apart by `==`.
+
+use std::collections::HashMap;
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+
+use stateright::actor::{Actor, ActorModelAction, ActorModelState, Envelope, Network};
+
+use super::history::History;
+use super::local::{Local, TheirAction, fields_at};
+use super::packed::{Catalog, LocalInfo, MessageInfo, Rules};
+use crate::report::{changes, state_from_debug};
+use crate::{ByFingerprint, fingerprint};
+
+pub(super) struct Parts<A: Actor, H> {
+    store: Mutex<Store<A, H>>,
+    /// The number of parts, for workers to read without the lock.
+    count: AtomicUsize,
+    pub(super) lossy_hash: OnceLock<String>,
+}
+
+/// Only a model's states and actions are known to be `Send` and `Sync`, not their parts. So the
+/// parts are stored inside values of those two types.
+struct Store<A: Actor, H> {
+    /// Each local state as one actor.
+    locals: ActorModelState<A, H>,
+    /// Each message as the action that drops it.
+    messages: Vec<TheirAction<A>>,
+    local_numbers: Numbers,
+    message_numbers: Numbers,
+    catalog: Catalog,
+}
+
+/// A state that has nothing but a history.
+pub(super) fn blank<A: Actor, H>(history: H) -> ActorModelState<A, H> {
+    ActorModelState {
+        actor_states: Vec::new(),
+        network: Network::new_ordered([]),
+        timers_set: Vec::new(),
+        random_choices: Vec::new(),
+        crashed: Vec::new(),
+        history,
+        actor_storages: Vec::new(),
+    }
+}
+
+/// A history without its type.
+pub(super) fn erased<A: Actor, H: Debug + Hash>(history: H) -> History
+where
+    ActorModelState<A, H>: Send + Sync + 'static,
+{
+    History { digest: digest_of(&history), value: Box::new(blank::<A, H>(history)) }
+}
+
+pub(super) fn digest_of<H: Debug + Hash>(history: &H) -> u64 {
+    crate::identity::with_sets(&('h', history))
+}
+
+impl<A: Actor<Timer: Ord>, H> Parts<A, H> {
+    pub(super) fn new(rules: Rules, history: H) -> Self {
+        let store = Store {
+            locals: blank(history),
+            messages: Vec::new(),
+            local_numbers: Numbers::default(),
+            message_numbers: Numbers::default(),
+            catalog: Catalog::new(rules),
+        };
+        Self { store: Mutex::new(store), count: AtomicUsize::new(0), lossy_hash: OnceLock::new() }
+    }
+
+    pub(super) fn intern_local(&self, actor: usize, local: Local<A>) -> u32 {
+        let new = local.fields();
+        let hash = fingerprint(&('l', actor, new));
+        let store = &mut *self.lock();
+        let (number, digest) = store.local_numbers.find(hash, &|number| {
+            let old = fields_at(&store.locals, number);
+            if old == new || has_nan(&old) && has_nan(&new) {
+                return store.catalog.locals[number].actor as usize == actor;
+            }
+            self.note("states of an actor", old.0.0, new.0.0);
+            self.note("storages", old.0.1, new.0.1);
+            false
+        });
+        if number as usize == store.catalog.locals.len() {
+            store.catalog.locals.push(LocalInfo {
+                digest,
+                actor: actor as u32,
+                timers: local.timers.iter().count() as u32,
+                choices: local.choices.map.values().map(|all| all.len() as u32).sum(),
+                is_crashed: local.is_crashed,
+            });
+            local.push_to(&mut store.locals);
+            self.count.fetch_add(1, Ordering::Release);
+        }
+        number
+    }
+
+    pub(super) fn intern_message(&self, new: Envelope<&A::Msg>) -> u32 {
+        let hash = fingerprint(&('m', new));
+        let store = &mut *self.lock();
+        let (number, digest) = store.message_numbers.find(hash, &|number| {
+            let old = envelope::<A>(&store.messages[number]);
+            let is_equal = by_ref(old) == new;
+            if !is_equal {
+                self.note("messages", &old.msg, new.msg);
+            }
+            is_equal
+        });
+        if number as usize == store.messages.len() {
+            store.messages.push(ActorModelAction::Drop(new.to_cloned_msg()));
+            let (src, dst, as_last) = (new.src.into(), new.dst.into(), fingerprint(&('d', digest)));
+            store.catalog.messages.push(MessageInfo { src, dst, digest, as_last });
+            self.count.fetch_add(1, Ordering::Release);
+        }
+        number
+    }
+
+    /// A local state, and the index of its actor.
+    pub(super) fn local(&self, number: u32) -> (Local<A>, usize) {
+        let (store, number) = (self.lock(), number as usize);
+        (Local::at(&store.locals, number), store.catalog.locals[number].actor as usize)
+    }
+
+    pub(super) fn message(&self, number: u32) -> Envelope<A::Msg> {
+        envelope::<A>(&self.lock().messages[number as usize]).clone()
+    }
+
+    pub(super) fn with_catalog<T>(&self, read: impl FnOnce(&Catalog) -> T) -> T {
+        read(&self.lock().catalog)
+    }
+
+    /// Adds the parts that a copy of the catalog lacks.
+    pub(super) fn update(&self, copy: &mut Catalog) {
+        if copy.parts() != self.count.load(Ordering::Acquire) {
+            let all = &self.lock().catalog;
+            copy.locals.extend_from_slice(&all.locals[copy.locals.len()..]);
+            copy.messages.extend_from_slice(&all.messages[copy.messages.len()..]);
+        }
+    }
+
+    /// Remembers the first two values that are unequal, and have one hash.
+    fn note<T: Debug + Hash + PartialEq>(&self, what: &str, old: &T, new: &T) {
+        if self.lossy_hash.get().is_none() && old != new && fingerprint(old) == fingerprint(new) {
+            let changes = changes(&state_from_debug(old), &state_from_debug(new));
+            let fields: Vec<_> = changes.iter().take(3).map(ToString::to_string).collect();
+            let fields =
+                if fields.is_empty() { String::new() } else { format!(" ({})", fields.join(", ")) };
+            let _ = self.lossy_hash.set(format!(
+                "unequal {what} have one hash{fields}; this search tells them apart by `==`, and \
+                 Stateright's does not"
+            ));
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Store<A, H>> {
+        self.store.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A value with a NaN equals nothing, and would be new each time. Its hash decides instead.
+fn has_nan<T: PartialEq>(value: &T) -> bool {
+    value.ne(value)
+}
+
+pub(super) fn by_ref<M>(envelope: &Envelope<M>) -> Envelope<&M> {
+    Envelope { src: envelope.src, dst: envelope.dst, msg: &envelope.msg }
+}
+
+fn envelope<A: Actor>(stored: &TheirAction<A>) -> &Envelope<A::Msg> {
+    let ActorModelAction::Drop(envelope) = stored else { unreachable!("only drops are stored") };
+    envelope
+}
+
+/// The numbers of values by their digests. The digest of a value is its hash, unless an unequal
+/// value has had that first.
+#[derive(Default)]
+struct Numbers(HashMap<u64, u32, ByFingerprint>);
+
+impl Numbers {
+    /// The number and the digest of a value. A new value gets the next number.
+    fn find(&mut self, hash: u64, equals: &dyn Fn(usize) -> bool) -> (u32, u64) {
+        let next = u32::try_from(self.0.len()).expect("parts are numbered in 32 bits");
+        let mut digest = hash;
+        loop {
+            let number = *self.0.entry(digest).or_insert(next);
+            if number == next || equals(number as usize) {
+                return (number, digest);
+            }
+            digest = fingerprint(&digest);
+        }
+    }
+}

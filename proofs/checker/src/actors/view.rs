@@ -1,0 +1,209 @@
+//! The real `ActorModelState` that one worker shows to the properties.
+//!
+//! Two states that a worker visits one after the other differ in few parts. Only those are changed.
+
+use std::any::Any;
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::sync::Arc;
+
+use stateright::Model;
+use stateright::actor::{Actor, ActorModel, ActorModelState, Envelope, Network};
+
+use super::history::History;
+use super::local::Local;
+use super::packed::{Catalog, Packed};
+use super::parts::{Parts, blank, by_ref, erased};
+use super::system::{Reaction, View};
+
+pub(super) struct TypedView<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> {
+    model: Arc<ActorModel<A, C, H>>,
+    parts: Arc<Parts<A, H>>,
+    state: ActorModelState<A, H>,
+    /// The packed form of that state.
+    shown: Packed,
+    locals: Spares<Local<A>>,
+    histories: Spares<H>,
+    /// A copy of each message.
+    messages: Vec<Envelope<A::Msg>>,
+    /// The copies of each message that are to be added to the network; 0 between two changes.
+    surplus: Vec<isize>,
+}
+
+impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> TypedView<A, C, H>
+where
+    ActorModelState<A, H>: 'static,
+{
+    pub(super) fn new(model: Arc<ActorModel<A, C, H>>, parts: Arc<Parts<A, H>>) -> Self {
+        let network = match model.init_network {
+            Network::Ordered(_) => Network::new_ordered([]),
+            Network::UnorderedDuplicating(..) => Network::new_unordered_duplicating([]),
+            Network::UnorderedNonDuplicating(_) => Network::new_unordered_nonduplicating([]),
+        };
+        Self {
+            state: ActorModelState { network, ..blank(model.init_history.clone()) },
+            model,
+            parts,
+            shown: Packed::default(),
+            locals: Spares::new(1 << 13),
+            histories: Spares::new(1 << 9),
+            messages: Vec::new(),
+            surplus: Vec::new(),
+        }
+    }
+
+    fn value(history: &History) -> &H {
+        let state = history.value.downcast_ref::<ActorModelState<A, H>>();
+        &state.expect("a system is given its own histories").history
+    }
+
+    fn copy_new_messages(&mut self, catalog: &Catalog) {
+        for number in self.messages.len()..catalog.messages.len() {
+            self.messages.push(self.parts.message(number as u32));
+            self.surplus.push(0);
+        }
+    }
+
+    fn show_locals(&mut self, locals: &[u32]) {
+        for (actor, &new) in locals.iter().enumerate() {
+            match self.shown.words.get(actor) {
+                None => self.parts.local(new).0.push_to(&mut self.state),
+                Some(&old) if old == new => {}
+                Some(&old) => {
+                    let mut local = self.locals.take(new.into(), || self.parts.local(new).0);
+                    local.swap_with(&mut self.state, actor);
+                    self.locals.put(old.into(), local);
+                }
+            }
+        }
+    }
+
+    fn show_network(&mut self, new: &Packed, catalog: &Catalog) {
+        let (old, message) = (&self.shown, |number: u32| &self.messages[number as usize]);
+        let both = (old.messages(catalog), new.messages(catalog));
+        match &mut self.state.network {
+            Network::UnorderedDuplicating(set, last) => {
+                if old.last != new.last {
+                    *last = new.last.map(message).cloned();
+                }
+                differences(both, &mut self.surplus, |number, surplus| match surplus {
+                    1.. => _ = set.insert(message(number).clone()),
+                    _ => _ = set.remove(message(number)),
+                });
+            }
+            Network::UnorderedNonDuplicating(bag) => {
+                differences(both, &mut self.surplus, |number, _| {
+                    match both.1.iter().filter(|&&other| other == number).count() {
+                        0 => bag.remove(message(number)),
+                        copies => bag.insert(message(number).clone(), copies),
+                    };
+                });
+            }
+            Network::Ordered(flows) => {
+                let link = |queue: &[u32]| (message(queue[0]).src, message(queue[0]).dst);
+                let mut before = old.queues(catalog).peekable();
+                for queue in new.queues(catalog) {
+                    while let Some(emptied) = before.next_if(|it| link(it) < link(queue)) {
+                        flows.remove(&link(emptied));
+                    }
+                    if before.next_if(|it| link(it) == link(queue)) != Some(queue) {
+                        let flow = flows.entry(link(queue)).or_default();
+                        flow.clear();
+                        flow.extend(queue.iter().map(|&number| message(number).msg.clone()));
+                    }
+                }
+                before.for_each(|emptied| _ = flows.remove(&link(emptied)));
+            }
+        }
+    }
+}
+
+impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> View for TypedView<A, C, H>
+where
+    ActorModelState<A, H>: Send + Sync + 'static,
+{
+    fn show(&mut self, state: &Packed, catalog: &Catalog) {
+        self.copy_new_messages(catalog);
+        self.show_locals(state.locals(catalog));
+        self.show_network(state, catalog);
+        let old = self.shown.history_digest();
+        if let Some(new) = state.history.as_ref().filter(|new| new.digest != old) {
+            let mut history = self.histories.take(new.digest, || Self::value(new).clone());
+            std::mem::swap(&mut *history, &mut self.state.history);
+            self.histories.put(old, history);
+        }
+        self.shown.clone_from(state);
+    }
+
+    fn holds(&self, property: usize) -> bool {
+        (self.model.properties[property].condition)(&self.model, &self.state)
+    }
+
+    fn is_within_boundary(&self) -> bool {
+        Model::within_boundary(&*self.model, &self.state)
+    }
+
+    fn state(&self) -> &dyn Any {
+        &self.state
+    }
+
+    fn state_with(&self, history: &History) -> Box<dyn Any> {
+        Box::new(ActorModelState { history: Self::value(history).clone(), ..self.state.clone() })
+    }
+
+    fn record(
+        &mut self,
+        history: &History,
+        reaction: &Reaction,
+        catalog: &Catalog,
+    ) -> Option<History> {
+        self.copy_new_messages(catalog);
+        let received = reaction.received.iter().map(|&it| (self.model.record_msg_in, it));
+        let sent = reaction.sent.iter().map(|&it| (self.model.record_msg_out, it));
+        let (old, mut new) = (Self::value(history), None);
+        for (record, message) in received.chain(sent) {
+            let envelope = by_ref(&self.messages[message as usize]);
+            new = record(&self.model.cfg, new.as_ref().unwrap_or(old), envelope).or(new);
+        }
+        new.map(erased::<A, H>)
+    }
+}
+
+/// Calls `change` with each message of which the new list has more or fewer copies than the old.
+fn differences(
+    (old, new): (&[u32], &[u32]),
+    surplus: &mut [isize],
+    mut change: impl FnMut(u32, isize),
+) {
+    old.iter().for_each(|&number| surplus[number as usize] -= 1);
+    new.iter().for_each(|&number| surplus[number as usize] += 1);
+    old.iter().chain(new).for_each(|&number| match std::mem::take(&mut surplus[number as usize]) {
+        0 => {}
+        surplus => change(number, surplus),
+    });
+}
+
+/// Values that were lately part of the state, one for each slot. To move one back is cheaper than
+/// to clone it.
+struct Spares<T>(Vec<Option<(u64, Box<T>)>>);
+
+impl<T> Spares<T> {
+    /// The number of slots is a power of two.
+    fn new(slots: usize) -> Self {
+        Self((0..slots).map(|_| None).collect())
+    }
+
+    fn take(&mut self, key: u64, make: impl FnOnce() -> T) -> Box<T> {
+        let spare = self.slot(key).take_if(|(known, _)| *known == key);
+        spare.map_or_else(|| Box::new(make()), |(_, value)| value)
+    }
+
+    fn put(&mut self, key: u64, value: Box<T>) {
+        *self.slot(key) = Some((key, value));
+    }
+
+    fn slot(&mut self, key: u64) -> &mut Option<(u64, Box<T>)> {
+        let mask = self.0.len() - 1;
+        &mut self.0[key as usize & mask]
+    }
+}
