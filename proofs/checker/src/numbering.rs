@@ -9,11 +9,20 @@ use rustc_hash::FxHashMap;
 pub(crate) struct Numbering<T> {
     numbers: FxHashMap<T, u32>,
     pub(crate) values: Vec<T>,
+    /// The number that was asked for last, and most often is again.
+    last: u32,
 }
 
 impl<T: Clone + Eq + Hash> Numbering<T> {
     #[inline]
     pub(crate) fn number(&mut self, value: &T) -> u32 {
+        if self.values.get(self.last as usize) != Some(value) {
+            self.last = self.look_up(value);
+        }
+        self.last
+    }
+
+    fn look_up(&mut self, value: &T) -> u32 {
         if let Some(&number) = self.numbers.get(value) {
             return number;
         }

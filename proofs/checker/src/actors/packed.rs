@@ -36,7 +36,9 @@ pub(super) struct LocalInfo {
 /// The same for a message.
 #[derive(Clone, Copy)]
 pub(super) struct MessageInfo {
-    pub(super) src: usize,
+    /// The digest of the queue in which it waits: that of its link in an ordered network, and else
+    /// that of its own copies.
+    pub(super) queue: u64,
     pub(super) dst: usize,
     pub(super) digest: u64,
     /// Its digest as the last message that a duplicating network has delivered.
@@ -60,12 +62,9 @@ impl Catalog {
         self.locals.len() + self.messages.len()
     }
 
-    /// The queue in which a message waits: that of its link in an ordered network, and else that of
-    /// its own copies.
     #[inline]
-    pub(super) fn queue(&self, message: u32) -> (usize, usize, u64) {
-        let MessageInfo { src, dst, digest, .. } = self.messages[message as usize];
-        (src, dst, if self.rules.network == NetworkKind::Ordered { 0 } else { digest })
+    pub(super) fn queue(&self, message: u32) -> u64 {
+        self.messages[message as usize].queue
     }
 
     /// The digest of a message at an index of its queue.
@@ -120,9 +119,11 @@ impl Packed {
     }
 
     /// The words of the queue that a message belongs to.
-    pub(super) fn queue_of(&self, message: u32, catalog: &Catalog) -> Range<usize> {
+    #[inline]
+    fn queue_of(&self, message: u32, catalog: &Catalog) -> Range<usize> {
         let (messages, queue) = (self.messages(catalog), catalog.queue(message));
-        let before = messages.partition_point(|&other| catalog.queue(other) < queue);
+        // The loads of a binary search would wait for each other, and there are few messages.
+        let before = messages.iter().filter(|&&other| catalog.queue(other) < queue).count();
         let length =
             messages[before..].iter().take_while(|&&it| catalog.queue(it) == queue).count();
         let start = self.words.len() - messages.len() + before;

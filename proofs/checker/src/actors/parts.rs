@@ -10,7 +10,7 @@ use stateright::actor::{Actor, ActorModelAction, ActorModelState, Envelope, Netw
 
 use super::history::History;
 use super::local::{Local, TheirAction, fields_at};
-use super::packed::{Catalog, LocalInfo, MessageInfo, Rules};
+use super::packed::{Catalog, LocalInfo, MessageInfo, NetworkKind, Rules};
 use crate::report::{changes, state_from_debug};
 use crate::{ByFingerprint, fingerprint};
 
@@ -110,8 +110,13 @@ impl<A: Actor<Timer: Ord>, H> Parts<A, H> {
         });
         if number as usize == store.messages.len() {
             store.messages.push(ActorModelAction::Drop(new.to_cloned_msg()));
-            let (src, dst, as_last) = (new.src.into(), new.dst.into(), fingerprint(&('d', digest)));
-            store.catalog.messages.push(MessageInfo { src, dst, digest, as_last });
+            let is_ordered = store.catalog.rules.network == NetworkKind::Ordered;
+            store.catalog.messages.push(MessageInfo {
+                queue: if is_ordered { fingerprint(&(new.src, new.dst)) } else { digest },
+                dst: new.dst.into(),
+                digest,
+                as_last: fingerprint(&('d', digest)),
+            });
             self.count.fetch_add(1, Ordering::Release);
         }
         number

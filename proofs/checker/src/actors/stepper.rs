@@ -19,7 +19,9 @@ pub(crate) struct Stepper {
     view: Box<dyn View>,
     /// The key of the state that the view shows.
     shown: Option<u64>,
-    reactions: FxHashMap<(u32, Event), Option<Reaction>>,
+    reactions: Vec<Reaction>,
+    /// The index of the reaction to an event in a local state, if the actor reacts.
+    indices: FxHashMap<(u32, Event), Option<u32>>,
     /// The next history by the digest of a history and the traffic of a reaction; `None` if the
     /// history stays.
     records: FxHashMap<(u64, u64), Option<Weak<History>>>,
@@ -38,7 +40,8 @@ impl Stepper {
             view: system.view(),
             system,
             shown: None,
-            reactions: FxHashMap::default(),
+            reactions: Vec::new(),
+            indices: FxHashMap::default(),
             records: FxHashMap::default(),
             verdicts: FxHashMap::default(),
             steps: 0,
@@ -64,7 +67,7 @@ impl Stepper {
             actions.extend((0..info.timers).map(|index| Action::At(local, Event::Timeout(index))));
         }
         let crashed = || locals().filter(|(_, info)| info.is_crashed);
-        if crashed().count() < rules.max_crashes {
+        if rules.max_crashes > 0 && crashed().count() < rules.max_crashes {
             let running = locals().filter(|(_, info)| !info.is_crashed);
             actions.extend(running.map(|(local, _)| Action::At(local, Event::Crash)));
         }
@@ -88,12 +91,9 @@ impl Stepper {
                 return true;
             }
         };
-        let reaction = bounded(&mut self.reactions).entry((local, event)).or_insert_with(|| {
-            let reaction = self.system.react(local, event);
-            self.system.update(&mut self.catalog);
-            reaction
-        });
-        let Some(reaction) = reaction else { return false };
+        let known = self.indices.get(&(local, event)).copied();
+        let Some(index) = known.unwrap_or_else(|| self.learn(local, event)) else { return false };
+        let reaction = &self.reactions[index as usize];
         let (next, catalog) = (next.of(state), &self.catalog);
         next.set_local(reaction.local, catalog);
         if let Some(message) = reaction.received {
@@ -116,6 +116,20 @@ impl Stepper {
             *record = None;
         }
         true
+    }
+
+    #[cold]
+    fn learn(&mut self, local: u32, event: Event) -> Option<u32> {
+        if bounded(&mut self.indices).is_empty() {
+            self.reactions.clear();
+        }
+        let index = self.system.react(local, event).map(|reaction| {
+            self.reactions.push(reaction);
+            self.reactions.len() as u32 - 1
+        });
+        self.system.update(&mut self.catalog);
+        self.indices.insert((local, event), index);
+        index
     }
 
     /// The user's own form of a state.

@@ -26,8 +26,6 @@ pub(super) struct TypedView<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug 
     histories: Spares<H>,
     /// A copy of each message.
     messages: Vec<Envelope<A::Msg>>,
-    /// The copies of each message that are to be added to the network; 0 between two changes.
-    surplus: Vec<isize>,
 }
 
 impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> TypedView<A, C, H>
@@ -48,7 +46,6 @@ where
             locals: Spares::new(1 << 13),
             histories: Spares::new(1 << 9),
             messages: Vec::new(),
-            surplus: Vec::new(),
         }
     }
 
@@ -60,7 +57,6 @@ where
     fn copy_new_messages(&mut self, catalog: &Catalog) {
         for number in self.messages.len()..catalog.messages.len() {
             self.messages.push(self.parts.message(number as u32));
-            self.surplus.push(0);
         }
     }
 
@@ -86,14 +82,14 @@ where
                 if old.last != new.last {
                     *last = new.last.map(message).cloned();
                 }
-                differences(both, &mut self.surplus, |number, surplus| match surplus {
+                differences(both, catalog, |number, copies| match copies {
                     1.. => _ = set.insert(message(number).clone()),
                     _ => _ = set.remove(message(number)),
                 });
             }
             Network::UnorderedNonDuplicating(bag) => {
-                differences(both, &mut self.surplus, |number, _| {
-                    match both.1.iter().filter(|&&other| other == number).count() {
+                differences(both, catalog, |number, copies| {
+                    match copies {
                         0 => bag.remove(message(number)),
                         copies => bag.insert(message(number).clone(), copies),
                     };
@@ -101,12 +97,13 @@ where
             }
             Network::Ordered(flows) => {
                 let link = |queue: &[u32]| (message(queue[0]).src, message(queue[0]).dst);
+                let rank = |queue: &[u32]| catalog.queue(queue[0]);
                 let mut before = old.queues(catalog).peekable();
                 for queue in new.queues(catalog) {
-                    while let Some(emptied) = before.next_if(|it| link(it) < link(queue)) {
+                    while let Some(emptied) = before.next_if(|it| rank(it) < rank(queue)) {
                         flows.remove(&link(emptied));
                     }
-                    if before.next_if(|it| link(it) == link(queue)) != Some(queue) {
+                    if before.next_if(|it| rank(it) == rank(queue)) != Some(queue) {
                         let flow = flows.entry(link(queue)).or_default();
                         flow.clear();
                         flow.extend(queue.iter().map(|&number| message(number).msg.clone()));
@@ -169,18 +166,27 @@ where
     }
 }
 
-/// Calls `change` with each message of which the new list has more or fewer copies than the old.
+/// Calls `change` for each copy of a message that only one of two unordered networks has. The last
+/// call for a message has the number of its copies in the new network.
 fn differences(
     (old, new): (&[u32], &[u32]),
-    surplus: &mut [isize],
-    mut change: impl FnMut(u32, isize),
+    catalog: &Catalog,
+    mut change: impl FnMut(u32, usize),
 ) {
-    old.iter().for_each(|&number| surplus[number as usize] -= 1);
-    new.iter().for_each(|&number| surplus[number as usize] += 1);
-    old.iter().chain(new).for_each(|&number| match std::mem::take(&mut surplus[number as usize]) {
-        0 => {}
-        surplus => change(number, surplus),
-    });
+    let (mut in_old, mut in_new) = (0, 0);
+    loop {
+        while in_old < old.len() && new.get(in_new) == Some(&old[in_old]) {
+            (in_old, in_new) = (in_old + 1, in_new + 1);
+        }
+        let (message, index) = match (old.get(in_old), new.get(in_new)) {
+            (Some(&a), Some(&b)) if catalog.queue(b) < catalog.queue(a) => (b, &mut in_new),
+            (Some(&removed), _) => (removed, &mut in_old),
+            (None, Some(&added)) => (added, &mut in_new),
+            (None, None) => return,
+        };
+        *index += 1;
+        change(message, new[..in_new].iter().rev().take_while(|&&it| it == message).count());
+    }
 }
 
 /// Values that were lately part of the state, one for each slot. To move one back is cheaper than

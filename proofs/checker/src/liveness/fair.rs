@@ -125,18 +125,21 @@ impl<'g> Search<'g> {
     /// A component is complete: the open states from this one on.
     fn close(&mut self, first: Id) {
         let start = self.open.iter().rposition(|&state| state == first);
-        let states = self.open.split_off(start.expect("a state that is left is open"));
+        let start = start.expect("a state that is left is open");
+        let mut open = std::mem::take(&mut self.open);
         self.components += 1;
-        for &state in &states {
+        for &state in &open[start..] {
             self.visits[state as usize].component = self.components;
         }
-        self.judge(states);
+        self.judge(&open[start..]);
+        open.truncate(start);
+        self.open = open;
     }
 
-    fn judge(&mut self, states: Vec<Id>) {
+    fn judge(&mut self, states: &[Id]) {
         let Claim { weak, strong, .. } = *self.claim;
         let mut sums = Sums { always: !0, ever: 0, taken: 0 };
-        for &state in &states {
+        for &state in states {
             let enabled = self.graph.enabled(state);
             sums.always &= enabled;
             sums.ever |= enabled;
@@ -154,7 +157,7 @@ impl<'g> Search<'g> {
         }
         let unfair = strong & sums.ever & !sums.taken;
         if unfair != 0 {
-            let mut rest = states;
+            let mut rest = states.to_vec();
             rest.retain(|&state| self.graph.enabled(state) & unfair == 0);
             if !rest.is_empty() {
                 self.pending.push(rest);
@@ -164,7 +167,7 @@ impl<'g> Search<'g> {
         self.keep(states);
     }
 
-    fn keep(&mut self, states: Vec<Id>) {
+    fn keep(&mut self, states: &[Id]) {
         let stays = self.claim.stays;
         if stays != 0 && states.iter().all(|&state| self.graph.has(state, stays)) {
             // No behaviour in it breaks the claim.
@@ -174,7 +177,7 @@ impl<'g> Search<'g> {
         let distances = states.iter().map(|&state| self.region.distances[state as usize]);
         let rank = (stops, distances.min().expect("a component has a state"));
         if self.best.as_ref().is_none_or(|best| rank < best.rank) {
-            self.best = Some(Component { states, rank });
+            self.best = Some(Component { states: states.to_vec(), rank });
         }
     }
 }

@@ -75,3 +75,12 @@ fn an_actor_model_is_checked_as_it_is() {
     assert!(text.contains("linearizable · violated in 4 steps"), "{text}");
     assert!(text.contains("Deliver(src=Id(2) dst=Id(0) msg=Put(2,A))"), "{text}");
 }
+
+/// The compiler is the check: `of_actors` was released without these bounds.
+#[test]
+fn classes_need_neither_send_nor_static() {
+    let local = std::rc::Rc::new(0);
+    let model = ActorModel::new(&local, std::rc::Rc::new(&local)).actor(Server);
+    let classes = Classes::of_actors(&model);
+    drop(classes.with_lanes(Vec::new(), |_, _| None));
+}

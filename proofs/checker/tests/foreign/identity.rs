@@ -61,7 +61,7 @@ fn sets_that_debug_hides_are_noticed_by_a_property() {
     assert_eq!(report.verdict, Verdict::Truncated, "{report}");
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Forgetful {
     pub(super) hashed: u8,
     pub(super) forgotten: u8,

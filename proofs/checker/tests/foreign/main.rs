@@ -3,7 +3,10 @@
 mod actors;
 mod faults;
 mod identity;
+mod interned;
 mod random_actors;
+mod recorded;
+mod unchanged;
 mod undecided;
 
 use std::sync::Arc;
