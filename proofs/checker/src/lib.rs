@@ -30,6 +30,8 @@
 //!   path is found by running the model again along the fingerprints.
 //! - The workers of a process share the tables. Each explores the states that it has found, and
 //!   then steals those of others.
+//! - A state of an actor system is a list of numbers, which stand for local states and messages.
+//! - For temporal properties the workers record every step, and no step sleeps.
 //! - Most duplicates are never looked up: each worker knows the states that it reached lately.
 //!
 //! # Limits

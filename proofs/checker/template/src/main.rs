@@ -18,7 +18,7 @@ struct State {
     travellers: [Traveller; 2],
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq)]
 enum Action {
     Look(usize),
     Take(usize),
@@ -71,6 +71,8 @@ impl Model for Bicycle {
 }
 
 fn main() -> ExitCode {
+    // The shortest check is `bisim_checker::Check::of(Bicycle).run()`, or `Check::of_actors` for an
+    // `ActorModel`. Classes add deadlocks, a count for each kind of action, and lanes in the trace.
     let lanes = vec!["traveller 0".to_owned(), "traveller 1".to_owned()];
     let classes = Classes::new(vec!["Look", "Take", "Return"], |action| match action {
         Action::Look(_) => 0,
