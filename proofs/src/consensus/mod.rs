@@ -50,7 +50,9 @@ pub(crate) trait Core: Consensus + 'static {
     fn counts_truly(&self, peer: NodeId, disk: &Self::Durable) -> bool {
         let Some((term, log)) = self.memory().filter(|_| self.leads()) else { return true };
         let (index, (promised, stored)) = (self.acknowledged(peer), Self::stored(disk));
-        let has_entry = log.term_at(index).is_none_or(|of| stored.contains(index, of));
+        // Under Multi-Paxos a peer votes in the leader's ballot for a slot that was decided before.
+        let has_entry = log.term_at(index).is_none_or(|of| stored.contains(index, of))
+            || stored.contains(index, term);
         index == LogIndex(0)
             || promised > term
             || (promised == term && index <= stored.last_index() && has_entry)

@@ -31,6 +31,11 @@ pub(crate) trait SnapshotMapping:
     /// Returns the snapshots that messages have reported.
     fn reports(state: &StateOf<Self>) -> <Self::Model as Snapshots>::Reports;
 
+    /// Returns a change of the nodes that stands for large commands, which no sample has.
+    fn large_commands() -> Option<NodeMutation<Self::Node>> {
+        None
+    }
+
     /// Returns the situations that a sample with snapshots must reach.
     fn snapshot_situations() -> Vec<Situation<Self::Node>>;
 }
@@ -191,7 +196,8 @@ impl<M: SnapshotMapping> NodeRefinement for Compacting<M> {
     type Scope = Bounds;
 
     fn new(scope: Bounds, bug: Option<NodeMutation<M::Node>>) -> Self {
-        Self { nodes: Nodes::new(scope, bug), model: WithSnapshots(M::model(&scope)) }
+        let nodes = Nodes::new(scope, bug.or_else(M::large_commands));
+        Self { nodes, model: WithSnapshots(M::model(&scope)) }
     }
 
     fn memoized(self) -> Self {

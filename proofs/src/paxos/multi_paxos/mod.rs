@@ -21,6 +21,7 @@ pub use scenarios::prepared::leader_changes;
 /// The target.
 pub fn target() -> Target {
     let [in_flight, again] = leader_changes();
+    let [in_accept, in_promise] = scenarios::prepared::stale_snapshots();
     Target {
         title: "one decision after the other, by a leader that stays",
         papers: &[
@@ -39,7 +40,8 @@ pub fn target() -> Target {
             Edges::<SlotRefinesPaxos>::boxed(),
             Box::new(in_flight),
             Box::new(again),
-            Box::new(scenarios::prepared::stale_snapshot()),
+            Box::new(in_accept),
+            Box::new(in_promise),
             Schedules::<Compacting<FaultyMultiPaxos>>::boxed(),
         ],
         simulation: Some(shipped::<SimulatedMultiPaxos>),

@@ -20,8 +20,8 @@ use proptest::strategy::Strategy;
 
 use super::scenarios::{EXPLORED, exceptions, situations};
 use crate::cluster::{
-    Bag, Bounds, Cluster, ClusterAction, Network, NodeMapping, Nodes, NodesOf, Output, SentSet,
-    Site, Situation, StateOf, small,
+    Bag, Bounds, Cluster, ClusterAction, Network, NodeMapping, NodeMutation, Nodes, NodesOf,
+    Output, SentSet, Site, Situation, StateOf, small,
 };
 use crate::consensus::snapshots::{SnapshotMapping, Snapshots};
 use crate::refinement::{Exception, Mismatch, Refinement as _};
@@ -187,8 +187,19 @@ impl SnapshotMapping for FaultyMultiPaxos {
         promises.collect()
     }
 
+    /// In every other ballot, a batch has room for only half of its proposals.
+    fn large_commands() -> Option<NodeMutation<Self::Node>> {
+        Some(NodeMutation::on_sending(|_, message| {
+            if let Message::Accept(accept) = message
+                && accept.ballot.0 % 2 == 1
+            {
+                accept.entries = accept.entries[..accept.entries.len().div_ceil(2)].into();
+            }
+        }))
+    }
+
     fn snapshot_situations() -> Vec<Situation<Self::Node>> {
-        situations::snapshots()
+        situations::snapshots().into_iter().chain(situations::batches()).collect()
     }
 }
 

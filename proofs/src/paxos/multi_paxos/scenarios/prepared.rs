@@ -1,10 +1,10 @@
 //! Changes of leader among three Multi-Paxos nodes, explored from prepared states.
 
 use bisim::consensus::{Consensus as _, Request};
-use bisim::paxos::multi_paxos::{Message, Timer};
+use bisim::paxos::multi_paxos::{Accept, Ballot, Entries, LogIndex, Message, Role, Timer};
 
 use super::situations::opens_with_stale_snapshot;
-use crate::cluster::{Bounds, ClusterAction, Nodes, StateOf};
+use crate::cluster::{Bounds, ClusterAction, Envelope, Move, Nodes, StateOf};
 use crate::consensus::THREE_NODES;
 use crate::consensus::snapshots::{Compact, Compacting};
 use crate::paxos::multi_paxos::FaultyMultiPaxos;
@@ -33,30 +33,60 @@ pub fn leader_changes() -> [Prepared<Nodes<FaultyMultiPaxos>>; 2] {
     ]
 }
 
-/// Returns the search in which a follower catches up from two leaders at once.
-pub(in crate::paxos::multi_paxos) fn stale_snapshot() -> Prepared<Compacting<FaultyMultiPaxos>> {
-    let [a, b, _] = THREE_NODES;
+/// Returns the searches in which a snapshot arrives behind the decisions of its receiver.
+pub(in crate::paxos::multi_paxos) fn stale_snapshots() -> [Prepared<Compacting<FaultyMultiPaxos>>; 2]
+{
+    let [a, b, c] = THREE_NODES;
     let timeout = |node| ClusterAction::Fire { node, timer: Timer::Election };
     let propose = |command| ClusterAction::Request { node: a, request: Request::Propose(command) };
-    let title = "3 nodes, an old leader's decisions overtake a new leader's snapshot";
-    Prepared::new(title, SCOPE, has_stale_snapshot)
-        .traced_as("prepared nodes with snapshots")
-        .take(timeout(a))
-        .settle(&THREE_NODES)
-        .take(propose(1))
-        .take(propose(2))
-        .settle(&[a, b])
-        .take_own(Compact { node: b, last: 2, kept: 0 })
-        .take(timeout(b))
-        .settle(&[a, b])
-        .take(ClusterAction::Crash { node: a })
+    let deliver =
+        |from, to, message| ClusterAction::Network(Move::Deliver(Envelope { from, to, message }));
+    let campaigning = |title| {
+        Prepared::new(title, SCOPE, has_stale_snapshot)
+            .traced_as("prepared nodes with snapshots")
+            .take(timeout(a))
+    };
+    let (ballot, opened, decided, entries) =
+        (Ballot(3), LogIndex(1), LogIndex(2), Entries::default());
+    let heartbeat = Accept { ballot, opened, decided, after: decided, entries, snapshot: None };
+    [
+        campaigning("3 nodes, an old leader's decisions overtake a new leader's snapshot")
+            .settle(&THREE_NODES)
+            .take(propose(1))
+            .take(propose(2))
+            .settle(&[a, b])
+            .take_own(Compact { node: b, last: 2, kept: 0 })
+            .take(timeout(b))
+            .settle(&[a, b])
+            .take(ClusterAction::Crash { node: a }),
+        campaigning("3 nodes, an old leader's snapshot overtakes that of a promise")
+            .settle(&[a, b])
+            .take(propose(1))
+            .settle(&[a, b])
+            .take_own(Compact { node: a, last: 2, kept: 0 })
+            .take_own(Compact { node: b, last: 1, kept: 0 })
+            .lose_all()
+            .take(ClusterAction::Fire { node: a, timer: Timer::Heartbeat })
+            .settle(&[a, b])
+            .take(deliver(a, c, Message::Accept(heartbeat)))
+            .take(deliver(c, a, Message::Behind(ballot, LogIndex(0))))
+            .take(ClusterAction::Crash { node: a })
+            .exploring([timeout(c)]),
+    ]
 }
 
 fn has_stale_snapshot(state: &StateOf<FaultyMultiPaxos>) -> bool {
     state.network.under_way().iter().any(|envelope| {
         let receiver = state.sites[envelope.to.0 as usize].node.as_ref();
-        matches!((receiver.and_then(|node| node.server()), &envelope.message),
-            (Some(server), Message::Accept(accept)) if opens_with_stale_snapshot(server, accept))
+        receiver.and_then(|node| node.server()).is_some_and(|server| match &envelope.message {
+            Message::Accept(accept) => opens_with_stale_snapshot(server, accept),
+            Message::Promise(_, votes) => {
+                server.role() == Role::Candidate
+                    && votes.snapshot.is_some()
+                    && votes.after < server.decided()
+            }
+            _ => false,
+        })
     })
 }
 

@@ -96,11 +96,30 @@ pub(in crate::paxos::multi_paxos) fn snapshots<C: Opaque + 'static, P: Host<Node
                     && *decided < server.log().discarded())
         })
         .critical(),
+        new("a preempted leader's snapshot is beyond the acceptor's votes", |scene| {
+            matches!(arrival(scene), Some((server, Message::Accept(of)))
+                if of.ballot < server.promised()
+                    && of.snapshot.is_some()
+                    && of.after > server.log().last_index())
+        }),
         new("a late snapshot is behind the acceptor's decisions", |scene| {
             accept(scene)
                 .is_some_and(|(server, of)| of.snapshot.is_some() && of.after < server.decided())
         }),
     ]
+}
+
+/// Returns the situations that need batches which end before the leader's log does.
+pub(in crate::paxos::multi_paxos) fn batches() -> Vec<Situation<Node<u64>>> {
+    let new = Situation::<Node<u64>>::new;
+    vec![new("a ballot's first batch ends before votes that it must replace", |scene| {
+        accept::<u64, _>(scene).is_some_and(|(server, of)| {
+            let last = LogIndex(of.after.0 + of.entries.len() as u64);
+            of.ballot > server.log().last_term()
+                && (of.after..last).contains(&server.decided())
+                && last < server.log().last_index().min(of.opened)
+        })
+    })]
 }
 
 /// Returns the situations that only the longer runs of the simulator reach reliably.
