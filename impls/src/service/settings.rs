@@ -4,6 +4,7 @@ use core::ops::RangeInclusive;
 
 use serde::{Deserialize, Serialize};
 
+use super::Entry;
 use crate::consensus::Timeout;
 use crate::session::Limits;
 
@@ -40,7 +41,7 @@ impl Default for Settings {
 impl Settings {
     /// The most that a follower in step can lack: one full proposal.
     pub(super) fn step_bytes(&self) -> u64 {
-        self.undecided_bytes.max(self.message_bytes) as u64
+        self.undecided_bytes.max(self.message_bytes).saturating_add(Entry::OVERHEAD) as u64
     }
 
     /// The most decided entries that a core keeps for a slow follower.

@@ -56,7 +56,7 @@ impl<C: Core, M: Machine> Server<C, M> {
     }
 
     pub(super) fn is_busy(&self, bytes: usize) -> bool {
-        let limit = self.settings.step_bytes().saturating_add(Entry::OVERHEAD as u64);
+        let limit = self.settings.step_bytes();
         let is_full = self.calls.undecided.saturating_add(bytes) as u64 > limit;
         self.calls.term.is_some() && (is_full || self.transfer.is_some())
     }
