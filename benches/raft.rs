@@ -9,8 +9,9 @@
 //! own; the peers have no sessions. OmniPaxos is measured with payloads that are copied, and with
 //! payloads that are shared as ours are, and its batches are as large as the proposals.
 //!
-//! Our nodes hand their effects to the benchmark itself, which implements `Out`. `bisim-buffered`
-//! is the same Raft with `Effects` in between.
+//! Our driver holds effects back until the write that they wait for. `bisim-direct` is the same
+//! Raft with a driver that performs each effect at once. A `member` row runs `service::Member`, and
+//! the `bytes` row above it a `Replica` with the same commands and answers.
 //!
 //! `cargo bench -p bisim-benches --bench raft` prints one table. `ratio` is how many times as many
 //! commits our Raft makes as the cluster in that row.
@@ -22,13 +23,24 @@ use std::hint::black_box;
 use std::sync::Arc;
 use std::thread::available_parallelism;
 
+use bisim::paxos::multi_paxos::Node as MultiPaxos;
+use bisim::raft::Node as Raft;
+use bisim::replica::Replica;
+use bisim::service::Member;
+use bisim::zab::Node as Zab;
 use bisim_benches::allocations::Counting;
 use bisim_benches::store;
 
+use consensus::CarriedOut;
+use consensus::driver::Driver;
 use consensus::measure::{Case, Measured, Subject, TURNS, measure};
 use consensus::omni_paxos::Omni;
-use consensus::ours;
+use consensus::ours::{AsBytes, Sum};
 use consensus::raft_rs::RaftRs;
+
+type Shared<C> = Driver<Replica<C, Sum<Arc<[u8]>>>>;
+type OnBytes<C> = Driver<Replica<C, Sum<AsBytes>>>;
+type Members<C> = Driver<Member<C, CarriedOut>>;
 
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
@@ -42,7 +54,7 @@ fn main() {
     let peers = ["raft", "omnipaxos"].map(|name| format!("{name} {}", version(name)));
     println!("{}; medians of {TURNS} turns, all nodes together\n", peers.join(", "));
     println!(
-        "{:>5} {:>5}  {:<18} {:>22} {:>9} {:>9} {:>9} {:>6}",
+        "{:>5} {:>5}  {:<24} {:>22} {:>9} {:>9} {:>9} {:>6}",
         "batch", "bytes", "", "thousand commits/s", "messages", "allocs", "alloc B", "ratio"
     );
     for payload in [16, 256] {
@@ -63,10 +75,16 @@ fn keep_memory() {
 /// Measures one case, prints its rows, and stores its medians for the summary.
 fn compare(case: Case) {
     let subjects = [
-        Subject::new("bisim", ours::raft),
-        Subject::new("bisim-buffered", ours::buffered_raft),
-        Subject::new("bisim-zab", ours::zab),
-        Subject::new("bisim-multi-paxos", ours::multi_paxos),
+        Subject::new("bisim", Shared::<Raft<_>>::holding),
+        Subject::new("bisim-direct", Shared::<Raft<_>>::direct),
+        Subject::new("bisim-zab", Shared::<Zab<_>>::holding),
+        Subject::new("bisim-multi-paxos", Shared::<MultiPaxos<_>>::holding),
+        Subject::new("bisim-bytes", OnBytes::<Raft<_>>::holding),
+        Subject::new("bisim-member", Members::<Raft<_>>::holding),
+        Subject::new("bisim-zab-bytes", OnBytes::<Zab<_>>::holding),
+        Subject::new("bisim-zab-member", Members::<Zab<_>>::holding),
+        Subject::new("bisim-multi-paxos-bytes", OnBytes::<MultiPaxos<_>>::holding),
+        Subject::new("bisim-multi-paxos-member", Members::<MultiPaxos<_>>::holding),
         Subject::new("raft-rs", RaftRs::new),
         Subject::new("omnipaxos", move || Omni::<Vec<u8>>::new(case.batch)),
         Subject::new("omnipaxos-shared", move || Omni::<Arc<[u8]>>::new(case.batch)),
@@ -78,7 +96,7 @@ fn compare(case: Case) {
         let thousands = |nanoseconds: &f64| 1e6 / nanoseconds;
         let range = format!("({:.0}-{:.0})", thousands(slowest), thousands(quickest));
         println!(
-            "{:>5} {:>5}  {:<18} {:>8.0} {range:>13} {:>9.3} {:>9.2} {:>9.0} {:>6.2}",
+            "{:>5} {:>5}  {:<24} {:>8.0} {range:>13} {:>9.3} {:>9.2} {:>9.0} {:>6.2}",
             case.batch,
             case.payload,
             subject.name,

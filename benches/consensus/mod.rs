@@ -1,5 +1,6 @@
 //! The shape that the benchmarks of the consensus cores share: one for ours and its peers.
 
+pub(crate) mod driver;
 pub(crate) mod measure;
 pub(crate) mod omni_paxos;
 pub(crate) mod ours;

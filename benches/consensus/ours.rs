@@ -1,242 +1,209 @@
-//! Our nodes: everything on, and client sessions, as one would run them. All our algorithms run
-//! here.
+//! Our nodes, with all features and client sessions: replicas, and members of a service. The peers
+//! take no snapshots, and neither do these.
 
+use std::marker::PhantomData;
 use std::sync::Arc;
 
-use bisim::consensus::{Consensus, Durable, Members, Record, Request};
-use bisim::paxos::multi_paxos;
-use bisim::protocol::{Effect, Effects, Event, NodeId, Out, Protocol, WriteId};
-use bisim::replica::{Replica, Reply};
-use bisim::session::{ClientId, SequenceNumber};
+use bisim::consensus::{Managed, Members, Request, Size, Timeout};
+use bisim::protocol::{Data, NodeId, Protocol};
+use bisim::replica::Replica;
+use bisim::service::{self, Bytes, Change, Core, Entry, Machine, Member, Membership, Settings};
 use bisim::state_machine::{Command, Logged, LoggedOf, Snapshot, StateMachine};
-use bisim::{raft, zab};
 
-use super::{CarriedOut, Cluster, Mail, NODES};
+use super::{CarriedOut, NODES};
 
-/// The payload of a command. It is shared, because a command is copied into logs and messages.
-type Bytes = Arc<[u8]>;
+/// A node that the driver can run.
+pub(crate) trait Server: Protocol {
+    type Payload;
 
-impl StateMachine for CarriedOut {
-    type Command = Bytes;
-    type Output = u64;
+    fn create(id: NodeId) -> Self;
+    fn timer(timeout: Timeout) -> Self::Timer;
+    fn leads(&self) -> bool;
+    fn payload(bytes: &[u8]) -> Self::Payload;
+    /// The request for one command.
+    fn one(command: Command<Self::Payload>) -> Self::Request;
+    /// The request for a batch.
+    fn all(commands: Vec<Command<Self::Payload>>) -> Self::Request;
+    /// Returns the stored payloads, in order.
+    fn payloads(durable: &Self::Durable) -> Vec<Vec<u8>>;
+    fn applied(&self) -> CarriedOut;
+}
 
-    fn apply(&mut self, command: &Bytes) -> u64 {
+/// The command of a replica. It is shared, because it is copied into logs and messages.
+pub(crate) trait Payload: Size + Default {
+    type Answer: Data;
+
+    fn copy(bytes: &[u8]) -> Self;
+    fn bytes(&self) -> &[u8];
+    fn answer(sum: u64) -> Self::Answer;
+}
+
+impl Payload for Arc<[u8]> {
+    type Answer = u64;
+
+    fn copy(bytes: &[u8]) -> Self {
+        bytes.into()
+    }
+
+    fn bytes(&self) -> &[u8] {
+        self
+    }
+
+    fn answer(sum: u64) -> u64 {
+        sum
+    }
+}
+
+/// The commands and answers that a member has.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct AsBytes(Bytes);
+
+impl Size for AsBytes {
+    fn size(&self) -> usize {
+        size_of::<Self>() + self.0.len()
+    }
+}
+
+impl Payload for AsBytes {
+    type Answer = Bytes;
+
+    fn copy(bytes: &[u8]) -> Self {
+        Self(Bytes::copy_from_slice(bytes))
+    }
+
+    fn bytes(&self) -> &[u8] {
+        &self.0
+    }
+
+    fn answer(_: u64) -> Bytes {
+        Bytes::new()
+    }
+}
+
+/// The state machine of a replica whose commands are `P`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Sum<P>(CarriedOut, PhantomData<P>);
+
+impl<P: Payload> StateMachine for Sum<P> {
+    type Command = P;
+    type Output = P::Answer;
+
+    fn apply(&mut self, command: &P) -> P::Answer {
+        self.0.add(command.bytes());
+        P::answer(self.0.sum)
+    }
+}
+
+impl<P: Payload> Snapshot for Sum<P> {
+    fn snapshot(&self) -> Vec<P> {
+        unreachable!("the benchmark takes no snapshots")
+    }
+}
+
+impl<P: Payload, C: Managed<Command = LoggedOf<Sum<P>>>> Server for Replica<C, Sum<P>> {
+    type Payload = P;
+
+    fn create(id: NodeId) -> Self {
+        let core = C::create(id, Members::first(NODES as u32), Settings::default().message_bytes);
+        Self::new(core).with_snapshots(u64::MAX, 0)
+    }
+
+    fn timer(timeout: Timeout) -> C::Timer {
+        C::timers().find(|(_, of)| *of == timeout).expect("the core has this timer").0
+    }
+
+    fn leads(&self) -> bool {
+        self.core().leads()
+    }
+
+    fn payload(bytes: &[u8]) -> P {
+        P::copy(bytes)
+    }
+
+    fn one(command: Command<P>) -> Self::Request {
+        Request::Propose(command)
+    }
+
+    fn all(commands: Vec<Command<P>>) -> Self::Request {
+        Request::ProposeAll(commands)
+    }
+
+    fn payloads(durable: &C::Durable) -> Vec<Vec<u8>> {
+        let payloads = durable.log.entries().iter().filter_map(|entry| match &entry.command {
+            Logged::Command(call) => Some(call.command.bytes().to_vec()),
+            Logged::Internal(_) => None,
+        });
+        payloads.collect()
+    }
+
+    fn applied(&self) -> CarriedOut {
+        self.machine().0
+    }
+}
+
+impl Machine for CarriedOut {
+    fn apply(&mut self, command: &Bytes) -> Bytes {
         self.add(command);
-        self.sum
+        AsBytes::answer(self.sum)
     }
-}
 
-/// The peers take no snapshots, and neither do our nodes.
-impl Snapshot for CarriedOut {
+    fn query(&self, _: &Bytes) -> Bytes {
+        unreachable!("the benchmark does not read")
+    }
+
     fn snapshot(&self) -> Vec<Bytes> {
-        Vec::new()
+        unreachable!("the benchmark takes no snapshots")
+    }
+
+    fn restore(_: &[Bytes]) -> Option<Self> {
+        None
     }
 }
 
-type OurEntry = LoggedOf<CarriedOut>;
+impl<C: Core> Server for Member<C, CarriedOut> {
+    type Payload = Bytes;
 
-/// A node of one of our algorithms, which remembers the numbers `H` besides its log.
-pub(crate) trait Core<H>:
-    Consensus<Command = OurEntry, Durable = Durable<OurEntry, H>, Record = Record<OurEntry, H>>
-{
-}
-
-impl<H, C> Core<H> for C where
-    C: Consensus<Command = OurEntry, Durable = Durable<OurEntry, H>, Record = Record<OurEntry, H>>
-{
-}
-
-type OurNode<C> = Replica<C, CarriedOut>;
-
-/// A node with its storage: its writes, in memory. Read from the beginning, they are the durable
-/// state.
-struct Site<C: Core<H>, H> {
-    node: OurNode<C>,
-    written: Vec<Record<OurEntry, H>>,
-}
-
-/// The surroundings of a node, which carry out each effect at once. The storage is memory, as that
-/// of the peers: a write is durable when it returns, and nothing has to wait for it. No timer
-/// fires, and no link breaks.
-struct Host<'h, C: Core<H>, H> {
-    id: NodeId,
-    written: &'h mut Vec<Record<OurEntry, H>>,
-    mail: &'h mut Mail<(NodeId, C::Message)>,
-    answers: &'h mut u64,
-}
-
-impl<C: Core<H>, H> Host<'_, C, H> {
-    fn carry_out(&mut self, effect: Effect<OurNode<C>>) {
-        match effect {
-            Effect::Write { record, .. } => _ = self.write(record),
-            Effect::Send { to, message, after } => self.send(after, to, message),
-            Effect::Reply { reply, after } => self.reply(after, reply),
-            Effect::Arm(_) | Effect::Cancel(_) | Effect::Disconnect(_) | Effect::Ignore(_) => {}
-        }
-    }
-}
-
-impl<C: Core<H>, H> Out<OurNode<C>> for Host<'_, C, H> {
-    fn write(&mut self, record: Record<OurEntry, H>) -> WriteId {
-        self.written.push(record);
-        WriteId(self.written.len() as u64 - 1)
+    fn create(id: NodeId) -> Self {
+        let mut settings = Settings::default();
+        settings.snapshot_bytes = usize::MAX;
+        Self::founding(id, Membership::of((0..NODES as u32).map(NodeId)), settings)
     }
 
-    fn write_behind(&mut self, record: Record<OurEntry, H>) -> WriteId {
-        self.write(record)
+    fn timer(timeout: Timeout) -> service::Timer {
+        service::Timer::Core(timeout)
     }
 
-    fn latest_write(&self) -> Option<WriteId> {
-        self.written.len().checked_sub(1).map(|latest| WriteId(latest as u64))
+    fn leads(&self) -> bool {
+        self.core().is_some_and(C::leads)
     }
 
-    fn send(&mut self, _: impl Into<Option<WriteId>>, to: NodeId, message: C::Message) {
-        self.mail.post(to.0 as usize, (self.id, message));
+    fn payload(bytes: &[u8]) -> Bytes {
+        AsBytes::copy(bytes).0
     }
 
-    fn reply(&mut self, _: impl Into<Option<WriteId>>, _: Reply<u64>) {
-        *self.answers += 1;
+    fn one(command: Command<Bytes>) -> service::Request {
+        service::Request::Call(command)
     }
 
-    fn step(&mut self, _: impl Into<Option<WriteId>>, _: impl FnOnce() -> C::Step) {}
-
-    fn disconnect(&mut self, _: NodeId) {}
-
-    fn arm(&mut self, _: C::Timer) {}
-
-    fn cancel(&mut self, _: C::Timer) {}
-
-    fn ignore(&mut self, _: <OurNode<C> as Protocol>::Ignored) {}
-}
-
-/// Three of our nodes.
-pub(crate) struct Ours<C: Core<H>, H> {
-    sites: Vec<Site<C, H>>,
-    mail: Mail<(NodeId, C::Message)>,
-    inbox: Vec<(NodeId, C::Message)>,
-    batches: u64,
-    answers: u64,
-    /// The buffer for the effects of an event, if there is one.
-    buffer: Option<Effects<OurNode<C>>>,
-}
-
-/// Raft with the recommended configuration.
-pub(crate) fn raft() -> Ours<raft::Node<OurEntry>, raft::HardState> {
-    let config = Arc::new(raft::Config::recommended(members()));
-    Ours::new(|id| raft::Node::new(id, Arc::clone(&config)), raft::Timer::Election)
-}
-
-/// The same with a buffer between the nodes and their surroundings.
-pub(crate) fn buffered_raft() -> Ours<raft::Node<OurEntry>, raft::HardState> {
-    Ours { buffer: Some(Effects::new()), ..raft() }
-}
-
-/// Zab.
-pub(crate) fn zab() -> Ours<zab::Node<OurEntry>, zab::Epochs> {
-    let members = Arc::new(members());
-    Ours::new(|id| zab::Node::new(id, Arc::clone(&members)), zab::Timer::Election)
-}
-
-/// Multi-Paxos.
-pub(crate) fn multi_paxos() -> Ours<multi_paxos::Node<OurEntry>, multi_paxos::Ballot> {
-    let members = Arc::new(members());
-    let node = |id| multi_paxos::Node::new(id, Arc::clone(&members));
-    Ours::new(node, multi_paxos::Timer::Election)
-}
-
-fn members() -> Members {
-    Members::first(NODES as u32)
-}
-
-impl<H: Clone + Default, C: Core<H>> Ours<C, H> {
-    /// Three nodes; the first leads.
-    fn new(core: impl Fn(NodeId) -> C, election: C::Timer) -> Self {
-        let site = |id| Site {
-            node: Replica::new(core(NodeId(id))).with_snapshots(u64::MAX, 0),
-            written: Vec::new(),
-        };
-        let sites = (0..NODES as u32).map(site).collect();
-        let (mail, inbox) = (Mail::new(), Vec::new());
-        let mut ours = Self { sites, mail, inbox, batches: 0, answers: 0, buffer: None };
-        for node in 0..NODES {
-            ours.give(node, Event::Recover(Durable::default()));
-        }
-        ours.give(0, Event::Fired(election));
-        ours.deliver();
-        assert!(ours.sites[0].node.core().leads(), "only the first node asked for votes");
-        ours
+    fn all(commands: Vec<Command<Bytes>>) -> service::Request {
+        service::Request::CallAll(commands)
     }
 
-    /// Gives a node an event, and then its last write, which is durable at once.
-    fn give(&mut self, place: usize, event: Event<OurNode<C>>) {
-        let Self { sites, mail, answers, buffer, .. } = self;
-        let Site { node, written } = &mut sites[place];
-        let before = written.len();
-        let id = NodeId(place as u32);
-        let mut host = Host { id, written, mail, answers };
-        match buffer {
-            None => node.handle(event, &mut host),
-            Some(buffer) => {
-                node.handle(event, buffer);
-                buffer.drain().for_each(|effect| host.carry_out(effect));
+    fn payloads(journal: &Self::Durable) -> Vec<Vec<u8>> {
+        let mut durable = C::Durable::default();
+        for record in journal.records() {
+            if let Change::Core(_, record) = &record.change {
+                C::apply(&mut durable, record);
             }
         }
-        if let Some(record) = written[before..].last() {
-            let record = record.clone();
-            self.give(place, Event::Durable(record));
-        }
-    }
-
-    fn deliver(&mut self) {
-        while !self.mail.is_empty() {
-            for node in 0..NODES {
-                let mut inbox = std::mem::take(&mut self.inbox);
-                self.mail.collect(node, &mut inbox);
-                for (from, message) in inbox.drain(..) {
-                    self.give(node, Event::Message { from, message });
-                }
-                self.inbox = inbox;
-            }
-        }
-    }
-}
-
-impl<H: Clone + Default, C: Core<H>> Cluster for Ours<C, H> {
-    fn commit(&mut self, payloads: &[&[u8]]) {
-        // Every payload of a batch comes from a client of its own, which waits for the answer
-        // before it sends the next.
-        let sequence = SequenceNumber(self.batches);
-        let command = |(client, payload): (u64, &&[u8])| Command {
-            client: ClientId(client),
-            sequence,
-            command: (*payload).into(),
-        };
-        let mut commands = (0..).zip(payloads).map(command);
-        let request = match payloads.len() {
-            1 => commands.next().map(Request::Propose),
-            _ => Some(Request::ProposeAll(commands.collect())),
-        };
-        self.batches += 1;
-        self.give(0, Event::Request(request.expect("there is one payload at least")));
-        self.deliver();
-        assert_eq!(self.answers, self.batches * payloads.len() as u64, "each has its answer");
-    }
-
-    fn messages(&self) -> u64 {
-        self.mail.delivered()
-    }
-
-    fn log(&self, node: usize) -> Vec<Vec<u8>> {
-        let payload = |command: &OurEntry| match command {
-            Logged::Command(command) => Some(command.command.to_vec()),
+        let payloads = durable.log.entries().iter().filter_map(|entry| match &entry.command {
+            Entry::Call(call) => Some(call.command.to_vec()),
             _ => None,
-        };
-        let mut durable = Durable::default();
-        self.sites[node].written.iter().for_each(|record| C::apply(&mut durable, record));
-        durable.log.entries().iter().filter_map(|entry| payload(&entry.command)).collect()
+        });
+        payloads.collect()
     }
 
-    fn carried_out(&self, node: usize) -> CarriedOut {
-        *self.sites[node].node.machine()
+    fn applied(&self) -> CarriedOut {
+        *self.machine()
     }
 }
