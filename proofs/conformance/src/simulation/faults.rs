@@ -4,7 +4,7 @@ use bisim::protocol::{Event, NodeId};
 
 use super::event::What;
 use super::world::World;
-use super::{Healed, Micros, Simulated, Workload};
+use super::{FAULTY, Healed, Micros, Simulated, Workload};
 
 /// The faults that can begin at a time.
 pub(super) const FAULTS: [Fault; 8] = [
@@ -54,6 +54,11 @@ impl<S: Simulated> World<S> {
         let lasts = self.rng.within(50_000..=self.swarm.duration);
         let fault = self.rng.pick(&self.swarm.faults).copied().unwrap_or(Fault::Crash);
         self.release(node);
+        // About three times in a run, whatever the rate of faults.
+        if S::FREEZES_LEADERS && self.rng.below(FAULTY) < 3 * next {
+            let busiest = self.swarm.take_busiest();
+            return self.pause(busiest, 800_000);
+        }
         match fault {
             Fault::Crash => self.crash(node, Some(lasts))?,
             // Rarely: it stops the whole cluster.
@@ -72,13 +77,7 @@ impl<S: Simulated> World<S> {
                 self.count("one-way partitions");
                 self.schedule(lasts, What::Heals);
             }
-            Fault::Pause if self.hosts[node].node.is_none() => {}
-            Fault::Pause => {
-                let host = &mut self.hosts[node];
-                host.paused_until = host.paused_until.max(self.now + lasts / 2);
-                self.count("pauses");
-                self.look(node)?;
-            }
+            Fault::Pause => self.pause(node, lasts / 2)?,
             Fault::Storm => {
                 self.network.loss = self.rng.within(10..=300);
                 self.network.duplicates = self.rng.within(10..=300);
@@ -98,6 +97,17 @@ impl<S: Simulated> World<S> {
             }
         }
         Ok(())
+    }
+
+    /// Lets a process stand still, if it runs.
+    fn pause(&mut self, node: usize, lasts: Micros) -> Result<(), String> {
+        let host = &mut self.hosts[node];
+        if host.node.is_none() {
+            return Ok(());
+        }
+        host.paused_until = host.paused_until.max(self.now + lasts);
+        self.count("pauses");
+        self.look(node)
     }
 
     /// Cuts some nodes off from the others for a while.

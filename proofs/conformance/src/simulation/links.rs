@@ -90,7 +90,7 @@ impl<S: Simulated> World<S> {
         let node = to.0 as usize;
         if self.hosts[node].node.is_some() && self.defers(node) {
             let later = self.hosts[node].paused_until - self.now;
-            self.schedule_on_link(from, to, later);
+            self.schedule_on_link(from, to, later + Micros::from(S::FREEZES_LEADERS));
             return Ok(());
         }
         let next = self.links.links.queue(from, to).first();

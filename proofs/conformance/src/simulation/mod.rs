@@ -93,6 +93,11 @@ pub trait Simulated {
     /// True if messages go over links, which keep their order until they break.
     const LINKS: bool = false;
 
+    /// True to aim at stale reads. The busiest node, which is probably a leader, now and then
+    /// stands still for most of a second. Requests wait for a paused node, and reach it before its
+    /// peers can tell it that it is deposed. By default they are lost.
+    const FREEZES_LEADERS: bool = false;
+
     /// True if safety depends on no clock, as in consensus and unlike with leases. The first phase
     /// then also fires timers early.
     const ASYNCHRONOUS: bool = false;

@@ -1,6 +1,6 @@
 //! Scripted runs: the simulator with the requests and faults that a test chooses.
 
-use bisim::protocol::{Event, NodeId, Protocol};
+use bisim::protocol::{NodeId, Protocol};
 
 use super::world::World;
 use super::{Micros, Rng, Simulated, Simulation, Usage, Workload};
@@ -78,7 +78,7 @@ impl<S: Simulated> Script<S> {
         id: NodeId,
         request: <S::Node as Protocol>::Request,
     ) -> Result<(), String> {
-        self.0.give(id.0 as usize, Event::Request(request))
+        self.0.requests(id.0 as usize, request)
     }
 
     /// Crashes a node. It may lose its writes in flight.

@@ -69,6 +69,13 @@ impl Swarm {
         swarm
     }
 
+    /// Returns the node with the most events since the last call.
+    pub(super) fn take_busiest(&mut self) -> usize {
+        let busiest = (0..self.events.len()).max_by_key(|&node| self.events[node]);
+        self.events.fill(0);
+        busiest.unwrap_or_default()
+    }
+
     /// Ends the faults that last for a whole run.
     pub(super) fn calm(&mut self) {
         self.slowness.fill(1);
@@ -121,9 +128,8 @@ impl<S: Simulated> World<S> {
 
     /// Mutes the busiest node.
     pub(super) fn depose(&mut self) {
-        let busiest = (0..self.hosts.len()).max_by_key(|&node| self.swarm.events[node]);
-        self.swarm.events.fill(0);
-        self.mute(busiest.unwrap_or_default());
+        let busiest = self.swarm.take_busiest();
+        self.mute(busiest);
     }
 
     /// Lets at most one peer hear a node, from the event that it handles until another node is

@@ -128,9 +128,11 @@ impl Timeline {
     }
 
     fn note_network(&mut self, cut: &[u64]) {
-        if self.cuts.last().is_none_or(|(_, last)| last != cut) {
+        let all = (1 << cut.len()) - 1;
+        let cut: Vec<_> = cut.iter().map(|nodes| nodes & all).collect();
+        if self.cuts.last().is_none_or(|(_, last)| *last != cut) {
             let brief = self.cuts.pop_if(|(since, _)| self.end < *since + Self::BRIEF);
-            self.cuts.push((brief.map_or(self.end, |(since, _)| since), cut.to_vec()));
+            self.cuts.push((brief.map_or(self.end, |(since, _)| since), cut));
         }
     }
 

@@ -76,6 +76,22 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
+    /// A request reaches a node.
+    pub(super) fn requests(
+        &mut self,
+        node: usize,
+        request: <S::Node as Protocol>::Request,
+    ) -> Result<(), String> {
+        if self.hosts[node].node.is_some() && !self.defers(node) {
+            return self.give(node, Event::Request(request));
+        }
+        if S::FREEZES_LEADERS && self.defers(node) {
+            let later = self.hosts[node].paused_until - self.now;
+            self.schedule(later, What::Requests { node, request });
+        }
+        Ok(())
+    }
+
     /// A reply reaches its user, who goes on if it waited for it. A user who is refused asks the
     /// leader.
     pub(super) fn answers(

@@ -283,6 +283,7 @@ impl<S: Simulated> World<S> {
                 }
                 let later = self.hosts[to].paused_until.saturating_sub(self.now);
                 if later > 0 {
+                    let later = later + Micros::from(S::FREEZES_LEADERS);
                     self.schedule(later, What::Arrives { from, to, message });
                 }
             }
@@ -313,11 +314,7 @@ impl<S: Simulated> World<S> {
                 }
             }
             What::Asks { user, turn, again } => return self.asks(user, turn, again),
-            What::Requests { node, request } => {
-                if self.hosts[node].node.is_some() && !self.defers(node) {
-                    return self.give(node, Event::Request(request));
-                }
-            }
+            What::Requests { node, request } => return self.requests(node, request),
             What::Answers { from, reply } => return self.answers(from.0 as usize, reply),
             What::Restarts { node, life } => {
                 if self.hosts[node].life == life {

@@ -87,6 +87,7 @@ impl<D: Driver> Simulated for Service<D> {
     type Invariants = Checks;
 
     const LINKS: bool = D::Core::LINKS;
+    const FREEZES_LEADERS: bool = true;
     const ASYNCHRONOUS: bool = true;
 
     fn draw(rng: &mut Rng, nodes: u32) -> Self {

@@ -54,11 +54,11 @@ impl Operator {
 
     fn draw_request(&mut self, rng: &mut Rng) -> Option<Request> {
         let latest = self.ledger.borrow().latest();
-        let members = if let Some(survivors) = &self.survivors {
+        let members = if !self.changes_members {
+            latest.members.clone()
+        } else if let Some(survivors) = &self.survivors {
             let broken = (0..self.nodes).map(NodeId).filter(|id| !survivors.contains(id));
             broken.fold(latest.members.clone(), Membership::without)
-        } else if !self.changes_members {
-            latest.members.clone()
         } else if rng.permille(300) {
             return Some(Request::Transfer(self.id, self.any_member(rng)?));
         } else {
@@ -100,7 +100,7 @@ impl Operator {
     }
 
     /// Chooses a bare majority of the last configuration that was reported as begun, and of each
-    /// that may follow it. A few other nodes survive too. The operator then removes the rest.
+    /// that may follow it. A few other nodes survive too. The operator may then remove the rest.
     pub(super) fn choose_survivors(&mut self, rng: &mut Rng) -> Vec<NodeId> {
         let ledger = self.ledger.borrow();
         let latest = ledger.latest().number;
@@ -113,7 +113,8 @@ impl Operator {
                 survivors.extend(rng.pick(&voters));
             }
         }
-        self.waiting = None;
+        // A change starts fresh cores, which would hide one that is stuck.
+        (self.waiting, self.changes_members) = (None, rng.permille(500));
         self.survivors.insert(survivors).iter().copied().collect()
     }
 }
