@@ -98,6 +98,9 @@ pub trait Simulated {
     /// peers can tell it that it is deposed. By default they are lost.
     const FREEZES_LEADERS: bool = false;
 
+    /// The share of messages that are up to 400 ms late in a calm network, in thousandths.
+    const STRAGGLERS: u64 = 5;
+
     /// True if safety depends on no clock, as in consensus and unlike with leases. The first phase
     /// then also fires timers early.
     const ASYNCHRONOUS: bool = false;

@@ -12,6 +12,8 @@ pub(super) struct Network {
     pub(super) duplicates: u64,
     /// and so many are much later than the others, which overtake them.
     pub(super) stragglers: u64,
+    /// The stragglers of a calm network.
+    usual: u64,
     /// The usual time in flight.
     pub(super) delay: std::ops::RangeInclusive<Micros>,
     /// For each node, the nodes that it cannot reach, one bit each.
@@ -25,11 +27,12 @@ impl Network {
     const LATE: std::ops::RangeInclusive<Micros> = 10_000..=400_000;
 
     /// All nodes reach each other.
-    pub(super) fn new(nodes: u32) -> Self {
+    pub(super) fn new(nodes: u32, usual: u64) -> Self {
         let mut network = Self {
             loss: 0,
             duplicates: 0,
             stragglers: 0,
+            usual,
             delay: Self::DELAY,
             cut: vec![0; nodes as usize],
         };
@@ -39,7 +42,7 @@ impl Network {
 
     /// As it is on a good day.
     pub(super) fn calm(&mut self) {
-        (self.loss, self.duplicates, self.stragglers) = (0, 0, 5);
+        (self.loss, self.duplicates, self.stragglers) = (0, 0, self.usual);
     }
 
     /// All nodes reach each other again.

@@ -126,7 +126,7 @@ impl<S: Simulated> World<S> {
             queue: BinaryHeap::new(),
             scheduled: 0,
             hosts,
-            network: Network::new(nodes),
+            network: Network::new(nodes, S::STRAGGLERS),
             links: Timetable::default(),
             users,
             workload,

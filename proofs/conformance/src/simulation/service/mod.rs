@@ -31,6 +31,9 @@ pub use users::Users;
 /// The length of a tick.
 const TICK: Micros = 25_000;
 
+/// The least `message_bytes`. Every command fits.
+const LEAST_MESSAGE: usize = 24;
+
 /// A member, or a protocol around one that has the same events and effects.
 pub trait Driver:
     Checked<
@@ -71,6 +74,8 @@ pub struct Service<D> {
     founders: Membership,
     spares: u32,
     settings: Settings,
+    /// True if a node divides its limits by another number in each life, as in a rolling change.
+    mixed: bool,
     /// The bytes a second of links and disks.
     bandwidth: Option<u64>,
     /// True if each node lists its snapshot in an order of its own.
@@ -87,12 +92,15 @@ impl<D: Driver> Simulated for Service<D> {
     type Invariants = Checks;
 
     const LINKS: bool = D::Core::LINKS;
+    // On a link a straggler holds up all messages, often for more than an election timeout. The
+    // healed cluster would then keep losing its leader.
+    const STRAGGLERS: u64 = if D::Core::LINKS { 0 } else { 5 };
     const FREEZES_LEADERS: bool = true;
     const ASYNCHRONOUS: bool = true;
 
     fn draw(rng: &mut Rng, nodes: u32) -> Self {
         let mut settings = Settings::default();
-        settings.message_bytes = rng.one_of([24, 80, 200, 4_000]);
+        settings.message_bytes = rng.one_of([LEAST_MESSAGE, 80, 200, 4_000]);
         settings.undecided_bytes = rng.one_of([1, 400, 4_000]);
         settings.snapshot_bytes = rng.one_of([1, 2_000, 20_000]);
         settings.sessions.clients = rng.one_of([6, 1_000]);
@@ -105,6 +113,7 @@ impl<D: Driver> Simulated for Service<D> {
             founders,
             spares: rng.one_of([1, 3, 4]),
             settings,
+            mixed: rng.permille(200),
             bandwidth: rng.permille(250).then_some(200_000),
             shuffles: rng.permille(500),
             pace: rng.one_of([50, 250, 900]),
@@ -118,18 +127,26 @@ impl<D: Driver> Simulated for Service<D> {
             self.settings;
         format!(
             "message_bytes {message_bytes}, undecided_bytes {undecided_bytes}, snapshot_bytes \
-             {snapshot_bytes}, answer_bytes {answer_bytes}, {} sessions{}",
+             {snapshot_bytes}, answer_bytes {answer_bytes}, {} sessions{}{}",
             self.settings.sessions.clients,
+            if self.mixed { ", some with smaller limits" } else { "" },
             self.bandwidth.map(|rate| format!(", {rate} bytes a second")).unwrap_or_default()
         )
     }
 
-    fn node(&self, id: NodeId, _life: u64) -> D {
+    fn node(&self, id: NodeId, life: u64) -> D {
+        let mut settings = self.settings;
+        if self.mixed {
+            let divisor = [1, 2, 16][(id.0 as usize + life as usize) % 3];
+            settings.message_bytes = (settings.message_bytes / divisor).max(LEAST_MESSAGE);
+            settings.undecided_bytes /= divisor;
+            settings.snapshot_bytes /= divisor;
+        }
         let member = match self.founders.contains(id) {
-            true => Member::founding(id, self.founders.clone(), self.settings),
-            false => Member::joining(id, self.settings),
+            true => Member::founding(id, self.founders.clone(), settings),
+            false => Member::joining(id, settings),
         };
-        D::around(member, self.settings)
+        D::around(member, settings)
     }
 
     fn timer(timer: &Timer) -> RangeInclusive<Micros> {

@@ -100,10 +100,10 @@ fn others<D: Driver>() -> [Situation<D>; 5] {
                 && role(scene) == Role::Leader
                 && scene.nodes().any(|it| it.member().applied() > scene.node.member().applied())
         }),
-        Situation::<D>::new(
-            "a core is sent a decided prefix",
-            |scene| matches!(body(scene), Some(Body::Core(_, it)) if D::Core::snapshot_in(it).is_some()),
-        ),
+        Situation::<D>::new("a core is sent a decided prefix", |scene| {
+            let Some(Body::Core(_, message)) = body(scene) else { return false };
+            D::Core::snapshot_in(message).is_some()
+        }),
         Situation::<D>::new("a state transfer outlives a newer snapshot", |scene| {
             let Some((donor, message)) = scene.message() else { return false };
             let Body::Chunk(_, manifest, chunk) = &message.body else { return false };
