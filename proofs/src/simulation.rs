@@ -2,6 +2,7 @@
 //! the suite's consensus algorithms.
 
 mod replicas;
+pub mod services;
 
 pub use crate::consensus::ReplicaSettings;
 pub use bisim_conformance::simulation::*;

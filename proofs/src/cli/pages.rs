@@ -9,9 +9,10 @@ use super::say;
 use crate::checker::log::{Followed, Refusal};
 use crate::evidence::{Bug, CheckReport, ConformReport, Fate, Mutant, Target};
 use crate::report::{
-    Bar, Drawn, Picture, PropertyInfo, PropertyReport, Trace, brief, label, page, write_whole,
+    Bar, Drawn, Picture, PropertyInfo, PropertyReport, Trace, brief, label, page, timeline_page,
+    to_value, write_whole,
 };
-use crate::simulation::{Failed, Moment};
+use crate::simulation::{Moment, Summary, Timeline};
 
 /// The operations of a history that are drawn at most.
 const MOST: usize = 120;
@@ -22,7 +23,12 @@ const MOST: usize = 120;
 /// One line, when the file cannot be written.
 pub(super) fn save(path: Option<&Path>, title: &str, runs: &[Picture]) -> Result<(), String> {
     let Some(path) = path else { return Ok(()) };
-    let written = write_whole(path, &page(title, runs));
+    write(path, &page(title, runs))
+}
+
+/// Writes the text of a page.
+pub(super) fn write(path: &Path, page: &str) -> Result<(), String> {
+    let written = write_whole(path, page);
     written.map_err(|why| format!("--html {}: {why}", path.display()))?;
     say(&format!("the page {} shows it", path.display()));
     Ok(())
@@ -110,35 +116,46 @@ pub(super) fn of_log(path: &Path, lanes: &[String], followed: &Followed) -> Pict
     Picture::new(name, vec![text], &trace, end)
 }
 
-/// A simulated run: its last events.
+/// Returns the page of a simulated run: its time line, and its last events.
 pub(super) fn of_simulation(
     protocol: &str,
-    nodes: u32,
-    transcript: &[Moment],
-    failed: Option<&Failed>,
-) -> Picture {
+    seed: u64,
+    summary: &Summary,
+    timeline: &Timeline,
+) -> String {
+    let (transcript, failed) = (&summary.transcript, summary.failed.as_ref());
+    let states: Vec<_> = timeline.states().collect();
     let drawn = |(at, moment): (usize, &Moment)| Drawn {
-        label: label(&moment.event),
+        label: label_of(&moment.event),
         title: format!("{:.3} ms: {}", moment.at as f64 / 1e3, brief(&moment.event)),
         lane: Some(moment.node.0 as usize),
         changes: moment.steps.clone(),
-        state: None,
+        state: states.get(at).map(|nodes| serde_json::json!({ "nodes": nodes })),
         from: moment.received.as_ref().and_then(|received| {
             transcript[..at].iter().rposition(|before| before.sent.contains(received))
         }),
     };
     let text = match failed {
-        Some(failed) => format!("Seed {}; the nodes had {}.", failed.seed, failed.subject),
-        None => "The last events of the first seed, in which nothing went wrong.".to_owned(),
+        Some(failed) => format!("Seed {seed} fails; the nodes had {}.", failed.subject),
+        None if summary.interrupted => format!("Seed {seed} was interrupted."),
+        None => format!("Seed {seed} has no violation."),
     };
-    Picture {
+    let text = format!("{text} The time line shows the whole run; its last events follow.");
+    let picture = Picture {
         name: protocol.to_owned(),
         text: vec![text],
-        lanes: (0..nodes).map(|node| format!("node {node}")).collect(),
+        lanes: (0..timeline.nodes()).map(|node| format!("node {node}")).collect(),
         steps: transcript.iter().enumerate().map(drawn).collect(),
         end: failed.map(|failed| failed.why.clone()),
         ..Picture::default()
-    }
+    };
+    timeline_page(&format!("{protocol}, simulated"), &[picture], &to_value(timeline))
+}
+
+/// Returns the label of an event. The messages of a service have an envelope.
+fn label_of(event: &serde_json::Value) -> String {
+    let body = event.pointer("/Message/message/body").unwrap_or(event);
+    label(body.pointer("/Core/1").unwrap_or(body))
 }
 
 /// An object of a history: the operations that explain a "no", or the order that explains a "yes".

@@ -10,10 +10,12 @@ use super::args::SimulateArgs;
 use super::conform::print_situations;
 use super::exit::Exit;
 use super::pages;
-use super::select::{self, Folders};
+use super::select;
 use crate::cluster::SITUATION;
+use crate::evidence::Simulate;
 use crate::report::count;
-use crate::simulation::{SECOND, Simulation, Summary};
+use crate::simulation::{SECOND, Simulation, Summary, Timeline, services};
+use crate::targets::targets;
 
 /// The seeds and the nodes of a default run, which must reach every named situation.
 const SEEDS: u64 = 500;
@@ -21,18 +23,7 @@ pub(super) const NODES: u32 = 5;
 
 /// Runs the seeds one after the other. A violation is a violation, in whatever seed.
 pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, String> {
-    let target = select::one(&args.protocol, |target| target.simulation.is_some())?;
-    let Some(simulate) = target.simulation else {
-        let names: Vec<_> = select::select(&[], Folders::Always)?
-            .iter()
-            .filter_map(|target| target.simulation.map(|_| target.name()))
-            .collect();
-        return Err(format!(
-            "{}: nothing to simulate; simulate takes {}",
-            args.protocol,
-            names.join(", ")
-        ));
-    };
+    let simulate = find(&args.protocol)?;
     let seeds = args.seeds.unwrap_or(if args.seed.is_some() { 1 } else { SEEDS });
     let first = args.seed.unwrap_or(0);
     if first.checked_add(seeds - 1).is_none() {
@@ -42,7 +33,6 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
     let simulation = Simulation {
         patience: args.patience.saturating_mul(SECOND),
         lines: args.lines,
-        shown: args.html.is_some(),
         healed: args.healed,
         ..Simulation::of(first, seeds, args.nodes)
     };
@@ -54,12 +44,13 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
     } else {
         print(args, &simulation, &summary, took);
     }
-    if args.html.is_some() {
-        let failed = summary.failed.as_ref();
-        let transcript = failed.map_or(&summary.transcript, |failed| &failed.transcript);
-        let picture = pages::of_simulation(&args.protocol, args.nodes, transcript, failed);
-        let title = format!("{}, simulated", args.protocol);
-        pages::save(args.html.as_deref(), &title, &[picture])?;
+    if let Some(path) = &args.html {
+        let seed = summary.failed.as_ref().map_or(first, |failed| failed.seed);
+        // A seed that has ended once ends again, also after an interrupt.
+        let interrupt = if summary.runs > 0 { &AtomicBool::new(false) } else { interrupt };
+        let (run, timeline) =
+            Timeline::record(simulate, &Simulation { first: seed, ..simulation }, interrupt);
+        pages::write(path, &pages::of_simulation(&args.protocol, seed, &run, &timeline))?;
     }
     Ok(match (&summary.failed, summary.interrupted) {
         (Some(_), _) => Exit::Violated,
@@ -67,6 +58,21 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
         (None, false) if is_vacuous(&simulation, &summary) => Exit::Vacuous,
         (None, false) => Exit::Holds,
     })
+}
+
+/// Returns the simulation of a target or a service.
+fn find(word: &str) -> Result<Simulate, String> {
+    let (name, targets) = (word.replace('_', "-"), targets());
+    let of_targets = targets.iter().filter_map(|target| Some((target.name(), target.simulation?)));
+    let (names, all): (Vec<_>, Vec<_>) = of_targets.chain(services::all()).unzip();
+    let valid = names.join(", ");
+    match names.iter().position(|known| *known == name) {
+        Some(place) => Ok(all[place]),
+        None if targets.iter().any(|target| target.name() == name) => {
+            Err(format!("{word}: nothing to simulate; simulate takes {valid}"))
+        }
+        None => Err(select::unknown("target", word, &names, &format!("valid are {valid}"))),
+    }
 }
 
 /// Returns whether a run that includes the default one has missed a situation.

@@ -37,6 +37,9 @@ fn each_command_draws_what_it_has_seen() {
         ("check mutex --preset quick", 0, "1.0", "The state at the beginning"),
         ("bugs raft/commits-old-term", 0, "1.10", "Violated: LeaderCompleteness"),
         ("simulate raft --seeds 1 --nodes 3", 0, "1.60", "60 of 60"),
+        ("simulate zab-service --seed 1", 0, "1", "s: configuration 2: n"),
+        ("simulate multi-paxos --seed 1", 0, "1", "s: leader in term "),
+        ("check zab --preset quick", 0, "1.99", "<title>index 1, term 1"),
         ("conform zab --cases 10", 0, "1.0", "zab sampled"),
         ("history history.jsonl", 2, "1.1", "read → 2"),
     ] {

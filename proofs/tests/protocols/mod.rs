@@ -6,6 +6,7 @@ mod outputs;
 mod paxos;
 mod raft;
 mod replica;
+mod services;
 mod simulation;
 mod wrong;
 mod zab;

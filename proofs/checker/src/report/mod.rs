@@ -16,7 +16,7 @@ pub use check::{CheckReport, PropertyInfo, PropertyReport};
 pub use debug::from_debug;
 pub(crate) use debug::state_from_debug;
 pub use input::{escaped, json_line, numbered_lines, read_text, shortened};
-pub use page::{Bar, Drawn, Picture, label, page};
+pub use page::{Bar, Drawn, Picture, label, page, timeline_page};
 pub use text::{fold, line, render};
 pub use trace::{Taken, Trace, TraceStep, taken, to_value};
 pub use trace_file::{Replayed, TraceError, TraceFile, write_whole};

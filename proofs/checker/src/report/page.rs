@@ -8,6 +8,9 @@ use super::{Trace, TraceStep, brief, count};
 /// The page without its runs.
 const PAGE: &str = include_str!("page.html");
 
+/// The scripts that draw logs and time lines.
+const DRAWINGS: &str = concat!(include_str!("logs.js"), include_str!("timeline.js"));
+
 /// The largest page, in bytes.
 const LARGEST: usize = 380_000;
 
@@ -168,11 +171,19 @@ pub fn label(action: &Value) -> String {
 /// A page with these runs. What does not fit is left out: first the states of the largest runs, and
 /// then the last runs.
 pub fn page(title: &str, runs: &[Picture]) -> String {
+    timeline_page(title, runs, &Value::Null)
+}
+
+/// Returns a [`page`] that begins with a serialized time line of the simulator, unless that is
+/// `null`.
+pub fn timeline_page(title: &str, runs: &[Picture], timeline: &Value) -> String {
+    let empty = PAGE.replacen("DRAWINGS", DRAWINGS, 1);
+    let timeline = timeline.to_string().replace('<', "\\u003c");
     let to_json = |picture: &Picture| {
         let text = serde_json::to_string(picture).expect("a picture has string keys only");
         text.replace('<', "\\u003c")
     };
-    let room = LARGEST - PAGE.len();
+    let room = LARGEST.saturating_sub(empty.len() + timeline.len());
     let share = room / runs.len().max(1);
     let (mut written, mut length) = (Vec::new(), 0);
     for run in runs {
@@ -189,5 +200,7 @@ pub fn page(title: &str, runs: &[Picture]) -> String {
         left => format!(" ({} more runs did not fit)", count(left as u64)),
     };
     let title = Value::from(format!("{title}{left}")).to_string().replace('<', "\\u003c");
-    PAGE.replacen("DATA", &format!("{{\"title\":{title},\"runs\":[{}]}}", written.join(",")), 1)
+    let runs = written.join(",");
+    let data = format!("{{\"title\":{title},\"timeline\":{timeline},\"runs\":[{runs}]}}");
+    empty.replacen("DATA", &data, 1)
 }

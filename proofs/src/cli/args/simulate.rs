@@ -9,7 +9,7 @@ use crate::simulation::{Healed, LINES, PATIENCE, SECOND};
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct SimulateArgs {
-    /// The protocol.
+    /// The protocol: a target, or raft-service, zab-service or multi-paxos-service.
     pub(crate) protocol: String,
     /// The first seed [default: 0].
     #[arg(long, value_name = "S")]
@@ -17,7 +17,7 @@ pub(crate) struct SimulateArgs {
     /// The number of seeds, counted upwards [default: 1 with --seed, else 500].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) seeds: Option<u64>,
-    /// The nodes of the cluster.
+    /// The nodes of the cluster. A service has up to 4 more, which may join.
     #[arg(long, default_value_t = NODES, value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=15))]
     pub(crate) nodes: u32,
@@ -32,7 +32,7 @@ pub(crate) struct SimulateArgs {
     /// The number of events that are printed of a failed run, the last ones.
     #[arg(long, default_value_t = LINES, value_name = "N")]
     pub(crate) lines: usize,
-    /// Write a page that shows the runs, to be opened in a browser.
+    /// Write a page with the time line of the failed seed, or else of the first.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
     /// Print one JSON object.
