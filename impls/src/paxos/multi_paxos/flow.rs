@@ -11,7 +11,7 @@ use super::{Accept, Entries, Entry, LogIndex, Message, Node, Peer, Step, Suffix,
 use crate::consensus::Opaque;
 use crate::protocol::Out;
 
-/// The bytes of commands in one batch.
+/// The bytes of commands in one batch, by default.
 pub(super) const BATCH_BYTES: usize = 1 << 20;
 
 /// A retransmission up to this size costs no more than a heartbeat: one packet.
@@ -110,15 +110,15 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let snapshot = log.snapshot().filter(|_| held < log.discarded()).cloned();
         let after = snapshot.as_ref().map_or(held, |snapshot| snapshot.last_included_index);
         let rest = log.entries_from(after.next());
-        let fit = Entries::count_within(BATCH_BYTES, rest.iter().map(|entry| &entry.command));
+        let fit = Entries::count_within(self.batch_bytes, rest.iter().map(|entry| &entry.command));
         let needed = usize::try_from(least.0.saturating_sub(after.0)).unwrap_or(usize::MAX);
         let proposal = |entry: &Entry<C>| Entry { term: ballot, command: entry.command.clone() };
         let entries: Entries<C> = rest.iter().take(fit.max(needed).max(1)).map(proposal).collect();
         let is_repeated = held.next() < self.server.peers[place].next;
         let commands = rest.iter().map(|entry| &entry.command);
         let patience = match &snapshot {
-            Some(of) if !Entries::fit(BATCH_BYTES, of.state.iter()) => SNAPSHOT_PATIENCE,
-            None if is_repeated && Entries::fit(PACKET_BYTES, commands) => 0,
+            Some(of) if !Entries::fit(self.batch_bytes, of.state.iter()) => SNAPSHOT_PATIENCE,
+            None if is_repeated && Entries::fit(PACKET_BYTES.min(self.batch_bytes), commands) => 0,
             _ => PATIENCE,
         };
         // The slots that were decided before this ballot get their proposal only now.

@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
 
+use super::flow::BATCH_BYTES;
 use super::{
     Ballot, Durable, Ignored, LogIndex, Members, Message, Record, Role, Server, Step, Timer,
 };
@@ -21,6 +22,8 @@ pub struct Node<C> {
     me: NodeId,
     pub(super) members: Arc<Members>,
     server: Option<Server<C>>,
+    #[cfg_attr(feature = "serde", serde(skip))]
+    batch_bytes: Option<usize>,
 }
 
 /// One event at a node, and its effects. Whatever leaves the node waits for its latest write,
@@ -30,13 +33,21 @@ pub(super) struct Turn<'t, C, O> {
     pub(super) members: &'t Members,
     pub(super) server: &'t mut Server<C>,
     pub(super) out: &'t mut O,
+    pub(super) batch_bytes: usize,
 }
 
 impl<C> Node<C> {
     /// The node `me`, before it is first given [`Event::Recover`]: until then it ignores
     /// everything.
     pub fn new(me: NodeId, members: Arc<Members>) -> Self {
-        Self { me, members, server: None }
+        Self { me, members, server: None, batch_bytes: None }
+    }
+
+    /// Sets the bytes of commands in one batch for an acceptor that is behind; 1 MiB by default. A
+    /// promise carries at most eight batches of decided commands. Serializing omits this setting.
+    #[must_use]
+    pub fn with_batch_bytes(self, bytes: usize) -> Self {
+        Self { batch_bytes: Some(bytes), ..self }
     }
 
     /// Its name.
@@ -50,7 +61,9 @@ impl<C> Node<C> {
     }
 
     pub(super) fn turn<'t, O>(&'t mut self, out: &'t mut O) -> Option<Turn<'t, C, O>> {
-        Some(Turn { me: self.me, members: &self.members, server: self.server.as_mut()?, out })
+        let (server, batch_bytes) =
+            (self.server.as_mut()?, self.batch_bytes.unwrap_or(BATCH_BYTES));
+        Some(Turn { me: self.me, members: &self.members, server, out, batch_bytes })
     }
 }
 

@@ -3,7 +3,6 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-use super::flow::BATCH_BYTES;
 use super::node::Turn;
 use super::{
     Ballot, Entries, Entry, Ignored, LogIndex, Message, Node, Record, Role, Step, Suffix, Timer,
@@ -12,8 +11,8 @@ use crate::consensus::{Compaction, Opaque};
 use crate::paxos::Ballot as Number;
 use crate::protocol::{NodeId, Out};
 
-/// The most bytes of decided commands that a promise carries.
-const PROMISE_BYTES: usize = 8 * BATCH_BYTES;
+/// The most batches of decided commands that a promise carries.
+const PROMISE_BATCHES: usize = 8;
 
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Phase 1 (a): the node hears from no leader, and begins a ballot of its own. No two nodes
@@ -74,7 +73,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         };
         let entries = (after.0..self.server.decided.0).zip(log.entries_from(after.next()));
         let lacking = state.iter().chain(entries.map(|(_, entry)| &entry.command));
-        !Entries::fit(PROMISE_BYTES, lacking)
+        !Entries::fit(self.batch_bytes.saturating_mul(PROMISE_BATCHES), lacking)
     }
 
     fn record_promise(&mut self, ballot: Ballot) {
