@@ -45,6 +45,16 @@ pub(crate) trait Core: Consensus + 'static {
         true
     }
 
+    /// Returns whether the node has just ignored a message that progress needs it to answer.
+    fn has_neglected(&self, _message: &Self::Message) -> bool {
+        false
+    }
+
+    /// Returns whether a leader decides an entry of its term as soon as a majority stores it.
+    fn decides(&self, _index: LogIndex) -> bool {
+        true
+    }
+
     /// Returns whether a leader counts no more for a peer than the peer has on its disk. The peer
     /// may have changed its log only in a later term.
     fn counts_truly(&self, peer: NodeId, disk: &Self::Durable) -> bool {

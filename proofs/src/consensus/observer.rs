@@ -101,6 +101,8 @@ impl Outputs {
         require(node.machine() == machine, "its state is not the result of what was decided")?;
         self.check_snapshot(core, now.snapshot != before.snapshot)?;
         self.check_leader(scene)?;
+        let neglects = scene.message().is_some_and(|(_, message)| core.has_neglected(message));
+        require(!neglects, "no progress: it ignores a message that it must answer")?;
         if restarts || matches!(scene.event, Some(Event::Durable(_))) {
             let is_kept = scene.on_majority(|disk| self.decisions.is_kept_in(C::stored(disk).1));
             require(is_kept, "Durability: no majority keeps a command that was decided")?;
@@ -172,7 +174,9 @@ impl Outputs {
         let known = members.map(|id| if id == scene.id { synced } else { core.acknowledged(id) });
         let stored = quorum::stored_by_majority(known).unwrap_or_default();
         require(
-            stored.0 <= core.decided() || log.term_at(stored) != Some(term),
+            stored.0 <= core.decided()
+                || log.term_at(stored) != Some(term)
+                || !core.decides(stored),
             "no progress: it does not decide what a majority has acknowledged",
         )
     }

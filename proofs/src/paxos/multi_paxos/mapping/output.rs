@@ -80,6 +80,17 @@ impl<C: Opaque + 'static> Core for Node<C> {
         }
     }
 
+    /// An acceptor may ignore only a candidate that has decided less than it has.
+    fn has_neglected(&self, message: &Message<C>) -> bool {
+        matches!((self.server(), message), (Some(server), Message::Prepare(ballot, decided))
+            if server.promised() < *ballot && server.decided() <= *decided)
+    }
+
+    /// It decides the slots of phase 1 together with its opening no-op.
+    fn decides(&self, slot: LogIndex) -> bool {
+        self.is_own(slot.0 + 1)
+    }
+
     fn blames_peer(why: &Ignored) -> bool {
         matches!(why, Ignored::Impossible | Ignored::NotAPeer)
     }

@@ -26,6 +26,14 @@ const THREE: Bounds = Bounds { nodes: 3, timeouts: 1, crashes: 0, ..SMALL };
 /// The clusters that are explored exhaustively.
 pub(super) const EXPLORED: &[Bounds] = &[SMALL, THREE];
 
+/// A batch of about two commands, as if they were large.
+const SMALL_BATCH: usize = 100;
+
+/// Returns whether a simulated node has such batches.
+fn has_small_batches(id: NodeId) -> bool {
+    id.0 % 2 == 1
+}
+
 /// A cluster of Multi-Paxos nodes that replicate a key-value store.
 pub type SimulatedMultiPaxos = Replicas<Node<LoggedOf<Store>>>;
 
@@ -34,7 +42,8 @@ impl Algorithm for Node<LoggedOf<Store>> {
     const ASYNCHRONOUS: bool = true;
 
     fn node(id: NodeId, members: Arc<Members>) -> Self {
-        Self::new(id, members)
+        let node = Self::new(id, members);
+        if has_small_batches(id) { node.with_batch_bytes(SMALL_BATCH) } else { node }
     }
 
     fn observer(settings: ReplicaSettings) -> Option<Box<dyn Observer<Replica<Self, Store>>>> {
@@ -42,10 +51,16 @@ impl Algorithm for Node<LoggedOf<Store>> {
     }
 
     fn situations() -> Vec<Situation<Replica<Self, Store>>> {
-        [situations::sampled(), situations::snapshots(), situations::rare(), of_replicas()]
-            .into_iter()
-            .flatten()
-            .collect()
+        [
+            situations::sampled(),
+            situations::snapshots(),
+            situations::batches(),
+            situations::rare(),
+            of_replicas(),
+        ]
+        .into_iter()
+        .flatten()
+        .collect()
     }
 
     fn timer(timer: &Timer) -> RangeInclusive<Micros> {

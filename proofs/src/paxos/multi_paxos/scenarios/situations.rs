@@ -1,8 +1,9 @@
 //! The situations that sampling and simulation of Multi-Paxos must reach.
 
-use bisim::consensus::Opaque;
+use bisim::consensus::{Consensus as _, Opaque};
 use bisim::paxos::multi_paxos::{Accept, LogIndex, Message, Node, Role, Server, Suffix};
 
+use super::has_small_batches;
 use crate::cluster::{Scene, Situation};
 use crate::consensus::{Host, situations};
 
@@ -110,24 +111,51 @@ pub(in crate::paxos::multi_paxos) fn snapshots<C: Opaque + 'static, P: Host<Node
 }
 
 /// Returns the situations that need batches which end before the leader's log does.
-pub(in crate::paxos::multi_paxos) fn batches() -> Vec<Situation<Node<u64>>> {
-    let new = Situation::<Node<u64>>::new;
-    vec![new("a ballot's first batch ends before votes that it must replace", |scene| {
-        accept::<u64, _>(scene).is_some_and(|(server, of)| {
-            let last = LogIndex(of.after.0 + of.entries.len() as u64);
-            of.ballot > server.log().last_term()
-                && (of.after..last).contains(&server.decided())
-                && last < server.log().last_index().min(of.opened)
-        })
-    })]
+pub(in crate::paxos::multi_paxos) fn batches<C: Opaque + 'static, P: Host<Node<C>>>()
+-> Vec<Situation<P>> {
+    let new = Situation::<P>::new;
+    vec![
+        new("a ballot's first batch ends before votes that it must replace", |scene| {
+            accept(scene).is_some_and(|(server, of)| is_too_short(server, of))
+        }),
+        new("a short first batch contradicts a vote in a decided slot", |scene| {
+            accept(scene).is_some_and(|(server, of)| {
+                let decided = (of.after.0 + 1..=of.decided.0).zip(&*of.entries);
+                let mut pairs =
+                    decided.filter_map(|(at, new)| Some((server.log().get(LogIndex(at))?, new)));
+                is_too_short(server, of) && pairs.any(|(own, new)| own.command != new.command)
+            })
+        }),
+        new("a leader gets a vote that ends before its opening", |scene| {
+            matches!(arrival(scene), Some((server, Message::Accepted(ballot, last)))
+                if (server.role(), server.promised()) == (Role::Leader, *ballot)
+                    && !scene.node.core().is_own(last.0 + 1))
+        }),
+    ]
+}
+
+/// Returns whether the first batch of a ballot leaves no gap, but ends before needed votes do.
+fn is_too_short<C>(server: &Server<C>, accept: &Accept<C>) -> bool {
+    let last = LogIndex(accept.after.0 + accept.entries.len() as u64);
+    accept.ballot > server.log().last_term()
+        && (accept.after..last).contains(&server.decided())
+        && last < server.log().last_index().min(accept.opened)
 }
 
 /// Returns the situations that only the longer runs of the simulator reach reliably.
 pub(super) fn rare<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
     let new = Situation::<P>::new;
-    vec![new("an acceptor's first proposals of a ballot carry a stale snapshot", |scene| {
-        accept(scene).is_some_and(|(server, accept)| opens_with_stale_snapshot(server, accept))
-    })]
+    vec![
+        new("an acceptor's first proposals of a ballot carry a stale snapshot", |scene| {
+            accept(scene).is_some_and(|(server, accept)| opens_with_stale_snapshot(server, accept))
+        }),
+        new("a candidate lacks more than one promise may carry", |scene| {
+            matches!(arrival(scene), Some((server, Message::Prepare(ballot, decided)))
+            if *ballot > server.promised()
+                && has_small_batches(scene.id)
+                && server.decided().0 > server.log().discarded().max(*decided).0 + 32)
+        }),
+    ]
 }
 
 /// Returns whether an acceptor has not voted in a ballot, and has decided beyond its snapshot.

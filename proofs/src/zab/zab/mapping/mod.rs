@@ -209,7 +209,7 @@ impl SnapshotMapping for ZabNodes {
     fn reports(_: &StateOf<Self>) {}
 
     fn snapshot_situations() -> Vec<Situation<Self::Node>> {
-        situations::snapshots()
+        situations::compacting()
     }
 }
 

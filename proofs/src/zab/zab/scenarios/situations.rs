@@ -80,16 +80,22 @@ fn synchronization<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>>
     ]
 }
 
+/// Returns the situations of sampled schedules in which servers compact at any index.
+pub(in crate::zab::zab) fn compacting<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>>
+{
+    let within = Situation::<P>::new("a snapshot ends within the follower's history", |scene| {
+        snapshot(scene).is_some_and(|(server, last)| last <= server.last_zxid().counter)
+    });
+    snapshots().into_iter().chain([within]).collect()
+}
+
 /// Returns the situations that need snapshots.
-pub(in crate::zab::zab) fn snapshots<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
+fn snapshots<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
     let new = Situation::<P>::new;
     vec![
         new("a follower gets a snapshot", |scene| snapshot(scene).is_some()).critical(),
         new("a snapshot comes from a leader that is not established", |scene| {
             snapshot(scene).is_some() && !scene.nodes().any(|node| node.core().leads())
-        }),
-        new("a snapshot ends within the follower's history", |scene| {
-            snapshot(scene).is_some_and(|(server, last)| last <= server.last_zxid().counter)
         }),
         new("a follower's last epoch is before all that the leader keeps", |scene| {
             matches!(arrival(scene), Some((server, Message::AckEpoch(_, last)))
