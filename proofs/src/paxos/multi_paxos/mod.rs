@@ -31,7 +31,7 @@ pub fn target() -> Target {
         ],
         files: &[
             "models/src/paxos/multi_paxos/mod.rs",
-            "impls/src/paxos/multi_paxos/mod.rs",
+            "impls/src/paxos/multi_paxos/README.md",
             "benches/raft.rs",
         ],
         systems: vec![
