@@ -99,9 +99,9 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
     ) -> Option<Arc<Outcome<P>>> {
         match &self.memo {
             None => self.happens(id, site, what).map(Arc::new),
-            Some(memo) => {
-                memo.recall(fingerprint(&(id, site, what)), || self.happens(id, site, what))
-            }
+            Some(memo) => memo.recall(fingerprint(&(id, site, what)), || {
+                self.happens(id, site, what).map(Arc::new)
+            }),
         }
     }
 

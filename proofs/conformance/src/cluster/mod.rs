@@ -8,7 +8,6 @@
 
 mod links;
 mod local;
-mod memo;
 mod mutation;
 mod network;
 mod output;
@@ -20,11 +19,14 @@ mod shared;
 mod situation;
 mod state;
 
+use std::sync::Arc;
+
 use bisim::protocol::{NodeId, Protocol};
 use bisim_models::common::Value;
 use stateright::Property;
 
-use memo::Memo;
+use crate::checker::Memo;
+use local::Outcome;
 
 pub use links::{Links, OnLink};
 pub use mutation::{ChangeEffects, NodeMutation};
@@ -91,7 +93,7 @@ pub struct Cluster<P: Checked, N: Network<P::Message>> {
     ignored: fn(&P, &P::Message) -> bool,
     properties: Vec<Property<Self>>,
     mutation: Option<NodeMutation<P>>,
-    memo: Option<Memo<P>>,
+    memo: Option<Memo<Option<Arc<Outcome<P>>>>>,
 }
 
 /// A bound on the states that are explored.
@@ -252,7 +254,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
     /// [`fingerprint`](crate::checker::fingerprint()), as in the search itself.
     #[must_use]
     pub fn memoized(mut self) -> Self {
-        self.memo = Some(Memo::new());
+        self.memo = Some(Memo::default());
         self
     }
 
