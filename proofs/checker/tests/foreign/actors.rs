@@ -2,11 +2,11 @@
 
 use std::borrow::Cow;
 
-use bisim_checker::{Classes, Options, Verdict, report};
+use bisim_checker::{Check, Classes, Options, Verdict, report};
 use stateright::Expectation;
 use stateright::actor::register::RegisterMsg::{Get, GetOk, Put, PutOk};
 use stateright::actor::register::{RegisterActor, RegisterMsg};
-use stateright::actor::{Actor, ActorModel, Id, Network, Out};
+use stateright::actor::{Actor, ActorModel, Id, Network, Out, model_timeout};
 use stateright::semantics::LinearizabilityTester;
 use stateright::semantics::register::Register;
 
@@ -83,4 +83,39 @@ fn classes_need_neither_send_nor_static() {
     let model = ActorModel::new(&local, std::rc::Rc::new(&local)).actor(Server);
     let classes = Classes::of_actors(&model);
     drop(classes.with_lanes(Vec::new(), |_, _| None));
+}
+
+/// Counts two time-outs.
+#[derive(Clone)]
+struct Sleeper;
+
+impl Actor for Sleeper {
+    type Msg = ();
+    type State = usize;
+    type Timer = ();
+    type Random = ();
+    type Storage = ();
+
+    fn on_start(&self, _: Id, _: &Option<()>, out: &mut Out<Self>) -> usize {
+        out.set_timer((), model_timeout());
+        0
+    }
+
+    fn on_timeout(&self, _: Id, state: &mut Cow<'_, usize>, (): &(), out: &mut Out<Self>) {
+        *state.to_mut() += 1;
+        if **state < 2 {
+            out.set_timer((), model_timeout());
+        }
+    }
+}
+
+#[test]
+fn equal_actors_are_explored_once() {
+    let model = ActorModel::new((), ()).actors([Sleeper, Sleeper, Sleeper]);
+    let model = model.property(Expectation::Sometimes, "all wake", |_, state| {
+        state.actor_states.iter().all(|count| **count == 2)
+    });
+    assert_eq!(Check::of_actors(model.clone()).run().outcome.distinct, 27);
+    let report = Check::of_actors(model).symmetry().run();
+    assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 10), "{report}");
 }
