@@ -1,0 +1,6 @@
+//! Models as users of Stateright write them: with derived traits, standard collections, and no
+//! hints for the search.
+
+pub(crate) mod election;
+pub(crate) mod philosophers;
+pub(crate) mod register;
