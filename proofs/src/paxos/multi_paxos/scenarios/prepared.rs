@@ -34,8 +34,7 @@ pub fn leader_changes() -> [Prepared<Nodes<FaultyMultiPaxos>>; 2] {
 }
 
 /// Returns the searches in which a snapshot arrives behind the decisions of its receiver.
-pub(in crate::paxos::multi_paxos) fn stale_snapshots() -> [Prepared<Compacting<FaultyMultiPaxos>>; 2]
-{
+pub(crate) fn stale_snapshots() -> [Prepared<Compacting<FaultyMultiPaxos>>; 2] {
     let [a, b, c] = THREE_NODES;
     let timeout = |node| ClusterAction::Fire { node, timer: Timer::Election };
     let propose = |command| ClusterAction::Request { node: a, request: Request::Propose(command) };
