@@ -135,9 +135,9 @@ pub trait Simulated {
         Vec::new()
     }
 
-    /// The number of further nodes, which may join the cluster; none by default. They exist only
-    /// with [`Healed::Majority`], and [`workload`](Self::workload) counts them.
-    fn spares(&self) -> u32 {
+    /// Fits the cluster to the second phase, and returns the number of further nodes that may join
+    /// it; none by default. [`workload`](Self::workload) counts them.
+    fn spares(&mut self, _healed: Healed) -> u32 {
         0
     }
 

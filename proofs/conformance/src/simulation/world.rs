@@ -96,9 +96,8 @@ impl<S: Simulated> World<S> {
     }
 
     /// Creates the world of a cluster without a bug, and without a transcript.
-    pub(super) fn of(subject: S, mut rng: Rng, simulation: &Simulation) -> Self {
-        let spares = if simulation.healed == Healed::Majority { subject.spares() } else { 0 };
-        let nodes = simulation.nodes + spares;
+    pub(super) fn of(mut subject: S, mut rng: Rng, simulation: &Simulation) -> Self {
+        let nodes = simulation.nodes + subject.spares(simulation.healed);
         // Clocks are up to a tenth faster or slower than the time.
         let hosts = (0..nodes).map(|_| Host::new(rng.within(900..=1100))).collect();
         let (workload, invariants) = (subject.workload(nodes), subject.invariants());

@@ -20,7 +20,7 @@ use bisim::service::{
     Step, Timer,
 };
 
-use super::{Hardware, Micros, Observer, Rng, Simulated};
+use super::{Hardware, Healed, Micros, Observer, Rng, Simulated};
 use crate::cluster::{Checked, Situation};
 use ledger::SharedLedger;
 
@@ -171,7 +171,11 @@ impl<D: Driver> Simulated for Service<D> {
         situations::all()
     }
 
-    fn spares(&self) -> u32 {
+    fn spares(&mut self, healed: Healed) -> u32 {
+        // A chain or a star is sure to connect a majority only if every node votes.
+        if healed != Healed::Majority {
+            (self.founders, self.spares) = (Membership::of(self.founders.iter().map(|it| it.0)), 0);
+        }
         self.spares
     }
 

@@ -108,6 +108,15 @@ impl Checks {
 
 impl<D: Driver> Observer<D> for Checks {
     fn stepped(&mut self, scene: &Scene<'_, D>, steps: &[Taken<D::Step>]) -> Result<(), String> {
+        if let Some(Body::Confirm(_, term, _)) = scene.message().map(|(_, message)| &message.body)
+            && scene.node.member().core().is_some_and(|core| core.promised() > *term)
+            && steps.iter().any(|taken| matches!(taken.step, Step::Confirm(..)))
+        {
+            return Err(format!(
+                "{} confirms a term although it has promised a later one",
+                scene.id
+            ));
+        }
         self.check_steps(scene.node.member(), steps).map_err(|why| format!("{}: {why}", scene.id))
     }
 
