@@ -2,6 +2,7 @@
 
 mod operations;
 mod protocols;
+mod sizes;
 
 // `.ci/templates` also builds these outside the workspace, and breaks them.
 #[expect(unreachable_pub, reason = "a template is the root of a crate")]

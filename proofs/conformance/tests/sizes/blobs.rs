@@ -1,0 +1,64 @@
+//! A state machine of large values that all share one buffer.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, LazyLock};
+
+use bisim::service::{Bytes, Machine};
+
+const KEY: usize = size_of::<u32>();
+
+/// Returns a write of this size. It is its own value, and begins with its key.
+pub(super) fn write(key: u32, size: usize) -> Bytes {
+    static KEYS: LazyLock<Bytes> =
+        LazyLock::new(|| (0..400_000).flat_map(u32::to_le_bytes).collect());
+    KEYS.slice(KEY * key as usize..).slice(..size)
+}
+
+/// Returns a command that reads a key.
+pub(super) fn read(key: u32) -> Bytes {
+    write(key, KEY)
+}
+
+fn key_of(command: &Bytes) -> u32 {
+    u32::from_le_bytes(*command.first_chunk().expect("a command begins with its key"))
+}
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct Blobs {
+    pub(super) values: BTreeMap<u32, Bytes>,
+    /// The number of keys that a snapshot lists last. It is not replicated.
+    pub(super) rotation: Arc<AtomicUsize>,
+}
+
+impl Blobs {
+    /// Returns the keys with the sizes of their values. Those two decide a value.
+    pub(super) fn sizes(&self) -> impl Iterator<Item = (u32, usize)> {
+        self.values.iter().map(|(key, value)| (*key, value.len()))
+    }
+}
+
+impl Machine for Blobs {
+    fn apply(&mut self, command: &Bytes) -> Bytes {
+        if command.len() == KEY {
+            return self.query(command);
+        }
+        self.values.insert(key_of(command), command.clone());
+        Bytes::new()
+    }
+
+    fn query(&self, query: &Bytes) -> Bytes {
+        self.values.get(&key_of(query)).cloned().unwrap_or_default()
+    }
+
+    fn snapshot(&self) -> Vec<Bytes> {
+        let mut values: Vec<_> = self.values.values().cloned().collect();
+        values.rotate_left(self.rotation.load(Relaxed).min(self.values.len()));
+        values
+    }
+
+    fn restore(parts: &[Bytes]) -> Option<Self> {
+        let values = parts.iter().map(|value| (key_of(value), value.clone())).collect();
+        Some(Self { values, ..Self::default() })
+    }
+}
