@@ -28,4 +28,6 @@ pub mod rpc;
 pub mod scheduler;
 pub mod scope;
 #[cfg(feature = "algorithms")]
+pub mod service;
+#[cfg(feature = "algorithms")]
 pub mod zab;

@@ -2,7 +2,7 @@
 //! reason; it is never a panic, for labels come from outside.
 
 use bisim_models::common::{Params, Preset, SmallSet, Spec};
-use bisim_models::{classics, counter, lock, paxos, raft, rpc, scheduler};
+use bisim_models::{classics, counter, lock, paxos, raft, rpc, scheduler, service};
 
 fn disabled<S: Spec>(actions: &[S::Action]) {
     let spec = S::new(&Params::preset(S::PARAMETERS, Preset::Standard)).expect("it is a preset");
@@ -167,5 +167,22 @@ fn schedulers_refuse_unknown_workers() {
     disabled::<resource_allocator::ResourceAllocator>(&[
         resource_allocator::Action::Request { client: 99, set },
         resource_allocator::Action::Return { client: 0, set: SmallSet::EMPTY },
+    ]);
+}
+
+#[test]
+fn services_refuse_unknown_nodes() {
+    use service::reconfiguration::{Action as Change, Entry, Reconfiguration};
+    disabled::<Reconfiguration>(&[
+        Change::Crash(99),
+        Change::Decide(0, Entry::Command(99)),
+        Change::Decide(0, Entry::Stop(SmallSet::below(9))),
+    ]);
+    use service::read_index::{Action, ReadIndex};
+    disabled::<ReadIndex>(&[
+        Action::Ready(99),
+        Action::Confirm(0, 99),
+        Action::Answer(0, 99),
+        Action::Decide(0, Some(SmallSet::EMPTY)),
     ]);
 }

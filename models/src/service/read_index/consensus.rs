@@ -1,0 +1,92 @@
+//! The abstract log: all that reads assume of a consensus algorithm.
+
+use super::{Entry, Node, ReadIndex, State};
+use crate::common::{Disabled, SmallSet};
+use crate::service::{require, require_group};
+
+impl ReadIndex {
+    /// `Elect`. Promises may arrive late, so a voter may have promised a later epoch since.
+    pub(super) fn elect(
+        &self,
+        state: &State,
+        n: usize,
+        term: u64,
+        quorum: SmallSet,
+    ) -> Result<State, Disabled> {
+        let (voters, epoch) = (self.voters(state, n), (state.configuration(n), term));
+        require(quorum.contains(n) && voters.is_superset(quorum), "the node has no such voters")?;
+        require(quorum.is_majority_of(voters.len()), "no majority has promised the term")?;
+        require(term > 0 && epoch > state.nodes[n].promised, "the node has promised as much")?;
+        require(!state.elected.contains(&epoch), "the term has had a leader")?;
+        let owner = voters.iter().nth((term - 1) as usize % voters.len());
+        require(!self.rotation || owner == Some(n), "the term belongs to another voter")?;
+        let has_started = |voter| state.configuration(voter) >= epoch.0;
+        require(quorum.iter().all(has_started), "a voter has not reached the configuration")?;
+        let mut next = state.clone();
+        for voter in quorum.iter().filter(|&voter| state.nodes[voter].promised < epoch) {
+            let node = &mut next.nodes[voter];
+            *node = Node { promised: epoch, leads: voter == n, ..follower(node) };
+        }
+        next.elected.insert(epoch);
+        Ok(next)
+    }
+
+    /// `Ready`: Zab's leader is established, or the opening no-op of another is decided.
+    pub(super) fn ready(state: &State, n: usize) -> Result<State, Disabled> {
+        let node = &state.nodes[n];
+        require(node.leads && !node.is_ready, "the node is no new leader")?;
+        let is_complete = state.log[node.applied..].iter().all(|it| it.epoch > node.promised);
+        require(is_complete, "the leader lacks a decision of an earlier one")?;
+        let mut next = State { ready: state.ready.max(node.promised), ..state.clone() };
+        next.nodes[n].is_ready = true;
+        Ok(next)
+    }
+
+    /// `Decide`. A deposed leader may still count late votes, until a later one is ready.
+    pub(super) fn decide(
+        &self,
+        state: &State,
+        n: usize,
+        stop: Option<SmallSet>,
+    ) -> Result<State, Disabled> {
+        stop.map_or(Ok(()), |voters| require_group(voters, self.nodes))?;
+        let node = &state.nodes[n];
+        require(node.leads, "the node does not lead")?;
+        require(node.promised >= state.ready, "a later leader is ready")?;
+        require(node.applied == state.log.len(), "the leader lacks a decided entry")?;
+        let mut next = state.clone();
+        next.log.push(Entry { epoch: node.promised, stop });
+        Ok(advanced(next, n, node.applied + 1))
+    }
+
+    /// `Learn`.
+    pub(super) fn learn(state: &State, n: usize, index: usize) -> Result<State, Disabled> {
+        require(index > state.nodes[n].applied, "the node has applied the entry")?;
+        require(index <= state.log.len(), "the entry is not decided")?;
+        Ok(advanced(state.clone(), n, index))
+    }
+
+    /// `Crash`. A node stores the start of a configuration before any promise in it.
+    pub(super) fn crash(&self, state: &State, n: usize, index: usize) -> Result<State, Disabled> {
+        let node = &state.nodes[n];
+        require(self.crashes, "no node crashes")?;
+        require(index <= node.applied, "the node has not applied the entry")?;
+        require(state.configuration_at(index) >= node.promised.0, "the node has stored more")?;
+        let mut next = state.clone();
+        next.nodes[n] = Node { applied: index, ..follower(node) };
+        Ok(next)
+    }
+}
+
+fn follower(node: &Node) -> Node {
+    Node { leads: false, is_ready: false, round: None, ..*node }
+}
+
+/// Lets a node apply up to an index. A leader that passes a stop leads no more.
+fn advanced(mut state: State, n: usize, index: usize) -> State {
+    if state.configuration_at(index) != state.configuration(n) {
+        state.nodes[n] = follower(&state.nodes[n]);
+    }
+    state.nodes[n].applied = index;
+    state
+}
