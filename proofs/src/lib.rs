@@ -29,4 +29,5 @@ pub mod paxos;
 pub mod raft;
 pub mod rpc;
 pub mod scheduler;
+pub mod service;
 pub mod zab;

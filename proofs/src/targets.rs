@@ -6,7 +6,9 @@ use bisim_models::zab::Zab;
 
 use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;
-use crate::{channel, classics, counter, hash_ring, lock, paxos, raft, rpc, scheduler, zab};
+use crate::{
+    channel, classics, counter, hash_ring, lock, paxos, raft, rpc, scheduler, service, zab,
+};
 
 /// The named scopes and situations of a target's model, if it has any.
 pub fn scoped(target: &Target) -> Option<ScopedModel> {
@@ -49,6 +51,8 @@ pub fn targets() -> Vec<Target> {
         paxos::multi_paxos::target(),
         raft::raft::target(),
         zab::zab::target(),
+        service::reconfiguration::target(),
+        service::read_index::target(),
         hash_ring::hash_ring::target(),
         hash_ring::bounded_load::target(),
         classics::abstract_lock::target(),

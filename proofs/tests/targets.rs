@@ -19,13 +19,20 @@ fn of(folder: &str) -> Vec<Target> {
 /// The check that is meant for a mutant kills it. Its trace replays, and shows nothing on the
 /// system without the bug.
 fn kills(folder: &str) {
+    kills_some(folder, |_| true);
+}
+
+/// Returns the number of killed mutants.
+fn kills_some(folder: &str, is_chosen: fn(&str) -> bool) -> usize {
+    let mut killed = 0;
     for target in of(folder) {
-        for bug in &target.bugs {
+        for bug in target.bugs.iter().filter(|bug| is_chosen(bug.slug)) {
             for mutant in &bug.mutants {
                 let options = BugOptions { preset: mutant.from, ..BugOptions::default() };
                 let fate = mutant.run(bug.slug, &options);
                 let name = format!("{} {}", bug.slug, mutant.evidence);
                 assert!(mutant.is_killed(&fate), "{name}: {}, not {}", fate.by, mutant.check);
+                killed += 1;
                 let Some((file, trace)) = fate.file.zip(fate.trace) else { continue };
                 println!("{name}: {}, {} steps", fate.by, trace.len());
                 let replayed = target.replay(&file).unwrap_or_else(|why| panic!("{name}: {why}"));
@@ -37,6 +44,13 @@ fn kills(folder: &str) {
             }
         }
     }
+    killed
+}
+
+#[test]
+fn a_read_at_a_deposed_leader_and_a_command_after_the_stop_are_killed() {
+    assert!(kills_some("service", |slug| slug == "service/deposed-leader-reads") >= 2);
+    assert!(kills_some("service", |slug| slug == "service/applies-after-stop") >= 2);
 }
 
 fn options() -> ConformOptions {
@@ -89,9 +103,12 @@ macro_rules! folders {
     };
 }
 
-folders!(mutants_of, kills: counter channel scheduler rpc classics; lock paxos raft zab hash_ring);
 folders! {
-    systems_of, conforms: counter lock channel scheduler rpc paxos raft zab hash_ring classics;
+    mutants_of, kills: counter channel scheduler rpc classics; lock paxos raft zab service hash_ring
+}
+folders! {
+    systems_of, conforms:
+    counter lock channel scheduler rpc paxos raft zab service hash_ring classics;
 }
 folders!(orderings_of, needs_its_orderings: counter channel; lock scheduler);
 

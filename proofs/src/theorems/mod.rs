@@ -17,7 +17,7 @@ use bisim_models::common::{Params, Preset};
 pub use bisim_prover::Specification;
 
 use crate::checker::{Instance, TargetModel};
-use crate::{counter, hash_ring, lock, paxos, raft, scheduler, zab};
+use crate::{counter, hash_ring, lock, paxos, raft, scheduler, service, zab};
 pub(crate) use quorums::Quorums;
 pub use report::{Divergence, TieReport};
 use search::Search;
@@ -38,6 +38,7 @@ pub fn theorems() -> Vec<Theorem> {
         paxos::multi_paxos::tie::theorem(),
         raft::raft::tie::theorem(),
         zab::zab::tie::theorem(),
+        service::reconfiguration::tie::theorem(),
     ]
 }
 

@@ -1,0 +1,199 @@
+//! Known bugs of reads.
+
+use bisim::consensus::Term;
+use bisim::protocol::{Effect, Event};
+use bisim::service::{Body, Refusal, Reply, Request};
+use bisim_models::common::{SmallSet, Spec as _};
+use bisim_models::service::read_index::{Action, ReadIndex, State};
+
+use crate::checker::{Mutation, step_with};
+use crate::cluster::Schedules;
+use crate::evidence::{Bug, Mutant, explored, explored_at, known};
+use crate::refinement::Failure::{self, Disabled, Property};
+use crate::service::sampled::{Code, Members, STALE, each};
+
+type Model = Mutation<ReadIndex>;
+
+const ONGARO: &str = "Ongaro, dissertation, 6.4";
+const FRESH: &str = "no read is stale";
+
+pub(super) fn bugs() -> Vec<Bug> {
+    vec![
+        deposed_leader_reads(),
+        new_leader_reads(),
+        old_confirmations(),
+        joins_a_round(),
+        answers_before_applying(),
+        confirms_any_term(),
+        confirms_across_stop(),
+        learner_confirms(),
+        known("service/lease-read", "T19")
+            .title("a leader reads by its lease after a pause of its process")
+            .source("etcd-io/etcd 20418; Ongaro, dissertation, 6.4.1")
+            .cannot_show("no read relies on a clock: each waits for a round that began after it"),
+    ]
+}
+
+fn sampled(bug: Code, check: Failure) -> Mutant {
+    Schedules::<Members<ReadIndex>>::mutant(bug, check)
+}
+
+/// A leader that is ready, or one that is not, answers reads from its own state. The member gets a
+/// query that it refuses at once, and the answer replaces the refusal.
+fn reads_locally<const IS_READY: bool>() -> Code {
+    let mut code = Code::on_event(|node, event| match event {
+        Event::Request(Request::Read(id, _)) if node.leads() && node.is_ready() == IS_READY => {
+            vec![Event::Request(Request::Read(id, vec![0; 2_000].into()))]
+        }
+        event => vec![event],
+    });
+    code.effects = |node, _, effects, _| {
+        for effect in effects {
+            if let Effect::Reply { reply, .. } = effect
+                && let Reply::Refused(id, Refusal::TooLarge) = *reply
+            {
+                *reply = Reply::Read(id, node.list().clone());
+            }
+        }
+    };
+    code
+}
+
+/// Counts a node's confirmation in a leader's round, if there is one.
+fn confirm(state: &mut State, node: usize, leader: usize) {
+    if let Some(round) = &mut state.nodes[leader].round {
+        round.confirmed = round.confirmed.with(node);
+    }
+}
+
+/// A node also confirms a leader's round if this condition holds of the two.
+fn confirming(also: fn(&ReadIndex, &State, usize, usize) -> bool) -> Model {
+    Model::new(move |model, state, action| {
+        let Action::Confirm(n, leader) = *action else { return None };
+        let mut next = also(model, state, n, leader).then(|| state.clone())?;
+        confirm(&mut next, n, leader);
+        Some(Ok(next))
+    })
+}
+
+fn deposed_leader_reads() -> Bug {
+    let model = Model::new(|model, state, action| {
+        let Action::BeginRound(leader) = *action else { return None };
+        step_with(model, state, action, |next| {
+            (0..model.nodes).for_each(|node| confirm(next, node, leader));
+        })
+    });
+    known("service/deposed-leader-reads", "T16")
+        .title("a leader answers a read without asking a majority")
+        .source("etcd-io/etcd 741; deventlab/d-engine 381")
+        .killed_by([explored(model, FRESH), sampled(reads_locally::<true>(), Property(STALE))])
+        .note("Another leader has been elected and has decided a command, unknown to the first.")
+}
+
+fn new_leader_reads() -> Bug {
+    let model = Model::new(|model, state, action| {
+        let Action::BeginRound(n) = *action else { return None };
+        let mut believed = state.clone();
+        believed.nodes[n].is_ready = state.nodes[n].leads;
+        step_with(model, &believed, action, |next| next.nodes[n].is_ready = state.nodes[n].is_ready)
+    });
+    known("service/new-leader-reads", "T17")
+        .title("a read index is taken before a commit in the leader's term")
+        .source("etcd-io/etcd 7331")
+        .killed_by([explored(model, FRESH), sampled(reads_locally::<false>(), Property(STALE))])
+}
+
+fn old_confirmations() -> Bug {
+    let model = Model::new(|model, state, action| {
+        let Action::BeginRound(leader) = *action else { return None };
+        let old = state.nodes[leader].round.map_or(SmallSet::EMPTY, |round| round.confirmed);
+        step_with(model, state, action, |next| old.iter().for_each(|n| confirm(next, n, leader)))
+    });
+    let code = Code::on_event(|_, event| {
+        let mut again = event.clone();
+        let Event::Message { message, .. } = &mut again else { return vec![event] };
+        each!(message, it => match &mut it.body {
+            Body::Confirmed(round) => round.number += 1,
+            _ => return vec![event],
+        });
+        vec![event, again]
+    });
+    known("service/old-confirmations", "T18")
+        .title("answers to an earlier round confirm a read index")
+        .source("etcd-io/etcd 20418")
+        .killed_by([explored(model, FRESH), sampled(code, Disabled)])
+}
+
+fn joins_a_round() -> Bug {
+    let model = Model::new(|model, state, action| {
+        let Action::EndRound(n) = *action else { return None };
+        let mut believed = state.clone();
+        believed.nodes[n].round.as_mut()?.clients = state.waiting();
+        Some(model.step(&believed, action))
+    });
+    let code = Code::on_arrival(|_, _, message| {
+        each!(message, it => if let Body::ReadIndex(question, _) = &mut it.body {
+            question.number = u64::MAX;
+        });
+    });
+    known("service/joins-a-round", "own")
+        .title("a read takes the index of a round that began before it")
+        .source(ONGARO)
+        .killed_by([explored(model, FRESH), sampled(code, Disabled)])
+}
+
+fn answers_before_applying() -> Bug {
+    let model = Model::new(|model, state, action| {
+        let Action::Answer(_, client) = *action else { return None };
+        let mut believed = state.clone();
+        *believed.reads[client].as_mut()?.index.as_mut()? = 0;
+        Some(model.step(&believed, action))
+    });
+    let code = Code::on_arrival(|_, _, message| {
+        each!(message, it => if let Body::ReadIndex(_, index) = &mut it.body {
+            *index = 0;
+        });
+    });
+    known("service/answers-before-applying", "own")
+        .title("a follower answers before it has applied the entries up to the read index")
+        .source(ONGARO)
+        .killed_by([explored(model, FRESH), sampled(code, Disabled)])
+}
+
+fn confirms_any_term() -> Bug {
+    let model =
+        confirming(|_, state, n, leader| state.configuration(n) == state.configuration(leader));
+    let code = Code::on_arrival(|_, _, message| {
+        each!(message, it => if let Body::Confirm(_, term, _) = &mut it.body {
+            *term = Term(u64::MAX);
+        });
+    });
+    known("service/confirms-any-term", "own")
+        .title("a voter confirms a deposed leader, although it has promised a later term")
+        .source(ONGARO)
+        .killed_by([explored(model, FRESH), sampled(code, Disabled)])
+}
+
+fn confirms_across_stop() -> Bug {
+    let model = confirming(|model, state, n, _| {
+        state.configuration(n) > state.nodes[n].promised.0 && model.voters(state, n).contains(n)
+    });
+    let code = Code::on_arrival(|node, _, message| {
+        each!(message, it => if let Body::Confirm(number, ..) = &mut it.body {
+            *number = node.configuration().number;
+        });
+    });
+    known("service/confirms-across-stop", "own")
+        .title("a fresh core, which has promised nothing, confirms another configuration's leader")
+        .source(ONGARO)
+        .killed_by([explored_at(model, FRESH, &[("max_stops", 1)]), sampled(code, Disabled)])
+}
+
+fn learner_confirms() -> Bug {
+    let model = confirming(|model, state, n, leader| !model.voters(state, leader).contains(n));
+    known("service/learner-confirms", "T33")
+        .title("a server without a vote counts in a majority")
+        .source("etcd-io/etcd 21178")
+        .killed_by([explored_at(model, FRESH, &[("nodes", 4), ("max_stops", 0)])])
+        .note("The code has no such mutant: a learner runs no core, and no core knows of it.")
+}

@@ -1,0 +1,23 @@
+//! Linearizable reads without a log entry, at any member.
+
+mod bugs;
+mod mapping;
+mod scenarios;
+
+use bisim_models::service::read_index::ReadIndex;
+
+use super::sampled::Members;
+use crate::cluster::Schedules;
+use crate::evidence::Target;
+
+/// The target.
+pub fn target() -> Target {
+    Target {
+        title: "linearizable reads without a log entry, over any consensus",
+        papers: &["Ongaro, Consensus: Bridging Theory and Practice, 2014, section 6.4"],
+        files: &["models/src/service/read_index/mod.rs", "impls/src/service/member/reads.rs"],
+        systems: vec![Schedules::<Members<ReadIndex>>::boxed()],
+        bugs: bugs::bugs(),
+        ..Target::of::<ReadIndex>("service")
+    }
+}

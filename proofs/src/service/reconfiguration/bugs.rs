@@ -1,0 +1,180 @@
+//! Known bugs of changes of members.
+
+use bisim::protocol::Effect;
+use bisim::replica;
+use bisim::service::{self, Body, Change, Reply, Step};
+use bisim::state_machine::Applied;
+use bisim_models::common::Spec as _;
+use bisim_models::service::reconfiguration::{Action, Entry, Reconfiguration, State};
+
+use super::mapping::SEPARATE;
+use super::scenarios::from_stop;
+use crate::checker::Mutation;
+use crate::cluster::Schedules;
+use crate::evidence::{Bug, Mutant, explored, known};
+use crate::refinement::Failure::{self, Disabled, Property};
+use crate::service::sampled::{Code, Members, Node, ORDER, each, stop};
+
+const STOP: &str = "Lamport, Malkhi, Zhou, Reconfiguring a State Machine, 2010";
+const SMART: &str = "Lorch et al., The SMART way to migrate replicated stateful services, 2006";
+const AGREEMENT: &str = "nodes agree on every index";
+const CHAIN: &str = "configurations chain into one log";
+const HANDOVER: &str = "a configuration in use needs no earlier member";
+const FIXED: &str = "a core never changes its members, and the next one starts only from a \
+                     decided stop";
+const NOT_JOINT: &str = "there is no joint configuration: the old voters alone decide the stop";
+
+pub(super) fn bugs() -> Vec<Bug> {
+    vec![
+        applies_after_stop(),
+        second_stop(),
+        hears_stopped_core(),
+        votes_before_storing(),
+        announces_early(),
+        known("service/change-before-own-commit", "T20")
+            .title("a server is added or removed before a commit in the leader's term")
+            .source("raft-dev 2015; atomix/copycat 23; Vanlightly/raft-tlaplus: IncludeThesisBug")
+            .cannot_show(FIXED),
+        known("service/campaign-with-old-members", "T21")
+            .title("a server campaigns with the old members, because it has not applied a change")
+            .source("etcd-io/raft PR 469; etcd-io/etcd 7625")
+            .cannot_show(
+                "it can only lead the old core, whose entries after the stop have no effect",
+            ),
+        known("service/joint-new-majority", "T23")
+            .title("in joint consensus a majority of the new members is enough")
+            .source("Ongaro, dissertation, 4.3")
+            .cannot_show(NOT_JOINT),
+        known("service/joint-changes-mix", "T24")
+            .title("joint changes that run at the same time mix")
+            .source("databendlabs/openraft, documentation before April 2025")
+            .cannot_show(NOT_JOINT),
+    ]
+}
+
+fn sampled(bug: Code, check: Failure) -> Mutant {
+    Schedules::<Members<Reconfiguration>>::mutant(bug, check)
+}
+
+/// A node that has just applied the first stop goes on to the old log's next entry, if it `takes`.
+fn passing_the_stop(takes: fn(&Entry) -> bool) -> Mutation<Reconfiguration> {
+    Mutation::new(move |_, state: &State, action| {
+        let Action::Apply(n, 0) = *action else { return None };
+        let node = &state.nodes[n];
+        let entry = state.log(0).get(node.applied.len()).filter(|entry| takes(entry))?;
+        let mut next = state.clone();
+        next.nodes[n].applied.push(*entry);
+        (node.configuration() == 1 && node.base() == node.applied.len()).then_some(Ok(next))
+    })
+}
+
+/// Makes a member that applies a stop journal its old core's next entry as decided, if that is a
+/// stop or a command as asked. It applies the entry when it restarts.
+fn journals_past_the_stop<const IS_STOP: bool>() -> Code {
+    Code::on_effects(|node, _, effects, steps| {
+        let Some(next) = from_stop(node).nth(1) else { return };
+        let is_wanted = *next != service::Entry::NoOp && stop(next).is_some() == IS_STOP;
+        if !is_wanted || !steps.iter().any(|taken| is_stop(&taken.step)) {
+            return;
+        }
+        for effect in effects {
+            let Effect::Write { record, .. } = effect else { continue };
+            each!(record, it => if it.change == Change::Start {
+                it.change = Change::Entries(it.decided, [next.clone()].into());
+            });
+        }
+    })
+}
+
+fn is_stop(step: &Step<()>) -> bool {
+    matches!(step, Step::Apply { entry: service::Entry::Stop(_), .. })
+}
+
+/// Returns a leader's answer to the command that follows its next entry, if that is a stop.
+fn answer_after_stop(node: &Node) -> Option<Reply> {
+    let mut pending = node.pending();
+    stop(pending.next()?).filter(|_| node.leads())?;
+    let service::Entry::Call(call) = pending.next()? else { return None };
+    let output = [&node.list()[..], &call.command].concat().into();
+    let applied = Applied { client: call.client, sequence: call.sequence, output };
+    Some(Reply::Call(replica::Reply::Applied(applied)))
+}
+
+fn applies_after_stop() -> Bug {
+    let answers = Code::on_effects(|node, _, effects, steps| {
+        let reply = answer_after_stop(node).filter(|_| steps.iter().any(|it| is_stop(&it.step)));
+        effects.extend(reply.map(|reply| Effect::Reply { reply, after: None }));
+    });
+    known("service/applies-after-stop", "own")
+        .title("a command is applied after the stop command")
+        .source(STOP)
+        .killed_by([
+            explored(passing_the_stop(|entry| entry.stop().is_none()), AGREEMENT),
+            sampled(journals_past_the_stop::<false>(), Disabled),
+            sampled(answers, Property(ORDER)),
+        ])
+        .note("The next configuration starts without the command, and gives its index to another.")
+}
+
+fn second_stop() -> Bug {
+    known("service/second-stop", "T22")
+        .title("a change begins while another one is not committed, and both take effect")
+        .source("Ongaro, dissertation, 4.1")
+        .killed_by([
+            explored(passing_the_stop(|entry| entry.stop().is_some()), AGREEMENT),
+            sampled(journals_past_the_stop::<true>(), Disabled),
+        ])
+}
+
+fn hears_stopped_core() -> Bug {
+    let model = Mutation::<Reconfiguration>::new(|_, state, action| {
+        let Action::Apply(n, old) = *action else { return None };
+        let node = &state.nodes[n];
+        let mut next = state.clone();
+        next.nodes[n].applied.push(*state.log(old).get(node.applied.len() - node.base())?);
+        (old < node.configuration()).then_some(Ok(next))
+    });
+    let code = Code::on_arrival(|node, _, message| {
+        each!(message, it => if let Body::Core(number, _) = &mut it.body {
+            *number = node.configuration().number;
+        });
+    });
+    known("service/cores-mix", "own")
+        .title("a core takes the messages of another configuration's core")
+        .source(STOP)
+        .killed_by([explored(model, CHAIN), sampled(code, Property(SEPARATE))])
+}
+
+/// In these actions, a voter counts as soon as it has applied the stop.
+fn counting_memory(is_wrong: fn(&Action) -> bool) -> Mutation<Reconfiguration> {
+    Mutation::new(move |model: &Reconfiguration, state, action| {
+        let mut believed = is_wrong(action).then(|| state.clone())?;
+        believed.nodes.iter_mut().for_each(|node| node.stored = node.applied.len());
+        Some(model.step(&believed, action).map(|mut next| {
+            next.nodes.clone_from(&state.nodes);
+            next
+        }))
+    })
+}
+
+fn votes_before_storing() -> Bug {
+    let model = counting_memory(|action| matches!(action, Action::Decide(..)));
+    let code = Code::sends_too_early(|it| each!(it, it => matches!(it.body, Body::Core(2.., _))));
+    known("service/votes-before-storing", "own")
+        .title("a voter of the next configuration votes before it has stored the starting state")
+        .source(SMART)
+        .killed_by([explored(model, HANDOVER), sampled(code, Disabled)])
+}
+
+fn announces_early() -> Bug {
+    let model = counting_memory(|action| matches!(action, Action::Announce(_)));
+    let code = Code::on_sending(|_, message| {
+        each!(message, it => if let Body::Status(status) = &mut it.body {
+            status.stored = it.index;
+        });
+    });
+    known("service/announces-early", "own")
+        .title("the old members may be switched off before a new majority has stored the state")
+        .source(SMART)
+        .killed_by([explored(model, HANDOVER), sampled(code, Disabled)])
+}
