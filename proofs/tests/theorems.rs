@@ -47,6 +47,7 @@ fn a_wrong_label_breaks_the_tie() {
     for (target, one, other) in [
         ("mutex", "sleep", "refuse"),
         ("raft", "restart", "step_down"),
+        ("reconfiguration", "apply", "fetch"),
         ("zab", "give_up", "forget_delivered"),
     ] {
         let [one, other] = [one, other].map(|name| format!("transition {name}("));
@@ -63,6 +64,7 @@ fn a_wrong_update_breaks_the_tie() {
         ("lease-lock", "new(fence) = t", "new(fence) = r"),
         ("replicated-counter", "new(value) = v", "new(value) = r"),
         ("task-queue", "queued(T) & T != t", "queued(T)"),
+        ("reconfiguration", "then stored(n) else", "then last(n) else"),
         ("hash-ring", "wle(needs(P), w)", "needs(P) = w"),
         ("paxos", "then !le(b, B)", "then le(B, b)"),
         ("multi-paxos", "N = n & S = s then B = b", "N = n then B = b"),
@@ -93,6 +95,7 @@ const LEFT_OUT: &[(&str, &str)] = &[
     ("every task is done or dead at last", "Liveness"),
     ("commitIndex never decreases", "commitIndex and matchIndex only grow"),
     ("matchIndex never decreases", "commitIndex and matchIndex only grow"),
+    ("a configuration in use needs no earlier member", "which disks hold a starting state"),
     ("ShouldNotBeTriggered", "ShouldNotBeTriggered"),
 ];
 

@@ -103,7 +103,8 @@ fn is_stale_when_damaged(name: &str, slug: &str, damages: &[(&str, u32)]) {
 /// feature; none is both.
 fn every_row_is_decided(folder: &str, letter: char, rows: u32) {
     let mut all = targets();
-    all.retain(|target| target.folder == folder);
+    // The layer around the cores has the rows on reads and members.
+    all.retain(|target| [folder, "service"].contains(&target.folder));
     let bugs: Vec<_> = all.iter().flat_map(|target| &target.bugs).collect();
     let deferred: Vec<_> = all.iter().flat_map(|target| target.deferred).collect();
     for row in (1..=rows).map(|number| format!("{letter}{number}")) {

@@ -23,7 +23,7 @@ pub(super) fn bugs() -> Vec<Bug> {
         known("paxos/local-read", "X15")
             .title("a leader without a lease answers a read by itself")
             .source("MultiPaxos-SMR; Raft T16")
-            .cannot_show("a read is a command, which gets a slot"),
+            .cannot_show("the core gives a read a slot; see service/deposed-leader-reads"),
         small_quorum(),
         lost_disk(),
     ]

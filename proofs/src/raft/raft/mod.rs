@@ -37,7 +37,6 @@ pub fn target() -> Target {
         ],
         simulation: Some(shipped::<SimulatedRaft>),
         bugs: bugs::bugs(),
-        deferred: bugs::DEFERRED,
         ..Target::of::<Raft>("raft")
     }
 }

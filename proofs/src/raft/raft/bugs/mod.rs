@@ -5,7 +5,6 @@
 //! logs that differ start in that figure instead, by the parameter `start`. Random walks show
 //! every bug of the model from `Init`: `bisim check raft --scope all --mutants`.
 
-mod absent;
 mod compaction;
 mod driver;
 mod election;
@@ -24,8 +23,6 @@ use crate::checker::step_with;
 use crate::cluster::{NodeMutation, Schedules, Scope as _};
 use crate::evidence::{Bug, Mutant, explored_at};
 use crate::refinement::{Edges, Failure};
-
-pub(super) use absent::DEFERRED;
 
 /// The bugs.
 pub fn bugs() -> Vec<Bug> {
