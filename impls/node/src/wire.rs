@@ -72,6 +72,8 @@ pub(crate) enum Answer {
     /// The members have changed since the client read them.
     Conflict,
     Refused(String),
+    /// The addresses of the members, after a change. It answers no request.
+    Members(Vec<String>),
 }
 
 /// A member's view of itself and its cluster. It may be stale.

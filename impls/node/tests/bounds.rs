@@ -43,7 +43,7 @@ async fn the_folder_stays_smaller_than_its_writes() {
     for _ in 0..200 {
         write(&cluster, 4, 1, 50_000).await;
     }
-    assert!(sizes(&cluster)[1] < 35, "{:?} MiB after 38 MiB of writes", sizes(&cluster));
+    assert!(sizes(&cluster)[1] < 20, "{:?} MiB after 38 MiB of writes", sizes(&cluster));
 }
 
 #[tokio::test]

@@ -4,13 +4,11 @@ use std::collections::HashMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
-use bytes::Bytes;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
-use tonic::Streaming;
 
 use super::lock;
-use crate::network::Sender;
+use crate::network::{Connection, Sender};
 use crate::wire::{self, Answer, Ask};
 
 /// The requests that wait for an answer, or `None` once the connection has ended.
@@ -24,13 +22,23 @@ pub(super) struct Line {
 }
 
 impl Line {
-    pub(super) fn new(outgoing: Sender, mut incoming: Streaming<Bytes>) -> Self {
+    /// Takes over a connection. `learn` gets the addresses of the members, now and at each change.
+    pub(super) fn new(
+        connection: Connection,
+        learn: impl Fn(Vec<String>) + Send + 'static,
+    ) -> Self {
+        let Connection { outgoing, mut incoming, addresses } = connection;
+        learn(addresses);
         let waiting = Arc::new(Waiting::new(Some(HashMap::new())));
         let shared = Arc::clone(&waiting);
         let reader = tokio::spawn(async move {
             while let Ok(Some(message)) = incoming.message().await
                 && let Some((number, answer)) = wire::decode(&message)
             {
+                if let Answer::Members(addresses) = answer {
+                    learn(addresses);
+                    continue;
+                }
                 let waiter = lock(&shared).as_mut().and_then(|all| all.remove(&number));
                 _ = waiter.map(|waiter| waiter.send(answer));
             }

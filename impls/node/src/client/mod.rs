@@ -146,7 +146,7 @@ impl<M: StateMachine> Client<M> {
         Ok(())
     }
 
-    /// Makes a voter the leader.
+    /// Makes a voter the leader. Even after an error, the leader may have changed.
     pub async fn transfer_leadership(&self, successor: NodeId) -> Result<(), Error> {
         self.manage(Ask::Transfer(successor), self.timeout).await
     }

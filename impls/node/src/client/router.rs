@@ -62,7 +62,7 @@ impl Router {
         }
     }
 
-    async fn line(&self, address: &str) -> Result<Arc<Line>, Error> {
+    async fn line(self: &Arc<Self>, address: &str) -> Result<Arc<Line>, Error> {
         let dialed = Arc::clone(lock(&self.routes).known.entry(address.into()).or_default());
         let mut dialed = dialed.lock().await;
         match &*dialed {
@@ -72,14 +72,19 @@ impl Router {
         }
         let hello = Hello::Client { cluster: self.cluster.clone() };
         let line = Box::pin(dial(address, &self.security, &hello)).await.map(|connection| {
-            self.learn(connection.addresses);
-            Arc::new(Line::new(connection.outgoing, connection.incoming))
+            let router = Arc::downgrade(self);
+            Arc::new(Line::new(connection, move |all| _ = router.upgrade().map(|it| it.learn(all))))
         });
         dialed.insert((Instant::now(), line)).1.clone()
     }
 
     /// Asks one member once. The error is `Unknown` if the member may have got the request.
-    pub(super) async fn attempt(&self, at: &str, ask: &Ask, end: Instant) -> Result<Answer, Error> {
+    pub(super) async fn attempt(
+        self: &Arc<Self>,
+        at: &str,
+        ask: &Ask,
+        end: Instant,
+    ) -> Result<Answer, Error> {
         let mut sent = false;
         let asking = async { Ok(self.line(at).await?.ask(ask, &mut sent).await) };
         timeout_at(end, asking).await.unwrap_or(Ok(None))?.ok_or_else(|| {
@@ -91,7 +96,7 @@ impl Router {
     /// Asks until a member gives a final answer. It sets `doubt` if another attempt than the
     /// answered one may have had an effect.
     pub(super) async fn ask(
-        &self,
+        self: &Arc<Self>,
         ask: &Ask,
         deadline: Instant,
         doubt: &mut bool,
@@ -99,6 +104,8 @@ impl Router {
         let (mut patience, mut pause) = (PATIENCE, Duration::ZERO);
         let (mut failed, mut refusing) = (BTreeSet::new(), BTreeSet::new());
         let mut cause: Option<Error> = None;
+        // An attempt with no time for its answer would only make the outcome unknown.
+        let last_start = deadline - PATIENCE.min((deadline - Instant::now()) / 10);
         loop {
             let address = lock(&self.routes).current.clone();
             let end = deadline.min(Instant::now() + patience);
@@ -126,7 +133,7 @@ impl Router {
                 patience += patience / 2;
             }
             let all_refuse = lock(&self.routes).known.keys().all(|it| refusing.contains(it));
-            if all_refuse || now + pause >= deadline {
+            if all_refuse || now + pause >= last_start {
                 return Err(in_doubt(*doubt, error));
             }
             sleep_until(now + pause).await;

@@ -125,9 +125,21 @@ impl Guest {
             return Err(self.refuse(why));
         }
         let (outgoing, messages) = outbox(&hello);
-        outgoing.offer(wire::encode(&*self.hub.addresses.borrow()));
+        let mut addresses = self.hub.addresses.subscribe();
+        outgoing.offer(wire::encode(&*addresses.borrow()));
         let peer = if let Hello::Peer { from, .. } = hello { Some(from.id) } else { None };
-        tokio::spawn(self.hub.relay(peer, outgoing, incoming));
+        tokio::spawn(async move {
+            let mut relay = pin!(self.hub.relay(peer, outgoing.clone(), incoming));
+            loop {
+                tokio::select! {
+                    () = &mut relay => return,
+                    Ok(()) = addresses.changed(), if peer.is_none() => {
+                        let news = wire::Answer::Members(addresses.borrow().clone());
+                        outgoing.offer(wire::encode(&(0_u64, news)));
+                    }
+                }
+            }
+        });
         Ok(Response::new(Box::pin(messages.into_stream().map(Ok))))
     }
 }

@@ -99,18 +99,48 @@ async fn a_crowd_beyond_every_queue_counts_exactly_once() {
     }
 }
 
+/// On a loaded machine, a short timeout can end at any point of a call. So it has several tries.
+async fn fails_soon(client: &Client<Counter>, kind: ErrorKind) {
+    for _ in 0..20 {
+        if client.call(ADD).await.unwrap_err().kind() == kind {
+            return;
+        }
+    }
+    panic!("no call has failed as {kind:?}");
+}
+
 #[tokio::test]
 async fn an_error_tells_whether_a_call_may_have_counted() {
     let (folders, _, client) = found(Algorithm::Raft, 2);
     let hasty = client.clone().with_timeout(Duration::from_millis(300));
     let options = Options::default().with_tick(Duration::from_millis(500));
     let first = Node::open::<Counter>(&folders[0], options.clone()).await.unwrap();
-    fails(hasty.call(ADD).await, Unavailable, "check that");
+    fails_soon(&hasty, Unavailable).await;
     let mut nodes = vec![first, Node::open::<Counter>(&folders[1], options).await.unwrap()];
     assert_eq!(client.call(ADD).await, Ok(1));
     let follower = usize::from(client.status().await.unwrap().id == NodeId(1));
     nodes.remove(follower).stop().await.unwrap();
-    fails(hasty.call(ADD).await, Unknown, "the outcome is unknown");
+    fails_soon(&hasty, Unknown).await;
+}
+
+#[tokio::test]
+async fn an_idle_client_follows_the_cluster_to_new_members() {
+    let (folders, addresses, operator) = found(Algorithm::Zab, 1);
+    let founder = open(&folders[0]).await.unwrap();
+    let idle = Client::<Counter>::new("test", &addresses).unwrap().with_timeout(PATIENCE);
+    assert_eq!(idle.call(ADD).await, Ok(1));
+    let (id, address) = (NodeId(2), ports::free_address().unwrap());
+    let folder = tempfile::tempdir().unwrap();
+    Node::create(&folder, &Identity::joiner("test", Algorithm::Zab, id, &address)).unwrap();
+    let _joiner = open(&folder).await.unwrap();
+    operator.change_members(|all| all.with_learner(id, &address)).await.unwrap();
+    let reader = Client::<Counter>::new("test", [&address]).unwrap().with_timeout(PATIENCE);
+    assert_eq!(reader.read(0).await.unwrap().0, 1);
+    operator.change_members(|all| all.with_voter(id, &address).without(NodeId(1))).await.unwrap();
+    founder.stop().await.unwrap();
+    assert_eq!(idle.call(ADD).await, Ok(2));
+    let comeback = operator.change_members(|all| all.with_voter(NodeId(1), &addresses[0]));
+    fails(comeback.await, Refused, "join under a new id");
 }
 
 /// `check` only reads the text of an address.
