@@ -11,6 +11,7 @@ use crate::cluster::Schedules;
 use crate::evidence::{Bug, Mutant, explored, explored_at, known};
 use crate::refinement::Failure::{self, Disabled, Property};
 use crate::service::sampled::{Code, Members, STALE, each};
+use crate::simulation::services::read_at_deposed_leader;
 
 type Model = Mutation<ReadIndex>;
 
@@ -86,7 +87,11 @@ fn deposed_leader_reads() -> Bug {
     known("service/deposed-leader-reads", "T16")
         .title("a leader answers a read without asking a majority")
         .source("etcd-io/etcd 741; deventlab/d-engine 381")
-        .killed_by([explored(model, FRESH), sampled(reads_locally::<true>(), Property(STALE))])
+        .killed_by([
+            explored(model, FRESH),
+            sampled(reads_locally::<true>(), Property(STALE)),
+            read_at_deposed_leader(),
+        ])
         .note("Another leader has been elected and has decided a command, unknown to the first.")
 }
 

@@ -14,6 +14,7 @@ use crate::cluster::Schedules;
 use crate::evidence::{Bug, Mutant, explored, known};
 use crate::refinement::Failure::{self, Disabled, Property};
 use crate::service::sampled::{Code, Members, Node, ORDER, each, stop};
+use crate::simulation::services::command_after_stop;
 
 const STOP: &str = "Lamport, Malkhi, Zhou, Reconfiguring a State Machine, 2010";
 const SMART: &str = "Lorch et al., The SMART way to migrate replicated stateful services, 2006";
@@ -112,6 +113,7 @@ fn applies_after_stop() -> Bug {
             explored(passing_the_stop(|entry| entry.stop().is_none()), AGREEMENT),
             sampled(journals_past_the_stop::<false>(), Disabled),
             sampled(answers, Property(ORDER)),
+            command_after_stop(),
         ])
         .note("The next configuration starts without the command, and gives its index to another.")
 }
