@@ -30,9 +30,12 @@ impl Operator {
         Self { ledger, nodes, changes_members, pace, id: RequestId(0), waiting, changes, survivors }
     }
 
+    /// Returns a random member, and in the second phase a healed one.
     pub(super) fn any_member(&self, rng: &mut Rng) -> Option<NodeId> {
         let latest = self.ledger.borrow().latest();
-        rng.pick(&latest.members.iter().map(|(id, _)| id).collect::<Vec<_>>()).copied()
+        let survives = |id: &NodeId| self.survivors.as_ref().is_none_or(|all| all.contains(id));
+        rng.pick(&latest.members.iter().map(|(id, _)| id).filter(survives).collect::<Vec<_>>())
+            .copied()
     }
 
     pub(super) fn awaits(&self, id: RequestId) -> bool {
