@@ -17,9 +17,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 pub(crate) const NAME: &str = "test-cluster";
 
 pub(crate) fn kv() -> Command {
-    let program = std::env::current_exe().unwrap().with_file_name("../examples/kv");
-    assert!(program.exists(), "first run `cargo build -p bisim-node --example kv`");
-    Command::new(program)
+    Command::new(env!("CARGO_BIN_EXE_kv-under-test"))
 }
 
 pub(crate) async fn pause(milliseconds: u64) {

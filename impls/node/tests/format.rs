@@ -15,7 +15,7 @@ use crate::store::{Command, Query, Store};
 async fn folders_of_format_1_open() {
     for algorithm in Algorithm::ALL {
         let (copy, address) = (tempfile::tempdir().unwrap(), free_address().unwrap());
-        let stored = format!("{}/tests/format-1/{algorithm}", env!("CARGO_MANIFEST_DIR"));
+        let stored = format!("{}/format-1/{algorithm}", env!("CARGO_MANIFEST_DIR"));
         for file in fs::read_dir(stored).unwrap().flatten() {
             fs::write(copy.path().join(file.file_name()), fs::read(file.path()).unwrap()).unwrap();
         }

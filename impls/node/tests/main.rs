@@ -1,14 +1,18 @@
-//! Tests of real processes. Each member is the example `kv`.
-#![cfg(all(test, target_os = "linux"))]
+//! Tests of real processes of the example `kv`, and of the driver in the simulator.
+#![cfg(test)]
+#![cfg(target_os = "linux")]
 
 mod bounds;
 mod cluster;
 mod demo;
+#[path = "../src/driver/mod.rs"]
+mod driver;
 mod faults;
 mod format;
 #[path = "../examples/kv/ports.rs"]
 mod ports;
 mod proxy;
 mod refusals;
+mod simulation;
 #[path = "../examples/kv/store.rs"]
 mod store;

@@ -7,7 +7,6 @@ mod encoding;
 mod ports;
 mod power;
 mod requests;
-mod simulation;
 
 use std::time::Duration;
 

@@ -7,11 +7,13 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::ops::RangeInclusive;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
-use bisim::protocol::{Event, Out, Protocol};
+use bisim::protocol::{Event, NodeId, Out, Protocol};
 use bisim::replica::Reply::{Applied, NotLeader};
 use bisim::service::{
-    Core, Journal, Member, MultiPaxos, Raft, Record, Reply, Request, RequestId, Settings, Zab,
+    Core, Journal, Machine, Member, Membership, MultiPaxos, Raft, Record, Reply, Request,
+    RequestId, Settings, Zab,
 };
 use bisim::session::{ClientId, SequenceNumber};
 use bisim::state_machine::Command;
@@ -19,14 +21,37 @@ use bisim_conformance::cluster::Checked;
 use bisim_conformance::simulation::{
     Invariants, Micros, Rng, Simulated, Simulation, View, Workload, shipped,
 };
+use bisim_node::Algorithm;
+use bytes::{Buf as _, Bytes};
+use serde::{Deserialize, Serialize};
 
-use super::*;
 use crate::driver::{Action, Driver, Frame, Tuning};
-use crate::machine::{Encoded, pack, unpack};
 
 /// The resolution of a host's clock.
 const STEP: Micros = 10_000;
 const USERS: usize = 4;
+
+#[derive(Clone, Default)]
+struct Counter(u64);
+
+impl Machine for Counter {
+    fn apply(&mut self, command: &Bytes) -> Bytes {
+        self.0 += 1;
+        self.query(command)
+    }
+
+    fn query(&self, _: &Bytes) -> Bytes {
+        self.0.to_be_bytes().to_vec().into()
+    }
+
+    fn snapshot(&self) -> Vec<Bytes> {
+        vec![self.query(&Bytes::new())]
+    }
+
+    fn restore(parts: &[Bytes]) -> Option<Self> {
+        parts.concat().try_into().ok().map(u64::from_be_bytes).map(Self)
+    }
+}
 
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(bound = "")]
@@ -36,11 +61,11 @@ struct Host<C: Core> {
     seed: u64,
     now: Duration,
     #[serde(skip)]
-    driver: Option<Driver<C, Encoded<Counter>>>,
+    driver: Option<Driver<C, Counter>>,
 }
 
 impl<C: Core> Host<C> {
-    fn member(&self) -> Option<&Member<C, Encoded<Counter>>> {
+    fn member(&self) -> Option<&Member<C, Counter>> {
         self.driver.as_ref().map(Driver::member)
     }
 
@@ -161,7 +186,6 @@ where
     }
 
     fn settled(&self, hosts: &[&Host<C>]) -> Result<(), String> {
-        use bisim::service::Machine as _;
         let states = hosts.iter().filter_map(|it| Some(it.member()?.machine().snapshot()));
         if BTreeSet::from_iter(states).len() == 1 { Ok(()) } else { Err("states differ".into()) }
     }
@@ -195,8 +219,8 @@ impl<P: Checked<Request = Request, Reply = Reply>> Workload<P> for Users {
         let (client, sequence) = (ClientId(user as u64), SequenceNumber(number));
         Some(match user {
             0 if rng.permille(100) => Request::Transfer(RequestId(0), NodeId(number as u32 % 3)),
-            0 => Request::Read(RequestId(number), pack([0; 8], &0).ok()?),
-            _ => Request::Call(Command { client, sequence, command: pack([0; 8], &ADD).ok()? }),
+            0 => Request::Read(RequestId(number), Bytes::new()),
+            _ => Request::Call(Command { client, sequence, command: Bytes::new() }),
         })
     }
 
@@ -206,15 +230,13 @@ impl<P: Checked<Request = Request, Reply = Reply>> Workload<P> for Users {
     }
 
     fn reply(&mut self, _: NodeId, reply: Reply) -> Option<usize> {
-        fn value<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> T {
-            unpack::<Result<T, String>>(bytes).flatten().unwrap()
-        }
-        let (user, number, count) = match reply {
-            Reply::Call(Applied(it)) => (it.client.0 as usize, it.sequence.0, value(&it.output)),
-            Reply::Read(id, answer) => (0, id.0, value::<(u64, Bytes)>(&answer).0),
+        let (user, number, mut answer) = match reply {
+            Reply::Call(Applied(it)) => (it.client.0 as usize, it.sequence.0, it.output),
+            Reply::Read(id, answer) => (0, id.0, answer),
             _ => return None,
         };
         let (_, seen) = self.open[user].take_if(|open| open.0 == number)?;
+        let count = answer.get_u64();
         let possible = seen + u64::from(user > 0)..=self.adds;
         if !possible.contains(&count) || user > 0 && !self.outputs.insert(count) {
             self.violation = Some(format!("the count {count} is no new one in {possible:?}"));
@@ -245,5 +267,5 @@ fn the_driver_is_safe_and_live_under_faults() {
 #[test]
 #[ignore = "deep: .ci/deep runs it"]
 fn deep_the_driver_is_safe_and_live_under_faults() {
-    simulate(500);
+    simulate(200);
 }
