@@ -8,7 +8,7 @@ use bisim_proofs::simulation::{Simulation, Timeline, services};
 fn clusters_of_each_size_change_their_members_and_recover() {
     for (name, simulate) in services::all() {
         for nodes in [1, 2, 5] {
-            let summary = simulate(&Simulation::of(0, 3, nodes), &AtomicBool::new(false));
+            let summary = simulate(&Simulation::of(0, 6, nodes), &AtomicBool::new(false));
             assert_eq!(summary.failed.map(|failed| failed.why), None, "{name}, {nodes} nodes");
             for count in ["changes of members", "reads", "crashes"] {
                 assert!(summary.counts[count] > 0, "{name}, {nodes} nodes: no {count}");
