@@ -103,7 +103,11 @@ impl fmt::Display for Refusal {
             Self::Removed(id) => write!(f, "member {} was removed: join under a new id", id.0),
             Self::NotAVoter(id) => write!(f, "member {} is no voter: name a voter", id.0),
             Self::Unreachable(id) => {
-                write!(f, "member {} does not answer in time: start it, or check its address", id.0)
+                write!(
+                    f,
+                    "member {} does not answer in time: check its address and log, then retry",
+                    id.0
+                )
             }
         }
     }

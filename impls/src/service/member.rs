@@ -262,7 +262,7 @@ impl<C: Core, M: Machine> Server<C, M> {
             Body::Core(_, message) => self.deliver(from, message, out),
             Body::Part(_, part) => self.deliver_part(from, *part, out),
             Body::Status(status) => self.note_status(from, status, is_new, out),
-            Body::Invite(hosts) => self.accept_invitation(hosts, out),
+            Body::Invite(hosts) => self.accept_invitation(from, hosts, out),
             Body::Fetch(ticket, resume) => self.serve(from, ticket, index, resume, out),
             Body::Entries(ticket, after, all) => self.take_entries(from, ticket, after, all, out),
             Body::Chunk(ticket, manifest, chunk) => self.take_chunk(ticket, manifest, chunk, out),

@@ -43,7 +43,7 @@ pub enum Body<T> {
     Part(u64, Box<Part<T>>),
     /// The sender's progress, at each tick.
     Status(Status),
-    /// The leader of this configuration asks a future member to catch up.
+    /// The leader of this configuration asks a member of the next to catch up, and for its status.
     Invite(Arc<Configuration>),
     /// Asks for the entries after the index in the envelope. A member that has begun to receive a
     /// snapshot names its digest and the next chunk.

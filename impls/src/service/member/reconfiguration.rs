@@ -1,5 +1,6 @@
 //! A change of members at the leader: the new voters catch up, and then it proposes the stop.
 
+use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,8 @@ pub(super) struct Change {
     is_proposed: bool,
     /// Its age, up to [`PATIENCE_TICKS`].
     ticks: u32,
+    /// The nodes whose status has arrived since the request. An older one may be a node's last.
+    pub(super) heard: BTreeSet<NodeId>,
 }
 
 impl<C: Core, M: Machine> Server<C, M> {
@@ -39,12 +42,12 @@ impl<C: Core, M: Machine> Server<C, M> {
             return out.reply(None, Reply::Refused(id, Refusal::InvalidMembers));
         }
         let earlier = self.change.take();
-        let mut change = Change { id, from, members, is_proposed: false, ticks: 0 };
-        if let Some(same) =
-            earlier.as_ref().filter(|it| it.from == from && it.members == change.members)
-        {
-            (change.is_proposed, change.ticks) = (same.is_proposed, same.ticks);
-        }
+        let mut change = match &earlier {
+            Some(it) if it.from == from && it.members == members => Change { id, ..it.clone() },
+            _ => {
+                Change { id, from, members, is_proposed: false, ticks: 0, heard: [self.me].into() }
+            }
+        };
         if let Some(reply) = self.pursue(&mut change, out) {
             self.change = earlier.filter(|earlier| earlier.id != id);
             return out.reply(None, reply);
@@ -53,7 +56,7 @@ impl<C: Core, M: Machine> Server<C, M> {
             out.reply(None, Reply::Refused(earlier.id, Refusal::Busy));
         }
         self.change = Some(change);
-        self.invite_guests(out);
+        self.invite(out);
     }
 
     #[inline]
@@ -70,6 +73,7 @@ impl<C: Core, M: Machine> Server<C, M> {
     fn pursue(&mut self, change: &mut Change, out: &mut impl Out<Member<C, M>>) -> Option<Reply> {
         let (number, leads) = (self.number(), self.leading().is_some());
         let removed = &self.state.configuration.removed;
+        let is_ready = |id| change.heard.contains(&id) && self.has_caught_up(id);
         let refusal = if number <= change.from && !leads {
             Refusal::NotLeader(self.leader())
         } else if number >= change.from && *self.members() == change.members {
@@ -80,9 +84,9 @@ impl<C: Core, M: Machine> Server<C, M> {
             return None;
         } else if let Some((id, _)) = change.members.iter().find(|(id, _)| removed.contains(id)) {
             Refusal::Removed(id)
-        } else if self.lacking(&change.members, |id| self.has_caught_up(id)).is_none() {
+        } else if self.lacking(&change.members, is_ready).is_none() {
             change.is_proposed = true;
-            self.propose_stop(&change.members, out);
+            self.propose_stop(change, out);
             return None;
         } else {
             let answers = |id| {
@@ -110,9 +114,10 @@ impl<C: Core, M: Machine> Server<C, M> {
             })
     }
 
-    fn propose_stop(&mut self, members: &Membership, out: &mut impl Out<Member<C, M>>) {
+    fn propose_stop(&mut self, change: &Change, out: &mut impl Out<Member<C, M>>) {
+        let Change { members, heard, .. } = change;
         let progress = |id: &NodeId| (*id == self.me, self.peers.get(id).map(|peer| peer.index));
-        let leader = members.voters().filter(|id| self.has_caught_up(*id)).max_by_key(progress);
+        let leader = members.voters().filter(|id| heard.contains(id)).max_by_key(progress);
         let stop = Entry::Stop(Arc::new(self.state.configuration.next(members, leader)));
         self.calls.undecided += stop.size();
         self.give_core(Event::Request(Request::Propose(stop)), out);
@@ -131,8 +136,13 @@ impl<C: Core, M: Machine> Server<C, M> {
         next.filter(|(id, _)| !self.members().contains(*id))
     }
 
-    fn invite_guests(&self, out: &mut impl Out<Member<C, M>>) {
-        for (id, _) in self.guests() {
+    /// Invites the guests, and asks the other members of the next configuration for their status.
+    fn invite(&self, out: &mut impl Out<Member<C, M>>) {
+        let Some(change) = self.change.as_ref().filter(|it| it.from == self.number()) else {
+            return;
+        };
+        let is_known = |id: &NodeId| self.members().contains(*id) && change.heard.contains(id);
+        for (id, _) in change.members.iter().filter(|(id, _)| !is_known(id)) {
             self.send(id, Body::Invite(Arc::clone(&self.state.configuration)), out);
         }
     }
@@ -141,12 +151,13 @@ impl<C: Core, M: Machine> Server<C, M> {
         if let Some(change) = &mut self.change {
             change.ticks = PATIENCE_TICKS.min(change.ticks + 1);
         }
-        self.invite_guests(out);
+        self.invite(out);
     }
 
     /// Lets a joining member learn from all members, so that it does not depend on the leader.
     pub(super) fn accept_invitation(
         &mut self,
+        leader: NodeId,
         hosts: Arc<Configuration>,
         out: &mut impl Out<Member<C, M>>,
     ) {
@@ -154,6 +165,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         if self.role() == Role::Joining && is_news {
             self.hosts = Some(hosts);
             self.broadcast_status(out);
+        } else {
+            self.send_status(leader, true, out);
         }
     }
 }

@@ -96,6 +96,9 @@ impl<C: Core, M: Machine> Server<C, M> {
         if !status.is_answer && (is_new || self.contacts().all(|(id, _)| id != from)) {
             self.send_status(from, true, out);
         }
+        if let Some(change) = &mut self.change {
+            change.heard.insert(from);
+        }
         self.fetch.note_status(from, status.floor > self.state.index);
     }
 

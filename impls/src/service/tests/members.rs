@@ -8,6 +8,7 @@ for_each_core!(
     a_learner_reads_but_does_not_vote,
     a_removed_member_learns_of_it_and_never_returns,
     a_change_that_cannot_work_is_refused,
+    a_change_does_not_count_a_voter_that_has_just_died,
     a_wiped_member_stops,
 );
 
@@ -74,6 +75,14 @@ fn a_change_that_cannot_work_is_refused<C: Core>() {
     ] {
         assert_eq!(service.reconfigure(from, members, 5 * ELECTION_TICKS), refused(why));
     }
+    service.write("a");
+}
+
+fn a_change_does_not_count_a_voter_that_has_just_died<C: Core>() {
+    let mut service = Service::<C>::new();
+    service.paused.push(2);
+    let replies = service.reconfigure(1, voters(&[1, 2]), 5 * ELECTION_TICKS);
+    assert_eq!(replies, refused(Refusal::Unreachable(NodeId(2))));
     service.write("a");
 }
 
