@@ -1,6 +1,5 @@
 //! Keys and values.
 
-#[cfg(feature = "serde")]
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -35,6 +34,12 @@ impl From<&str> for Bytes {
     }
 }
 
+impl From<String> for Bytes {
+    fn from(text: String) -> Self {
+        text.into_bytes().into()
+    }
+}
+
 impl From<Vec<u8>> for Bytes {
     fn from(bytes: Vec<u8>) -> Self {
         Self(bytes.into())
@@ -66,7 +71,7 @@ enum Repr {
 impl From<Repr> for Bytes {
     fn from(repr: Repr) -> Self {
         match repr {
-            Repr::Text(text) => text.as_str().into(),
+            Repr::Text(text) => text.into(),
             Repr::Binary(bytes) => bytes.into(),
         }
     }

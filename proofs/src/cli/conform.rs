@@ -93,7 +93,8 @@ fn applies(args: &ConformArgs, chosen: &[Target]) -> Result<(), String> {
         return Err(format!("{words}: a model without an implementation; conform takes {names}"));
     }
     if args.exhaustive && !with(Evidence::Refined) {
-        return Err(format!("--exhaustive is for protocols, and {words} has none: try paxos"));
+        let why = "--exhaustive is for protocols that are small enough to explore";
+        return Err(format!("{why}, and {words} has none: try paxos"));
     }
     if args.weaken && !with(Evidence::Interleaved) {
         return Err(format!("--weaken is for code on atomics, and {words} has none: try mutex"));
