@@ -18,7 +18,8 @@ fn clusters_of_each_size_change_their_members_and_recover() {
 }
 
 #[test]
-fn a_time_line_repeats_its_seed_and_shows_all_of_it() {
+#[ignore = "long: .ci/run runs it"]
+fn long_a_time_line_repeats_its_seed_and_shows_all_of_it() {
     let (simulation, interrupt) = (Simulation::of(1, 1, 5), AtomicBool::new(false));
     for (name, simulate) in services::all() {
         let (summary, timeline) = Timeline::record(simulate, &simulation, &interrupt);
