@@ -14,6 +14,7 @@ use tokio::time::{Instant, sleep};
 use crate::driver::{Action, Driver, Tuning};
 use crate::machine::{Encoded, NONCE};
 use crate::network::{Hub, Input, Peers, Receiver, listen};
+use crate::origin::Origin;
 use crate::requests::{Caller, Requests};
 use crate::store::Store;
 use crate::{Error, ErrorKind, MAX_COMMAND, NodeId, Options, Role, StateMachine, wire};
@@ -47,7 +48,8 @@ where
     let (tick, seed) = (options.tick, fastrand::u64(..));
     let tuning = Tuning { tick, seed, held_bytes: 8 << 20, backlog_bytes: 64 << 20 };
     let driver = Driver::recover(member, store.load()?, tuning);
-    let (hub, inputs) = Hub::new(identity, options.security.clone());
+    let origin = Origin::load(&store.folder, driver.member().applied() > 0)?;
+    let (hub, inputs) = Hub::new(identity, origin, options.security.clone());
     thread::scope(|scope| {
         let (disk, groups) = mpsc::channel::<Vec<_>>();
         let (report, synced) = watch::channel(Ok(()));
@@ -145,7 +147,7 @@ impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, 
         let member = self.driver.member();
         match action {
             Action::Write(group) => _ = self.disk.send(group),
-            Action::Reply(reply) => self.requests.reply(member, reply),
+            Action::Reply(reply) => self.requests.reply(member, &self.hub, reply),
             // A frame without a route, or without room on it, is lost.
             Action::Send(to, frame) => {
                 if let Some(route) = self.peers.route(to) {
@@ -170,7 +172,10 @@ impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, 
             let (configuration, role, leader) = (view.0, view.1, view.2.map(|id| id.0));
             tracing::info!(member = member.id().0, configuration, leader, "{role:?}");
             let addresses = member.configuration().members.iter().map(|(_, it)| it.to_owned());
-            self.hub.addresses.send_replace(addresses.collect());
+            self.hub.roster.send_replace(wire::Roster {
+                origin: self.hub.origin.get(),
+                addresses: addresses.collect(),
+            });
         }
         Ok(())
     }

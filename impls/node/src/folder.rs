@@ -150,7 +150,8 @@ fn parse_identity(path: &Path, text: &[u8]) -> Result<Identity, Error> {
 }
 
 pub(crate) fn damaged(path: &Path, why: impl Display) -> Error {
-    let cure = "replace this member by one with a new id and an empty folder";
+    let cure =
+        "undo any edit, or else replace this member by one with a new id and an empty folder";
     Damaged.because(format!("{} is damaged ({why}): {cure}", path.display()))
 }
 

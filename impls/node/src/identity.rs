@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt;
+use std::net::IpAddr;
 use std::str::FromStr;
 
 use bisim::service::Refusal;
@@ -85,7 +86,7 @@ impl Identity {
             return Err(Refused.because("give the cluster a name of 1 to 256 bytes"));
         }
         match &self.founders {
-            None => host_of(&self.address).map(drop),
+            None => check_address(&self.address),
             Some(founders) if founders.contains(self.id) => check_members(founders),
             Some(_) => Err(Refused.because(format!(
                 "member {} is not among the founders: list it, or let it join later",
@@ -95,6 +96,14 @@ impl Identity {
     }
 }
 
+fn check_address(address: &str) -> Result<(), Error> {
+    if host_of(address)?.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified()) {
+        let cure = "name the member's host here, and use the option to listen elsewhere";
+        return Err(Refused.because(format!("others cannot dial {address}: {cure}")));
+    }
+    Ok(())
+}
+
 /// Checks that there is a voter, and that each member has a valid address of its own.
 pub(crate) fn check_members(members: &Membership) -> Result<(), Error> {
     if !members.is_valid() {
@@ -102,7 +111,7 @@ pub(crate) fn check_members(members: &Membership) -> Result<(), Error> {
     }
     let mut seen = BTreeSet::new();
     members.iter().try_for_each(|(_, address)| match seen.insert(address) {
-        true => host_of(address).map(drop),
+        true => check_address(address),
         false => Err(Refused.because(format!("two members are at {address}: give each a port"))),
     })
 }

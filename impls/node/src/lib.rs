@@ -11,6 +11,7 @@ mod identity;
 mod machine;
 mod network;
 mod node;
+mod origin;
 mod requests;
 mod store;
 #[cfg(test)]

@@ -103,7 +103,12 @@ impl Requests {
     }
 
     /// Sends a reply of the member to the client that waits for it.
-    pub(crate) fn reply<C: Core, M: Machine>(&mut self, member: &Member<C, M>, reply: Reply) {
+    pub(crate) fn reply<C: Core, M: Machine>(
+        &mut self,
+        member: &Member<C, M>,
+        hub: &Hub,
+        reply: Reply,
+    ) {
         let again = |leader| Answer::Again(address(member, leader));
         let mut call = |client, sequence, answer| (self.calls.remove(&(client, sequence)), answer);
         let mut other = |id, answer| (self.others.remove(&id), answer);
@@ -124,6 +129,7 @@ impl Requests {
             Reply::Refused(id, Refusal::NotLeader(leader)) => other(id, again(leader)),
             Reply::Refused(id, Refusal::Busy) => other(id, Answer::Busy),
             Reply::Refused(id, Refusal::Conflict(_)) => other(id, Answer::Conflict),
+            Reply::Refused(id, Refusal::Unreachable(peer)) => other(id, unreachable(hub, peer)),
             Reply::Refused(id, why) => other(id, Answer::Refused(why.to_string())),
             _ => return,
         };
@@ -134,6 +140,13 @@ impl Requests {
     pub(crate) fn close(&mut self, connection: &Sender) {
         self.calls.retain(|_, caller| !caller.0.is_same(connection));
     }
+}
+
+fn unreachable(hub: &Hub, peer: NodeId) -> Answer {
+    Answer::Refused(match hub.failures.borrow().get(&peer) {
+        Some(Some(why)) => format!("member {} is out of reach: {why}", peer.0),
+        _ => format!("member {} is slow or behind: try again, or choose a longer tick", peer.0),
+    })
 }
 
 fn address<C: Core, M: Machine>(member: &Member<C, M>, id: Option<NodeId>) -> Option<String> {

@@ -1,7 +1,7 @@
 //! The messages on a connection, in postcard, and their limits.
 //!
-//! The dialer sends a [`Hello`], and the member answers with the addresses of all members. Then two
-//! members exchange frames, or a client sends `(u64, Ask)` and gets `(u64, Answer)`.
+//! The dialer sends a [`Hello`], and the member answers with a [`Roster`]. Then two members
+//! exchange frames, or a client sends `(u64, Ask)` and gets `(u64, Answer)`.
 
 use bisim::session::ClientId;
 use bisim::state_machine::Command;
@@ -9,6 +9,7 @@ use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
+use crate::origin::Origin;
 use crate::{Algorithm, Identity, Membership, NodeId, Role};
 
 /// The size of the largest encoded command or query: 1 MiB.
@@ -21,28 +22,40 @@ pub(crate) const MAX_MESSAGE: usize = 4 << 20;
 #[derive(Serialize, Deserialize)]
 pub(crate) enum Hello {
     Client { cluster: String },
-    Peer { from: Identity, to: NodeId },
+    Peer { from: Identity, to: NodeId, origin: Option<u64> },
+}
+
+/// The origin of a member's cluster, if it has one yet, and the addresses of all members.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Roster {
+    pub(crate) origin: Option<u64>,
+    pub(crate) addresses: Vec<String>,
 }
 
 impl Hello {
-    /// Returns the reason why a member turns the dialer away, if it does.
-    pub(crate) fn objection(&self, me: &Identity) -> Option<String> {
+    /// Returns the reason why a member turns the dialer away, if it does. A joiner adopts the
+    /// origin of the first peer that it accepts.
+    pub(crate) fn objection(&self, me: &Identity, own: &Origin) -> Option<String> {
         let (Self::Client { cluster } | Self::Peer { from: Identity { cluster, .. }, .. }) = self;
         if *cluster != me.cluster {
             let (ours, cure) = (&me.cluster, "check the name and the addresses");
             return Some(format!("the member is in cluster {ours:?}, not {cluster:?}: {cure}"));
         }
-        let Self::Peer { from, to } = self else { return None };
+        let Self::Peer { from, to, origin } = self else { return None };
         let (id, other, cure) = (me.id.0, from.id.0, "create all members alike");
         if from.algorithm != me.algorithm {
             let (ours, theirs) = (me.algorithm, from.algorithm);
             Some(format!("member {id} runs {ours}, but member {other} runs {theirs}: {cure}"))
-        } else if from.founders.as_ref().zip(me.founders.as_ref()).is_some_and(|(a, b)| a != b) {
-            Some(format!("members {id} and {other} have different founders: {cure}"))
         } else if *to != me.id {
             Some(format!("the address leads to member {id}, not {}: check the members", to.0))
         } else {
-            None
+            match own.meet(*origin) {
+                Ok(true) => None,
+                Ok(false) => {
+                    Some(format!("members {id} and {other} have different founders: {cure}"))
+                }
+                Err(why) => Some(why.to_string()),
+            }
         }
     }
 }
@@ -72,8 +85,8 @@ pub(crate) enum Answer {
     /// The members have changed since the client read them.
     Conflict,
     Refused(String),
-    /// The addresses of the members, after a change. It answers no request.
-    Members(Vec<String>),
+    /// The roster after a change. It answers no request.
+    Members(Roster),
 }
 
 /// A member's view of itself and its cluster. It may be stale.

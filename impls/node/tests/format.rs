@@ -2,6 +2,7 @@
 //!
 //! Each is member 1 of the example, ended by SIGKILL. It has put `key N` and added N for N from 1
 //! to 20, with snapshots. After those, a second member joined and left, and `key 1` was deleted.
+//! `joiner` is the second member of such a run, in which member 1 left instead.
 
 use std::fs;
 
@@ -13,9 +14,10 @@ use crate::store::{Command, Query, Store};
 
 #[tokio::test]
 async fn folders_of_format_1_open() {
-    for algorithm in Algorithm::ALL {
+    let founders = Algorithm::ALL.iter().map(|algorithm| (algorithm.to_string(), algorithm));
+    for (name, algorithm) in founders.chain([("joiner".into(), &Algorithm::Raft)]) {
         let (copy, address) = (tempfile::tempdir().unwrap(), free_address().unwrap());
-        let stored = format!("{}/format-1/{algorithm}", env!("CARGO_MANIFEST_DIR"));
+        let stored = format!("{}/format-1/{name}", env!("CARGO_MANIFEST_DIR"));
         for file in fs::read_dir(stored).unwrap().flatten() {
             fs::write(copy.path().join(file.file_name()), fs::read(file.path()).unwrap()).unwrap();
         }

@@ -6,11 +6,12 @@ use std::path::Path;
 use std::time::Duration;
 use std::{fs, process};
 
-use bisim_node::{Algorithm, Identity, Node, NodeId, Security};
+use bisim_node::{Algorithm, Client, Identity, Membership, Node, NodeId, Security};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 
-use crate::cluster::{Cluster, NAME, Process, kv, pause};
-use crate::store::Command;
+use crate::cluster::{Cluster, NAME, PATIENCE, Process, kv, pause};
+use crate::ports::free_address;
+use crate::store::{Command, Store};
 
 const ONE: NodeId = NodeId(1);
 const THREE: NodeId = NodeId(3);
@@ -91,6 +92,42 @@ async fn a_bad_port_or_folder_stops_one_member() {
     Node::create(&folder, &identity).unwrap();
     serve(&folder).fails("has lost state").await;
     counts(&cluster, 3).await;
+}
+
+#[tokio::test]
+async fn neither_a_joiner_nor_a_client_bridges_two_clusters_of_one_name() {
+    let (algorithm, four) = (Algorithm::MultiPaxos, NodeId(4));
+    let mut cluster = Cluster::new(algorithm, &["--tick-ms", "30"], None);
+    cluster.kill(THREE);
+    counts(&cluster, 1).await;
+    let (folder, address) = (tempfile::tempdir().unwrap(), cluster.address(THREE).to_owned());
+    let alone = Membership::default().with_voter(THREE, &address);
+    Node::create(&folder, &Identity::founder(NAME, algorithm, THREE, &alone)).unwrap();
+    let _stranger = serve(&folder);
+    let other = Client::<Store>::new(NAME, [&address]).unwrap().with_timeout(PATIENCE);
+    assert_eq!(other.call(Command::Add(100)).await, Ok(Some(100)));
+    pause(50).await; // A client shares a failed dial for a moment.
+    let error = cluster.client.status_of(&address).await.unwrap_err();
+    assert!(error.to_string().contains("different founders"), "{error}");
+
+    cluster.members = cluster.members.clone().with_learner(four, free_address().unwrap());
+    let identity = Identity::joiner(NAME, algorithm, four, cluster.address(four));
+    Node::create(cluster.folder(four), &identity).unwrap();
+    cluster.client.change_members(|_| cluster.members.clone()).await.unwrap();
+    for count in [2, 3] {
+        cluster.start(four);
+        counts(&cluster, count).await;
+        cluster.catches_up(four).await;
+        cluster.running[&four].prints("members 3 and 4 have different founders").await;
+        if count == 3 {
+            let change = other.change_members(|all| all.with_voter(four, cluster.address(four)));
+            assert!(change.await.unwrap_err().to_string().contains("different founders"));
+        }
+        cluster.kill(four);
+    }
+    assert_eq!(other.call(Command::Add(1)).await, Ok(Some(101)));
+    fs::remove_file(cluster.folder(four).join("origin")).unwrap();
+    serve(cluster.folder(four)).fails("`origin` is missing").await;
 }
 
 /// Writes an authority, a certificate and its key as Windows would, and returns their paths.

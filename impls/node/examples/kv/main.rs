@@ -119,10 +119,13 @@ async fn status(client: &Client<Store>) -> Result<String> {
     let client = client.clone().with_timeout(Duration::from_secs(2));
     for (id, address) in leader.members.iter() {
         let state = match client.status_of(address).await {
-            Ok(it) if it.id == id => format!("{:?}, applied {}", it.role, it.applied),
+            Ok(it) if it.id == id => {
+                format!("{:?}, applied {}", it.role, it.applied).to_lowercase()
+            }
+            Err(why) if why.kind() == bisim_node::ErrorKind::Refused => why.to_string(),
             _ => "no answer".into(),
         };
-        text += &format!("\nmember {} at {address}: {}", id.0, state.to_lowercase());
+        text += &format!("\nmember {} at {address}: {state}", id.0);
     }
     Ok(text)
 }

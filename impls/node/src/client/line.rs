@@ -22,22 +22,23 @@ pub(super) struct Line {
 }
 
 impl Line {
-    /// Takes over a connection. `learn` gets the addresses of the members, now and at each change.
+    /// Takes over a connection. `learn` gets each new roster, and ends the line by returning false.
     pub(super) fn new(
         connection: Connection,
-        learn: impl Fn(Vec<String>) + Send + 'static,
+        learn: impl Fn(wire::Roster) -> bool + Send + 'static,
     ) -> Self {
-        let Connection { outgoing, mut incoming, addresses } = connection;
-        learn(addresses);
+        let Connection { outgoing, mut incoming, .. } = connection;
         let waiting = Arc::new(Waiting::new(Some(HashMap::new())));
         let shared = Arc::clone(&waiting);
         let reader = tokio::spawn(async move {
             while let Ok(Some(message)) = incoming.message().await
                 && let Some((number, answer)) = wire::decode(&message)
             {
-                if let Answer::Members(addresses) = answer {
-                    learn(addresses);
-                    continue;
+                if let Answer::Members(roster) = answer {
+                    if learn(roster) {
+                        continue;
+                    }
+                    break;
                 }
                 let waiter = lock(&shared).as_mut().and_then(|all| all.remove(&number));
                 _ = waiter.map(|waiter| waiter.send(answer));

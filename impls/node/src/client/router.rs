@@ -1,7 +1,7 @@
 //! The search for a member that serves a request: redirects, retries and timeouts.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until, timeout_at};
@@ -10,7 +10,7 @@ use super::line::Line;
 use super::lock;
 use crate::ErrorKind::{Busy, Refused, Unavailable, Unknown};
 use crate::network::dial;
-use crate::wire::{Answer, Ask, Hello};
+use crate::wire::{Answer, Ask, Hello, Roster};
 use crate::{Error, Security};
 
 /// The first wait for an answer. It grows by half each time that it ends.
@@ -29,6 +29,8 @@ pub(super) struct Router {
     pub(super) seeds: Vec<String>,
     security: Security,
     routes: Mutex<Routes>,
+    /// The origin of the first member that answered.
+    origin: OnceLock<u64>,
 }
 
 struct Routes {
@@ -41,7 +43,7 @@ impl Router {
     pub(super) fn new(cluster: String, seeds: Vec<String>, security: Security) -> Self {
         let known = seeds.iter().map(|address| (address.clone(), Arc::default())).collect();
         let routes = Mutex::new(Routes { current: seeds[0].clone(), known });
-        Self { cluster, seeds, security, routes }
+        Self { cluster, seeds, security, routes, origin: OnceLock::new() }
     }
 
     /// Notes the addresses of the members, and forgets those of former members.
@@ -51,6 +53,15 @@ impl Router {
             known.retain(|it, _| it == current || members.contains(it) || self.seeds.contains(it));
         }
         members.into_iter().for_each(|address| _ = known.entry(address).or_default());
+    }
+
+    /// Learns from a roster and returns true, unless it is that of another cluster.
+    fn accept(&self, roster: Roster) -> bool {
+        let is_ours = roster.origin.is_none_or(|it| it == *self.origin.get_or_init(|| it));
+        if is_ours {
+            self.learn(roster.addresses);
+        }
+        is_ours
     }
 
     /// Turns to the leader or else to the next address, unless another request has turned.
@@ -71,9 +82,14 @@ impl Router {
             _ => {}
         }
         let hello = Hello::Client { cluster: self.cluster.clone() };
-        let line = Box::pin(dial(address, &self.security, &hello)).await.map(|connection| {
+        let line = Box::pin(dial(address, &self.security, &hello)).await.and_then(|connection| {
+            if !self.accept(connection.roster.clone()) {
+                let why = "has different founders than the first member that answered";
+                return Err(Refused.because(format!("{address} {why}: create all members alike")));
+            }
             let router = Arc::downgrade(self);
-            Arc::new(Line::new(connection, move |all| _ = router.upgrade().map(|it| it.learn(all))))
+            let learn = move |roster| router.upgrade().is_some_and(|it| it.accept(roster));
+            Ok(Arc::new(Line::new(connection, learn)))
         });
         dialed.insert((Instant::now(), line)).1.clone()
     }
@@ -103,7 +119,7 @@ impl Router {
     ) -> Result<Answer, Error> {
         let (mut patience, mut pause) = (PATIENCE, Duration::ZERO);
         let (mut failed, mut refusing) = (BTreeSet::new(), BTreeSet::new());
-        let mut cause: Option<Error> = None;
+        let mut cause: Option<(u8, Error)> = None;
         // An attempt with no time for its answer would only make the outcome unknown.
         let last_start = deadline - PATIENCE.min((deadline - Instant::now()) / 10);
         loop {
@@ -111,6 +127,7 @@ impl Router {
             let end = deadline.min(Instant::now() + patience);
             let answer = self.attempt(&address, ask, end).await;
             *doubt |= may_have_effect(ask, &answer);
+            let weight = weight(&answer);
             let error = match answer {
                 Ok(Answer::Busy) => Busy.because("the cluster is busy: send less, or try later"),
                 Ok(Answer::Redirect(leader) | Answer::Again(leader)) => {
@@ -127,8 +144,9 @@ impl Router {
                 }
             };
             let now = Instant::now();
-            // An attempt that the deadline has cut short says less than the one before.
-            let error = cause.filter(|it| now >= deadline || it.kind() == Refused).unwrap_or(error);
+            let (weight, error) = cause
+                .filter(|it| it.0 > weight || now >= deadline && it.0 == weight)
+                .unwrap_or((weight, error));
             if now >= end {
                 patience += patience / 2;
             }
@@ -137,8 +155,19 @@ impl Router {
                 return Err(in_doubt(*doubt, error));
             }
             sleep_until(now + pause).await;
-            (cause, pause) = (Some(error), PAUSE.min(pause + Duration::from_millis(1)));
+            (cause, pause) = (Some((weight, error)), PAUSE.min(pause + Duration::from_millis(1)));
         }
+    }
+}
+
+/// Returns how much a failed attempt explains. The caller gets the error that explains most.
+fn weight(answer: &Result<Answer, Error>) -> u8 {
+    match answer.as_ref().map_err(Error::kind) {
+        Err(Refused) => 4,
+        Ok(Answer::Busy) | Err(Busy) => 3,
+        Ok(Answer::Redirect(None) | Answer::Again(None)) => 2,
+        Err(_) => 1,
+        Ok(_) => 0,
     }
 }
 

@@ -26,13 +26,21 @@ use crate::wire::{self, Hello, MAX_MESSAGE};
 
 /// The most connections that a member accepts. Beyond them, it still dials its peers.
 const MAX_CONNECTIONS: usize = 900;
+/// The last of those, which no client keeps. They serve peers, and tell clients "busy".
+const RESERVED: usize = 100;
 
 pub(crate) async fn listen(listener: TcpListener, hub: Arc<Hub>) {
     let slots = Arc::new(Semaphore::new(MAX_CONNECTIONS));
     loop {
         match (listener.accept().await, Arc::clone(&slots).try_acquire_owned()) {
             (Ok((socket, from)), Ok(slot)) => {
-                let guest = Guest { hub: Arc::clone(&hub), ip: from.ip(), known: Arc::default() };
+                let is_reserved = slots.available_permits() < RESERVED;
+                let guest = Guest {
+                    is_reserved,
+                    hub: Arc::clone(&hub),
+                    ip: from.ip(),
+                    known: Arc::default(),
+                };
                 tokio::spawn(async move { (guest.attend(socket).await, slot) });
             }
             (Ok(_), Err(_)) => hub.warn(format!(
@@ -51,6 +59,7 @@ pub(crate) async fn listen(listener: TcpListener, hub: Arc<Hub>) {
 struct Guest {
     hub: Arc<Hub>,
     ip: IpAddr,
+    is_reserved: bool,
     /// True once it has sent a `Hello`.
     known: Arc<AtomicBool>,
 }
@@ -121,20 +130,23 @@ impl Guest {
         let hello = incoming.message().await?.and_then(|first| wire::decode::<Hello>(&first));
         let hello = hello.ok_or_else(|| self.refuse("the greeting is not valid".into()))?;
         self.known.store(true, Ordering::Relaxed);
-        if let Some(why) = hello.objection(&self.hub.identity) {
+        if let Some(why) = hello.objection(&self.hub.identity, &self.hub.origin) {
             return Err(self.refuse(why));
         }
+        if self.is_reserved && matches!(hello, Hello::Client { .. }) {
+            return Err(Status::resource_exhausted("it has too many connections"));
+        }
         let (outgoing, messages) = outbox(&hello);
-        let mut addresses = self.hub.addresses.subscribe();
-        outgoing.offer(wire::encode(&*addresses.borrow()));
+        let mut roster = self.hub.roster.subscribe();
+        outgoing.offer(wire::encode(&*roster.borrow()));
         let peer = if let Hello::Peer { from, .. } = hello { Some(from.id) } else { None };
         tokio::spawn(async move {
             let mut relay = pin!(self.hub.relay(peer, outgoing.clone(), incoming));
             loop {
                 tokio::select! {
                     () = &mut relay => return,
-                    Ok(()) = addresses.changed(), if peer.is_none() => {
-                        let news = wire::Answer::Members(addresses.borrow().clone());
+                    Ok(()) = roster.changed(), if peer.is_none() => {
+                        let news = wire::Answer::Members(roster.borrow().clone());
                         outgoing.offer(wire::encode(&(0_u64, news)));
                     }
                 }

@@ -19,7 +19,7 @@ pub use security::Security;
 pub(crate) use security::host_of;
 
 use crate::Error;
-use crate::ErrorKind::{Refused, Unavailable};
+use crate::ErrorKind::{Busy, Refused, Unavailable};
 use crate::error::root_cause;
 use crate::wire::{self, Hello, MAX_MESSAGE};
 
@@ -41,8 +41,7 @@ fn outbox(hello: &Hello) -> (Sender, Receiver) {
 pub(crate) struct Connection {
     pub(crate) outgoing: Sender,
     pub(crate) incoming: Streaming<Bytes>,
-    /// The addresses of the members.
-    pub(crate) addresses: Vec<String>,
+    pub(crate) roster: wire::Roster,
 }
 
 /// Connects to a member. The error is `Refused` if another attempt would fail too.
@@ -68,9 +67,9 @@ pub(crate) async fn dial(
         let request = tonic::Request::new(messages.into_stream());
         let response = grpc.streaming(request, PathAndQuery::from_static(METHOD), Raw).await?;
         let mut incoming = response.into_inner();
-        let addresses = incoming.message().await?.and_then(|first| wire::decode(&first));
-        let addresses = addresses.ok_or_else(|| Status::unavailable("no greeting"))?;
-        Ok(Connection { outgoing, incoming, addresses })
+        let roster = incoming.message().await?.and_then(|first| wire::decode(&first));
+        let roster = roster.ok_or_else(|| Status::unavailable("no greeting"))?;
+        Ok(Connection { outgoing, incoming, roster })
     };
     let connected = tokio::time::timeout(PATIENCE, Box::pin(connect)).await;
     connected.unwrap_or(Err(Status::unavailable("no answer"))).map_err(|why| explain(address, &why))
@@ -82,8 +81,10 @@ fn explain(address: &str, status: &Status) -> Error {
     let is_tls = ["certificate", "fatal alert"].iter().any(|word| cause.contains(word));
     if status.code() == Code::FailedPrecondition {
         Refused.because(format!("{address} refuses the connection: {cause}"))
+    } else if status.code() == Code::ResourceExhausted {
+        Busy.because(format!("{address} is busy ({cause}): let tasks share a client"))
     } else if is_tls {
-        let cure = "use certificates of one authority that name the members' hosts";
+        let cure = security::CERTIFICATES;
         Refused.because(format!("TLS with {address} failed ({cause}): {cure}"))
     } else {
         let cure = "check that a member runs there, with the same TLS settings";

@@ -10,8 +10,9 @@ use tokio::task::JoinHandle;
 use tonic::{Code, Streaming};
 
 use super::{Receiver, Security, Sender, dial, queue};
+use crate::origin::Origin;
 use crate::wire::{self, Hello, MAX_MESSAGE};
-use crate::{ErrorKind, Identity, NodeId};
+use crate::{Error, ErrorKind, Identity, NodeId};
 
 /// The bound of the inputs that wait for the engine. Beyond it, no connection is read.
 const INPUT_BYTES: usize = 8 << 20;
@@ -30,17 +31,26 @@ pub(crate) enum Input {
 pub(crate) struct Hub {
     pub(crate) identity: Identity,
     pub(crate) security: Security,
-    /// The addresses of the members.
-    pub(crate) addresses: watch::Sender<Vec<String>>,
+    pub(crate) origin: Origin,
+    pub(crate) roster: watch::Sender<wire::Roster>,
+    /// The reason why the last dial of a peer failed, if it did.
+    pub(crate) failures: watch::Sender<HashMap<NodeId, Option<Error>>>,
     inputs: Sender<Input>,
     warnings: Mutex<HashMap<String, Instant>>,
 }
 
 impl Hub {
-    pub(crate) fn new(identity: Identity, security: Security) -> (Arc<Self>, Receiver<Input>) {
+    pub(crate) fn new(
+        identity: Identity,
+        origin: Origin,
+        security: Security,
+    ) -> (Arc<Self>, Receiver<Input>) {
         let (inputs, receiver) = queue(INPUT_BYTES);
-        let (addresses, warnings) = Default::default();
-        (Arc::new(Self { identity, security, addresses, inputs, warnings }), receiver)
+        let (roster, failures, warnings) = Default::default();
+        (
+            Arc::new(Self { identity, security, origin, roster, failures, inputs, warnings }),
+            receiver,
+        )
     }
 
     /// Logs a warning: each at most once a minute, and at most 100 a minute.
@@ -111,8 +121,11 @@ impl Peers {
         self.dialers.entry(to).or_insert_with(|| {
             let (hub, address) = (Arc::clone(hub), address.to_owned());
             tokio::spawn(async move {
-                let hello = Hello::Peer { from: hub.identity.clone(), to };
-                match dial(&address, &hub.security, &hello).await {
+                let hello =
+                    Hello::Peer { from: hub.identity.clone(), to, origin: hub.origin.get() };
+                let dialed = dial(&address, &hub.security, &hello).await;
+                hub.failures.send_modify(|all| _ = all.insert(to, dialed.as_ref().err().cloned()));
+                match dialed {
                     Ok(open) => hub.relay(Some(to), open.outgoing, open.incoming).await,
                     Err(why) => hub.warn(format!("member {} is out of reach: {why}", to.0)),
                 }

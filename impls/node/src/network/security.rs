@@ -15,6 +15,10 @@ use crate::Error;
 use crate::ErrorKind::Refused;
 use crate::error::root_cause;
 
+/// The cure for a certificate that is refused.
+pub(super) const CERTIFICATES: &str = "use certificates of one authority, of version 3, with \
+    CA:FALSE, serverAuth and clientAuth, and a member's host as subjectAltName";
+
 /// The protection of connections. The default is plain text, on loopback addresses only.
 #[derive(Clone, Default)]
 pub struct Security(Mode);
@@ -45,7 +49,7 @@ impl Security {
         let server = server_config(authority, certificate, key).map_err(|why| {
             Refused.because(format!(
                 "cannot set up TLS ({why}): give an authority, a certificate and its unencrypted \
-                 key, each as PEM text"
+                 key, each as PEM text; {CERTIFICATES}"
             ))
         })?;
         let client = ClientTlsConfig::new()
@@ -125,9 +129,12 @@ fn server_config(
 /// Returns the host of `host:port`.
 pub(crate) fn host_of(address: &str) -> Result<&str, Error> {
     let uri = address.parse::<Uri>().ok().filter(|uri| uri.scheme().is_none());
+    let is_mistyped = |host: &str| {
+        host.bytes().all(|it| it == b'.' || it.is_ascii_digit()) && host.parse::<IpAddr>().is_err()
+    };
     match uri.zip(address.rsplit_once(':')) {
         Some((uri, (host, _)))
-            if !host.is_empty() && uri.host() == Some(host) && uri.port_u16() > Some(0) =>
+            if !is_mistyped(host) && uri.host() == Some(host) && uri.port_u16() > Some(0) =>
         {
             Ok(host.trim_matches(['[', ']']))
         }

@@ -153,6 +153,9 @@ fn plain_text_needs_loopback_or_an_option() {
         fails(Security::default().check(address), Refused, "use TLS");
         Security::insecure_plain_text().check(address).unwrap();
     }
+    fails(Security::default().check("127.0.0.256:1"), Refused, "is no address");
+    let wildcard = Identity::joiner("test", Algorithm::Raft, NodeId(1), "0.0.0.0:1");
+    fails(wildcard.check(), Refused, "cannot dial");
     for address in ["", "a", ":1", "a:0", "a:65536", "http://a:1", "a:1/", "b@a:1", "::1:1"] {
         fails(Security::insecure_plain_text().check(address), Refused, "is no address");
     }

@@ -1,0 +1,61 @@
+//! The origin of a cluster: a hash of its founders. It tells apart two clusters of one name.
+//!
+//! A joiner adopts the origin of the first member that dials it, and stores it before it takes a
+//! message. Otherwise it could carry the state of one cluster into the other.
+
+use std::fs::{self, File};
+use std::io::{self, Write as _};
+use std::path::PathBuf;
+use std::sync::OnceLock;
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use crate::folder::{Folder, damaged, failed};
+use crate::{Error, wire};
+
+/// A joiner's file. It holds the origin and its complement.
+const FILE: &str = "origin";
+
+pub(crate) struct Origin {
+    hash: OnceLock<u64>,
+    folder: PathBuf,
+}
+
+impl Origin {
+    /// Reads the origin. Only a joiner without entries may have none.
+    pub(crate) fn load(folder: &Folder, has_entries: bool) -> Result<Self, Error> {
+        let path = &folder.path;
+        let hash = match (&folder.identity.founders, fs::read(path.join(FILE))) {
+            (Some(founders), _) => Some(xxh3_64(&wire::encode(founders))),
+            (None, Err(why)) if why.kind() == io::ErrorKind::NotFound => None,
+            (None, bytes) => {
+                let pair = wire::decode::<(u64, u64)>(&bytes.map_err(|why| failed(path, &why))?);
+                pair.and_then(|(hash, complement)| (hash == !complement).then_some(hash))
+            }
+        };
+        if hash.is_none() && has_entries {
+            return Err(damaged(path, format!("`{FILE}` is missing or was changed")));
+        }
+        Ok(Self { hash: hash.map(OnceLock::from).unwrap_or_default(), folder: path.clone() })
+    }
+
+    pub(crate) fn get(&self) -> Option<u64> {
+        self.hash.get().copied()
+    }
+
+    /// Adopts a peer's origin if there is none yet, and returns whether the two are equal.
+    pub(crate) fn meet(&self, theirs: Option<u64>) -> Result<bool, Error> {
+        let Some(theirs) = theirs else { return Ok(false) };
+        if self.get().is_none() {
+            self.store(theirs).map_err(|why| failed(&self.folder, &why))?;
+        }
+        Ok(*self.hash.get_or_init(|| theirs) == theirs)
+    }
+
+    fn store(&self, hash: u64) -> io::Result<()> {
+        let mut file = File::create(self.folder.join(FILE))?;
+        file.write_all(&wire::encode(&(hash, !hash)))?;
+        file.sync_all()?;
+        if cfg!(unix) { File::open(&self.folder)?.sync_all() } else { Ok(()) }
+    }
+}
