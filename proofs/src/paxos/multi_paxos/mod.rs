@@ -3,7 +3,6 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-mod snapshots;
 pub(crate) mod tie;
 
 use bisim_models::paxos::multi_paxos::MultiPaxos;

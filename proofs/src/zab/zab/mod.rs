@@ -3,7 +3,6 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-mod snapshots;
 pub(crate) mod tie;
 
 use crate::cluster::{Nodes, Schedules};

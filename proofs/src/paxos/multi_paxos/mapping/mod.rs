@@ -7,6 +7,7 @@
 
 mod output;
 mod paxos;
+mod snapshots;
 
 use std::marker::PhantomData;
 use std::sync::Arc;

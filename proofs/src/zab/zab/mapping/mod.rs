@@ -8,6 +8,7 @@
 
 mod output;
 mod servers;
+mod snapshots;
 
 use servers::{channel, running, server, value};
 
