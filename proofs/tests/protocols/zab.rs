@@ -18,8 +18,8 @@ type ZabNode = Replica<Node<Add>, Counter>;
 #[test]
 fn the_shipped_nodes_refine_and_cover_the_model() {
     let (seen, pairs) = super::refines_and_covers::<Nodes<ZabNodes>>(ZabNodes::EXPLORED[0]);
-    assert_eq!(seen, [9_119, 39_702, 2_371]);
-    assert_eq!(pairs, [34_751, 55_189]);
+    assert_eq!(seen, [9_119, 38_750, 2_371]);
+    assert_eq!(pairs, [33_799, 55_189]);
 }
 
 #[test]

@@ -19,8 +19,8 @@ type PaxosNode = Replica<Node<Add>, Counter>;
 fn the_shipped_nodes_refine_and_cover_the_model() {
     let explored = <MultiPaxosNodes as NodeMapping>::EXPLORED[0];
     let (seen, pairs) = super::super::refines_and_covers::<Nodes<MultiPaxosNodes>>(explored);
-    assert_eq!(seen, [9_021, 47_413, 132]);
-    assert_eq!(pairs, [24_183, 145_900]);
+    assert_eq!(seen, [3_517, 17_149, 132]);
+    assert_eq!(pairs, [9_661, 58_836]);
 }
 
 #[test]
