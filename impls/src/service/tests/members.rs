@@ -9,6 +9,7 @@ for_each_core!(
     a_removed_member_learns_of_it_and_never_returns,
     a_change_that_cannot_work_is_refused,
     a_change_does_not_count_a_voter_that_has_just_died,
+    a_removed_member_repeats_the_stop_until_the_new_voters_have_it,
     a_wiped_member_stops,
 );
 
@@ -84,6 +85,20 @@ fn a_change_does_not_count_a_voter_that_has_just_died<C: Core>() {
     let replies = service.reconfigure(1, voters(&[1, 2]), 5 * ELECTION_TICKS);
     assert_eq!(replies, refused(Refusal::Unreachable(NodeId(2))));
     service.write("a");
+}
+
+fn a_removed_member_repeats_the_stop_until_the_new_voters_have_it<C: Core>() {
+    let mut service = Service::<C>::new();
+    let change = Request::Reconfigure { id: ID, from: 1, members: voters(&[3]) };
+    service.cluster.give(0, Event::Request(change));
+    let before = service.member(0).applied();
+    service.wait_with(5, |letter| letter.to != 3 || letter.message.index <= before);
+    assert_eq!([0, 3].map(|id| service.member(id).role()), [Role::Removed, Role::Joining]);
+    assert_eq!(service.cluster.told, []);
+    // The new voter forgets who has invited it.
+    service.restart(3);
+    service.wait(5);
+    assert_eq!((service.leader(), service.cluster.told), (3, vec![Reply::Reconfigured(ID, 2)]));
 }
 
 fn a_wiped_member_stops<C: Core>() {
