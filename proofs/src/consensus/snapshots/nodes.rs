@@ -41,7 +41,8 @@ pub(crate) trait SnapshotMapping:
 }
 
 /// The nodes of a mapping, with one more action.
-pub(crate) struct Compacting<M: SnapshotMapping> {
+// With the bound `SnapshotMapping` here, rustdoc 1.95 crashes as it derives the auto traits.
+pub(crate) struct Compacting<M: NodeMapping> {
     nodes: Nodes<M>,
     model: WithSnapshots<M::Model>,
 }
