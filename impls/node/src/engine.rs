@@ -38,6 +38,7 @@ where
     let identity = store.folder.identity.clone();
     let address = options.listen.as_ref().unwrap_or(&identity.address).clone();
     options.security.check(&address)?;
+    Encoded::<M>::check_round_trip()?;
     let mut settings = Settings::default();
     (settings.message_bytes, settings.snapshot_bytes) =
         (NONCE + MAX_COMMAND, options.snapshot_bytes);
@@ -135,8 +136,8 @@ impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, 
                 }
             },
             Input::Request(connection, number, ask) => {
-                let (member, caller) = (self.driver.member(), Caller(connection, number));
-                if let Some(request) = self.requests.admit(member, &self.hub, caller, ask) {
+                let caller = Caller(connection, number);
+                if let Some(request) = self.requests.admit(&self.driver, &self.hub, caller, ask) {
                     self.driver.request(request);
                 }
             }

@@ -37,7 +37,10 @@ impl Folder {
         fs::create_dir_all(path).map_err(io)?;
         let mut names = fs::read_dir(path).map_err(io)?.flatten().map(|item| item.file_name());
         if names.any(|name| name != "lost+found" && !name.as_encoded_bytes().starts_with(b".")) {
-            let cure = "open the member in it, or name an empty folder";
+            let cure = match path.join(IDENTITY).exists() {
+                true => "open the member in it, or name an empty folder",
+                false => "name an empty folder",
+            };
             return Err(Refused.because(format!("{} is not empty: {cure}", path.display())));
         }
         let mark = File::create_new(path.join(MARK)).map_err(io)?;

@@ -82,14 +82,24 @@ fn halt(why: impl Display) -> ! {
     resume_unwind(Box::new(ErrorKind::Machine.because(why)))
 }
 
+const SERDE: &str = "the state's `Deserialize` must read all that its `Serialize` writes";
+
 /// A [`StateMachine`] as a [`Machine`].
 #[derive(Default)]
 pub(crate) struct Encoded<M>(M);
 
 impl<M: StateMachine> Encoded<M> {
+    /// Fails if the initial state cannot be read back. Otherwise that shows only at a restart.
+    pub(crate) fn check_round_trip() -> Result<(), Error> {
+        let decoded = decode::<M>(&Self::default().snapshot().concat(), usize::MAX);
+        decoded.map(drop).map_err(|why| {
+            ErrorKind::Machine.because(format!("cannot decode the initial state ({why}): {SERDE}"))
+        })
+    }
+
     fn from_snapshot(parts: &[Bytes]) -> Self {
         Self(decode(&parts.concat(), usize::MAX).unwrap_or_else(|why| {
-            halt(format!("cannot decode a snapshot ({why}): run the program that wrote it"))
+            halt(format!("cannot decode a snapshot ({why}): {SERDE}, also in earlier versions"))
         }))
     }
 }

@@ -6,6 +6,7 @@ use bisim::replica::Reply as Call;
 use bisim::service::{Core, Machine, Member, Refusal, Reply, Request, RequestId};
 use bisim::session::{ClientId, SequenceNumber};
 
+use crate::driver::Driver;
 use crate::identity::check_members;
 use crate::machine::{Encoded, NONCE, too_large, unpack};
 use crate::network::{Hub, Sender};
@@ -39,14 +40,14 @@ impl Requests {
     /// Answers a client at once, or returns the request for the member.
     pub(crate) fn admit<C: Core, M: StateMachine>(
         &mut self,
-        member: &Member<C, Encoded<M>>,
+        driver: &Driver<C, Encoded<M>>,
         hub: &Hub,
         caller: Caller,
         ask: Ask,
     ) -> Option<Request> {
         self.last_id += 1;
         let id = RequestId(self.last_id);
-        match self.examine(member, hub, id, ask) {
+        match self.examine(driver, hub, id, ask) {
             Ok(request) => {
                 let earlier = match &request {
                     Request::Call(call) => self.calls.insert((call.client, call.sequence), caller),
@@ -64,11 +65,12 @@ impl Requests {
 
     fn examine<C: Core, M: StateMachine>(
         &self,
-        member: &Member<C, Encoded<M>>,
+        driver: &Driver<C, Encoded<M>>,
         hub: &Hub,
         id: RequestId,
         ask: Ask,
     ) -> Result<Request, Answer> {
+        let member = driver.member();
         let refused = |why: crate::Error| Answer::Refused(why.to_string());
         let needs_leader = !matches!(ask, Ask::Read(_) | Ask::Status { of_leader: false });
         match ask {
@@ -90,6 +92,7 @@ impl Requests {
                 Ok(Request::Reconfigure { id, from, members })
             }
             Ask::Transfer(successor) => Ok(Request::Transfer(id, successor)),
+            Ask::Status { of_leader: true } if driver.is_overloaded() => Err(Answer::Busy),
             Ask::Status { .. } => Err(Answer::Status(Status {
                 id: member.id(),
                 role: member.role(),

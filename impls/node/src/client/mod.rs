@@ -132,18 +132,35 @@ impl<M: StateMachine> Client<M> {
     /// next. It fails if another change comes between.
     ///
     /// New voters must be running, as [joiners](crate::Identity::joiner). Removed members may be
-    /// stopped once it returns.
+    /// stopped once it returns. A member that gets another address must already answer there.
     pub async fn change_members(
         &self,
         edit: impl FnOnce(Membership) -> Membership,
     ) -> Result<(), Error> {
-        let Status { configuration, members, .. } = self.status().await?;
-        let members = edit(members);
+        let Status { configuration, members: present, .. } = self.status().await?;
+        let members = edit(present.clone());
         check_members(&members)?;
+        for (id, address) in members.iter() {
+            if present.address(id).is_some_and(|old| old != address) {
+                self.check_moved(id, address).await?;
+            }
+        }
         let addresses = members.iter().map(|(_, address)| address.to_owned()).collect();
         self.manage(Ask::Reconfigure { from: configuration, members }, 10 * self.timeout).await?;
         self.router.learn(addresses);
         Ok(())
+    }
+
+    /// The leader would not notice a wrong address, because its connection to the member is open.
+    async fn check_moved(&self, id: NodeId, address: &str) -> Result<(), Error> {
+        let cause = match self.status_of(address).await {
+            Ok(status) if status.id == id => return Ok(()),
+            Ok(other) => format!("member {} answers there", other.id.0),
+            Err(why) if why.kind() == Refused => return Err(why),
+            Err(_) => "no member answers there".into(),
+        };
+        let cure = "keep its address, or start it there first";
+        Err(Refused.because(format!("member {} cannot move to {address} ({cause}): {cure}", id.0)))
     }
 
     /// Makes a voter the leader. Even after an error, the leader may have changed.

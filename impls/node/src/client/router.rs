@@ -129,7 +129,11 @@ impl Router {
             *doubt |= may_have_effect(ask, &answer);
             let weight = weight(&answer);
             let error = match answer {
-                Ok(Answer::Busy) => Busy.because("the cluster is busy: send less, or try later"),
+                Ok(Answer::Busy) => {
+                    // Its disk may hang. If it still leads, the next member says so.
+                    self.turn(&address, None);
+                    Busy.because("the cluster is busy: send less, or try later")
+                }
                 Ok(Answer::Redirect(leader) | Answer::Again(leader)) => {
                     // A member that is cut off may name a leader that is gone.
                     self.turn(&address, leader.filter(|leader| !failed.remove(leader)));

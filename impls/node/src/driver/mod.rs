@@ -109,7 +109,8 @@ impl<C: Core, M: Machine> Driver<C, M> {
         &self.member
     }
 
-    fn is_overloaded(&self) -> bool {
+    /// Returns whether the member waits for its disk, and so learns nothing from its peers.
+    pub(crate) fn is_overloaded(&self) -> bool {
         self.backlog > self.tuning.backlog_bytes
     }
 

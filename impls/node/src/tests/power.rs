@@ -1,4 +1,4 @@
-//! Members on disks that lose what was not synced, as in a power cut.
+//! Members on disks that fail: they lose what was not synced, as in a power cut, or they hang.
 
 use std::sync::{Arc, Mutex};
 use std::{fs, io, thread};
@@ -18,6 +18,7 @@ struct Content {
     cached: Vec<u8>,
     durable: Vec<u8>,
     is_off: bool,
+    hangs: bool,
     /// The mutant: an fsync returns at once, and this image is durable only by the next one.
     late: Option<Vec<u8>>,
 }
@@ -51,6 +52,9 @@ impl StorageBackend for Disk {
     /// Takes longer than an answer on loopback, so an early answer arrives before the data is safe.
     fn sync_data(&self) -> Result<(), BackendError> {
         thread::sleep(Duration::from_millis(10));
+        while self.with(|it| it.hangs) {
+            thread::sleep(Duration::from_millis(10));
+        }
         self.with(|it| {
             match &mut it.late {
                 _ if it.is_off => return Err(io::Error::other("fsync failed").into()),
@@ -63,7 +67,7 @@ impl StorageBackend for Disk {
 }
 
 /// Starts a member on a [`Disk`] that holds its folder's journal.
-async fn boot(folder: &TempDir, answers_early: bool) -> (Node, Disk) {
+async fn boot(folder: &TempDir, options: Options, answers_early: bool) -> (Node, Disk) {
     let mut folder = Folder::open(folder.path()).unwrap();
     // The mark is never synced, so the power cut has reset it.
     folder.set_mark(0).unwrap();
@@ -73,7 +77,7 @@ async fn boot(folder: &TempDir, answers_early: bool) -> (Node, Disk) {
         (it.cached, it.durable) = (image.clone(), image);
     });
     let store = Store::new(folder, store::builder().create_with_backend(disk.clone()).unwrap());
-    (Node::start::<Counter>(Box::new(|| Ok(store)), quick()).await.unwrap(), disk)
+    (Node::start::<Counter>(Box::new(|| Ok(store)), options).await.unwrap(), disk)
 }
 
 /// Cuts the power of all members right after an answer. Returns whether that ever lost a write.
@@ -83,7 +87,7 @@ async fn loses_a_write(algorithm: Algorithm, size: u32, cuts: u64, answers_early
     for cut in 0..=cuts {
         let mut members = Vec::new();
         for folder in &folders {
-            members.push(boot(folder, answers_early).await);
+            members.push(boot(folder, quick(), answers_early).await);
         }
         if client.read(0).await.unwrap().0 < acknowledged {
             return true;
@@ -119,7 +123,7 @@ async fn a_member_that_answers_before_its_fsync_loses_one() {
 #[tokio::test]
 async fn a_failed_fsync_stops_the_member() {
     let (folders, _, client) = found(Algorithm::Raft, 1);
-    let (node, disk) = boot(&folders[0], false).await;
+    let (node, disk) = boot(&folders[0], quick(), false).await;
     client.call(ADD).await.unwrap();
     disk.with(|it| it.is_off = true);
     tokio::select! {
@@ -130,4 +134,26 @@ async fn a_failed_fsync_stops_the_member() {
     }
     let client = client.with_timeout(Duration::from_millis(100));
     fails(client.read(0).await, ErrorKind::Unavailable, "check that");
+}
+
+#[tokio::test]
+async fn clients_leave_a_leader_whose_disk_hangs() {
+    let (folders, addresses, client) = found(Algorithm::Raft, 3);
+    let (_first, disk) = boot(&folders[0], Options::default(), false).await;
+    let mut others = Vec::new();
+    for folder in &folders[1..] {
+        others.push(Node::open::<Counter>(folder, Options::default()).await.unwrap());
+    }
+    while client.status().await.unwrap().id != NodeId(1) {
+        _ = client.transfer_leadership(NodeId(1)).await;
+    }
+    disk.with(|it| it.hangs = true);
+    // This exceeds the backlog at which the leader no longer hears its peers.
+    for count in 1..=70 {
+        assert_eq!(client.call(Order::Add(vec![7; 1_000_000].into())).await, Ok(count));
+    }
+    let newcomer = || Client::<Counter>::new("test", &addresses[..1]).unwrap();
+    assert_eq!(newcomer().with_timeout(PATIENCE).read(0).await.unwrap().0, 70);
+    assert_ne!(newcomer().with_timeout(PATIENCE).status().await.unwrap().id, NodeId(1));
+    disk.with(|it| (it.hangs, it.is_off) = (false, true));
 }

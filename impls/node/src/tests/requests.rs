@@ -160,3 +160,53 @@ fn plain_text_needs_loopback_or_an_option() {
         fails(Security::insecure_plain_text().check(address), Refused, "is no address");
     }
 }
+
+#[tokio::test]
+async fn a_member_gets_a_new_address_only_if_it_answers_there() {
+    let (folders, addresses, client) = found(Algorithm::Raft, 2);
+    let _first = open(&folders[0]).await.unwrap();
+    let second = open(&folders[1]).await.unwrap();
+    let new = ports::free_address().unwrap();
+    let moved = |all: Membership| all.with_voter(NodeId(2), &new);
+    fails(client.change_members(moved).await, Refused, "start it there first");
+    let swapped = |all: Membership| {
+        all.with_voter(NodeId(1), &addresses[1]).with_voter(NodeId(2), &addresses[0])
+    };
+    fails(client.change_members(swapped).await, Refused, "member 2 answers there");
+    second.stop().await.unwrap();
+    let _second = Node::open::<Counter>(&folders[1], quick().with_listen(&new)).await.unwrap();
+    let client = Client::<Counter>::new("test", [&addresses[0], &new]).unwrap();
+    let client = client.with_timeout(PATIENCE);
+    client.change_members(moved).await.unwrap();
+    assert_eq!(client.call(ADD).await, Ok(1));
+}
+
+#[tokio::test]
+async fn a_state_that_cannot_read_its_own_form_does_not_start() {
+    #[derive(Default, Serialize, Deserialize)]
+    struct Forgetful {
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        names: Vec<String>,
+    }
+
+    impl StateMachine for Forgetful {
+        type Command = ();
+        type Output = ();
+        type Query = ();
+        type Answer = ();
+
+        fn apply(&mut self, (): ()) {}
+        fn query(&self, (): ()) {}
+    }
+
+    let (folders, ..) = found(Algorithm::Raft, 1);
+    fails(Node::open::<Forgetful>(&folders[0], quick()).await, Machine, "missing field `names`");
+}
+
+#[test]
+fn an_unfinished_folder_is_not_called_a_member() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("committed"), "").unwrap();
+    let identity = Identity::joiner("test", Algorithm::Raft, NodeId(1), "127.0.0.1:1");
+    fails(Node::create(&folder, &identity), Refused, "is not empty: name an empty folder");
+}
