@@ -1,10 +1,12 @@
 //! A state machine of large values that all share one buffer.
 
 use std::collections::BTreeMap;
+use std::hash::{Hash, Hasher};
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, LazyLock};
 
 use bisim::service::{Bytes, Machine};
+use serde::{Deserialize, Serialize};
 
 const KEY: usize = size_of::<u32>();
 
@@ -24,11 +26,26 @@ fn key_of(command: &Bytes) -> u32 {
     u32::from_le_bytes(*command.first_chunk().expect("a command begins with its key"))
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Blobs {
     pub(super) values: BTreeMap<u32, Bytes>,
     /// The number of keys that a snapshot lists last. It is not replicated.
+    #[serde(skip)]
     pub(super) rotation: Arc<AtomicUsize>,
+}
+
+impl PartialEq for Blobs {
+    fn eq(&self, other: &Self) -> bool {
+        self.values == other.values
+    }
+}
+
+impl Eq for Blobs {}
+
+impl Hash for Blobs {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        self.values.hash(hasher);
+    }
 }
 
 impl Blobs {

@@ -15,8 +15,12 @@ use super::cluster::{Cluster, Outcome, leader};
 use super::node::{FOUNDERS, MB, Node, Setup, TICK};
 
 /// Returns a cluster with 100 MB and its founders. The last has just restarted, and lacks all.
-fn one_behind<N: Node>(seed: u64, rotation: usize) -> Outcome<(Cluster<N>, [NodeId; 3])> {
-    let mut cluster = Cluster::<N>::start(Setup::default(), seed)?;
+fn one_behind<N: Node>(
+    setup: Setup<N>,
+    seed: u64,
+    rotation: usize,
+) -> Outcome<(Cluster<N>, [NodeId; 3])> {
+    let mut cluster = Cluster::start(setup, seed)?;
     let ids @ [_, other, behind] = cluster.founders();
     cluster.node(other).blobs().rotation.store(rotation, Relaxed);
     cluster.script.crash(behind)?;
@@ -26,7 +30,7 @@ fn one_behind<N: Node>(seed: u64, rotation: usize) -> Outcome<(Cluster<N>, [Node
 }
 
 pub(super) fn leader_dies_with_a_follower_behind<N: Node>(seed: u64) -> Outcome {
-    let (mut cluster, [leader, ..]) = one_behind::<N>(seed, 0)?;
+    let (mut cluster, [leader, ..]) = one_behind::<N>(Setup::default(), seed, 0)?;
     cluster.script.crash(leader)?;
     at_most("µs until a write is answered", cluster.time_to_serve()?, 13 * SECOND);
     cluster.settle(10_000)
@@ -50,7 +54,7 @@ pub(super) fn catching_up_under_small_writes<N: Node>(seed: u64) -> Outcome {
 }
 
 fn catching_up<N: Node>(seed: u64, rate: u64, size: usize) -> Outcome {
-    let (mut cluster, [_, other, behind]) = one_behind::<N>(seed, 0)?;
+    let (mut cluster, [_, other, behind]) = one_behind::<N>(Setup::default(), seed, 0)?;
     let (reign, sent, answers) = (cluster.reign(), cluster.sent_to(behind), cluster.answers);
     (cluster.load, cluster.pause) = ((rate, size), 0);
     at_most("µs to catch up", cluster.until("catching up", |it| it.lag() < 50)?, 20 * SECOND);
@@ -61,7 +65,7 @@ fn catching_up<N: Node>(seed: u64, rate: u64, size: usize) -> Outcome {
     cluster.script.crash(other)?;
     cluster.run(3 * SECOND)?;
     assert_eq!(cluster.reign(), reign, "there was an election");
-    at_most("µs without an answer", cluster.pause, 5 * TICK);
+    at_most("µs without an answer", cluster.pause, N::PAUSE);
     cluster.settle(11_000)
 }
 
@@ -163,7 +167,8 @@ pub(super) fn many_clients_read_one_value<N: Node>(seed: u64) -> Outcome {
 }
 
 pub(super) fn one_key_is_written_over_and_over<N: Node>(seed: u64) -> Outcome {
-    let setup = Setup { link: 125 * MB, max_held: Some(200 * MB), ..Setup::default() };
+    let setup =
+        Setup { link: 125 * MB, max_held: Some(N::LOG_BYTES + 20 * MB), ..Setup::default() };
     let mut cluster = Cluster::<N>::start(setup, seed)?;
     cluster.call_all(500, (0..32_000).map(|_| write(0, 100_000)))?;
     println!("{} bytes held", cluster.script.usage().most_held);
@@ -173,7 +178,8 @@ pub(super) fn one_key_is_written_over_and_over<N: Node>(seed: u64) -> Outcome {
 /// Either of the two nodes may be the donor, so each dies once.
 pub(super) fn snapshots_in_different_orders<N: Node>(seed: u64) -> Outcome {
     for victim in 0..2 {
-        let (mut cluster, ids @ [.., behind]) = one_behind::<N>(seed, 3_100)?;
+        let setup = Setup { discards_log: true, ..Setup::default() };
+        let (mut cluster, ids @ [.., behind]) = one_behind::<N>(setup, seed, 3_100)?;
         let sent = cluster.sent_to(behind);
         cluster.run(3 * SECOND)?;
         assert!(cluster.sent_to(behind) > sent + 20 * MB, "no transfer is in progress");

@@ -6,6 +6,7 @@ mod cluster;
 mod costs;
 mod faults;
 mod node;
+mod replica;
 
 use bisim::service::{Member, MultiPaxos, Raft, Zab};
 

@@ -21,8 +21,12 @@ pub(super) const FOUNDERS: [NodeId; 3] = [NodeId(0), NodeId(1), NodeId(2)];
 /// A node that replicates [`Blobs`].
 pub(super) trait Node: Checked {
     const LINKS: bool;
+    /// The bound of the log in memory, while the state is small.
+    const LOG_BYTES: u64;
+    /// The longest time without an answer, while a follower fetches 100 MB.
+    const PAUSE: Micros;
 
-    fn create(id: NodeId, settings: Settings) -> Self;
+    fn create(id: NodeId, setup: &Setup<Self>) -> Self;
     fn ticks(timer: &Self::Timer) -> RangeInclusive<u32>;
     fn hardware() -> Hardware<Self>;
     fn call(command: Command<Bytes>) -> Self::Request;
@@ -35,8 +39,10 @@ pub(super) trait Node: Checked {
 
 impl<C: Core<Hard: Value> + Checked> Node for Member<C, Blobs> {
     const LINKS: bool = C::LINKS;
+    const LOG_BYTES: u64 = 180 * MB;
+    const PAUSE: Micros = 5 * TICK;
 
-    fn create(id: NodeId, settings: Settings) -> Self {
+    fn create(id: NodeId, &Setup { settings, .. }: &Setup<Self>) -> Self {
         match FOUNDERS.contains(&id) {
             true => Self::founding(id, Membership::of(FOUNDERS), settings),
             false => Self::joining(id, settings),
@@ -83,6 +89,8 @@ pub(super) struct Setup<N> {
     pub(super) link: u64,
     pub(super) max_held: Option<u64>,
     pub(super) settings: Settings,
+    /// True if a replica keeps no log behind its snapshot. A member never keeps much.
+    pub(super) discards_log: bool,
     pub(super) spares: u32,
     pub(super) node: PhantomData<N>,
 }
@@ -90,7 +98,8 @@ pub(super) struct Setup<N> {
 impl<N> Default for Setup<N> {
     fn default() -> Self {
         let settings = Settings::default();
-        Self { link: 100 * MB / 8, max_held: None, settings, spares: 0, node: PhantomData }
+        let (max_held, discards_log, spares, node) = Default::default();
+        Self { link: 100 * MB / 8, max_held, settings, discards_log, spares, node }
     }
 }
 
@@ -106,7 +115,7 @@ impl<N: Node> Simulated for Setup<N> {
     }
 
     fn node(&self, id: NodeId, _life: u64) -> N {
-        N::create(id, self.settings)
+        N::create(id, self)
     }
 
     fn timer(timer: &N::Timer) -> RangeInclusive<Micros> {

@@ -1,0 +1,153 @@
+//! The same faults for a plain `Replica`: those that it survives, and those that need the service.
+
+use std::hash::{Hash, Hasher};
+use std::ops::RangeInclusive;
+use std::panic::catch_unwind;
+
+use bisim::consensus::{Managed, Members, Request, Size, Term};
+use bisim::protocol::NodeId;
+use bisim::replica::{Replica, Reply};
+use bisim::service::{self, Bytes};
+use bisim::state_machine::{Command, LoggedOf, Snapshot, StateMachine};
+use bisim::{paxos::multi_paxos, raft, zab};
+use bisim_conformance::cluster::Checked;
+use bisim_conformance::simulation::{Hardware, Micros, SECOND};
+use bisim_conformance::spec::Value;
+use serde::{Deserialize, Serialize};
+
+use super::blobs::Blobs;
+use super::cluster::Outcome;
+use super::faults;
+use super::node::{Node, Setup};
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(super) struct Blob(Bytes);
+
+impl Size for Blob {
+    fn size(&self) -> usize {
+        size_of::<Self>() + self.0.len()
+    }
+}
+
+impl StateMachine for Blobs {
+    type Command = Blob;
+    type Output = Bytes;
+
+    fn apply(&mut self, command: &Blob) -> Bytes {
+        service::Machine::apply(self, &command.0)
+    }
+}
+
+impl Snapshot for Blobs {
+    fn snapshot(&self) -> Vec<Blob> {
+        service::Machine::snapshot(self).into_iter().map(Blob).collect()
+    }
+}
+
+/// Returns the number of bytes that a value hashes, which is about that of its encoding.
+fn size<T: Hash>(value: &T) -> u64 {
+    struct Length(u64);
+
+    impl Hasher for Length {
+        fn write(&mut self, bytes: &[u8]) {
+            self.0 += bytes.len() as u64;
+        }
+
+        fn finish(&self) -> u64 {
+            self.0
+        }
+    }
+
+    let mut length = Length(0);
+    value.hash(&mut length);
+    length.finish()
+}
+
+impl<C: Managed<Command = LoggedOf<Blobs>, Hard: Value> + Checked> Node for Replica<C, Blobs> {
+    const LINKS: bool = C::LINKS;
+    const LOG_BYTES: u64 = 2 * (128 << 20);
+    /// It writes its own snapshot in one piece.
+    const PAUSE: Micros = SECOND;
+
+    fn create(id: NodeId, setup: &Setup<Self>) -> Self {
+        let core = C::create(id, Members::first(3), setup.settings.message_bytes);
+        let replica = Self::new(core).with_sessions(setup.settings.sessions);
+        if setup.discards_log { replica.with_snapshots(5_000, 0) } else { replica }
+    }
+
+    fn ticks(timer: &C::Timer) -> RangeInclusive<u32> {
+        let (_, timeout) = C::timers().find(|(known, _)| known == timer).expect("it is listed");
+        service::Timer::Core(timeout).ticks()
+    }
+
+    fn hardware() -> Hardware<Self> {
+        Hardware::new(size, size, size)
+    }
+
+    fn call(Command { client, sequence, command }: Command<Bytes>) -> Self::Request {
+        Request::Propose(Command { client, sequence, command: Blob(command) })
+    }
+
+    fn answer(reply: &Reply<Bytes>) -> Option<Reply<Bytes>> {
+        Some(reply.clone())
+    }
+
+    fn term(&self) -> (Term, bool) {
+        (self.core().promised(), self.core().leads())
+    }
+
+    fn index(&self) -> u64 {
+        self.last_applied()
+    }
+
+    fn blobs(&self) -> &Blobs {
+        self.machine()
+    }
+}
+
+type Raft = Replica<raft::Node<LoggedOf<Blobs>>, Blobs>;
+type Zab = Replica<zab::Node<LoggedOf<Blobs>>, Blobs>;
+type MultiPaxos = Replica<multi_paxos::Node<LoggedOf<Blobs>>, Blobs>;
+
+fn passes(core: &str, scenario: fn(u64) -> Outcome) -> bool {
+    let outcome = catch_unwind(|| scenario(0));
+    println!("{core}: {outcome:?}");
+    matches!(outcome, Ok(Ok(())))
+}
+
+/// A test for each scenario, with the cores that fail it. `docs/consensus.md` lists the same.
+macro_rules! needs_member {
+    ($($name:ident: [$($failing:ident)*])*) => {$(
+        mod $name {
+            use super::{MultiPaxos, Raft, Zab, faults::$name, passes};
+
+            #[test]
+            #[ignore = "long: .ci/run runs it"]
+            fn long_fails_only_for_the_listed_cores() {
+                let cores: [(_, fn(_) -> _); 3] = [
+                    ("Raft", $name::<Raft>),
+                    ("Zab", $name::<Zab>),
+                    ("MultiPaxos", $name::<MultiPaxos>),
+                ];
+                let failing = cores.into_iter().filter(|(core, run)| !passes(core, *run));
+                let expected: &[&str] = &[$(stringify!($failing)),*];
+                assert_eq!(Vec::from_iter(failing.map(|(core, _)| core)), expected);
+            }
+        }
+    )*};
+}
+
+needs_member! {
+    leader_dies_with_a_follower_behind: []
+    all_restart: [MultiPaxos]
+    catching_up_under_large_writes: []
+    catching_up_under_small_writes: []
+    follower_hears_nothing: [MultiPaxos]
+    snapshots_of_300_mb: [Raft Zab MultiPaxos]
+    many_clients_read_one_value: [Raft Zab MultiPaxos]
+    one_key_is_written_over_and_over: []
+    snapshots_in_different_orders: []
+    follower_restarts_in_an_idle_cluster: []
+    retry_at_a_leader_that_is_cut_off: []
+    expired_client_takes_the_next_id: []
+}
