@@ -14,12 +14,15 @@ use super::select;
 use crate::cluster::SITUATION;
 use crate::evidence::Simulate;
 use crate::report::count;
-use crate::simulation::{SECOND, Simulation, Summary, Timeline, services};
-use crate::targets::targets;
+use crate::simulation::{Healed, SECOND, Simulation, Summary, Timeline, services};
+use crate::targets::{scoped, targets};
 
 /// The seeds and the nodes of a default run, which must reach every named situation.
 const SEEDS: u64 = 500;
 pub(super) const NODES: u32 = 5;
+
+/// The seeds for each smaller cluster that precede a default run of a consensus algorithm.
+const SMALLER_SEEDS: u64 = 25;
 
 /// Runs the seeds one after the other. A violation is a violation, in whatever seed.
 pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, String> {
@@ -36,9 +39,16 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
         healed: args.healed,
         ..Simulation::of(first, seeds, args.nodes)
     };
-    let began = Instant::now();
-    let summary = simulate(&simulation, interrupt);
-    let took = began.elapsed().as_secs_f64();
+    let timed = |simulation: Simulation| {
+        let began = Instant::now();
+        (simulation, simulate(&simulation, interrupt), began.elapsed().as_secs_f64())
+    };
+    // A single node and an even number of nodes take paths that five never take.
+    let smaller = (1..NODES).filter(|_| is_default_of_consensus(args));
+    let (simulation, summary, took) = smaller
+        .map(|nodes| timed(Simulation { nodes, seeds: SMALLER_SEEDS, ..simulation }))
+        .find(|(_, summary, _)| summary.failed.is_some() || summary.interrupted)
+        .unwrap_or_else(|| timed(simulation));
     if args.json {
         print_json(args, &simulation, &summary, took);
     } else {
@@ -75,6 +85,13 @@ fn find(word: &str) -> Result<Simulate, String> {
     }
 }
 
+/// Returns whether the arguments name a consensus algorithm, and choose no seeds and no cluster.
+fn is_default_of_consensus(args: &SimulateArgs) -> bool {
+    let name = args.protocol.replace('_', "-");
+    (args.seed, args.seeds, args.nodes, args.healed) == (None, None, NODES, Healed::Majority)
+        && targets().iter().any(|target| target.name() == name && scoped(target).is_some())
+}
+
 /// Returns whether a run that includes the default one has missed a situation.
 fn is_vacuous(simulation: &Simulation, summary: &Summary) -> bool {
     let is_full = (simulation.first, simulation.nodes) == (0, NODES) && summary.runs >= SEEDS;
@@ -90,6 +107,9 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
     let Simulation { first, nodes, .. } = simulation;
     let last = first + summary.runs.saturating_sub(1);
     println!("{} · simulated · {nodes} nodes · seeds {first}..{last}", args.protocol);
+    if *nodes == NODES && is_default_of_consensus(args) {
+        println!("  after {SMALLER_SEEDS} seeds each with 1 to {} nodes", NODES - 1);
+    }
     let counts: Vec<_> = (summary.counts.iter())
         .filter(|(name, _)| !name.starts_with(SITUATION))
         .map(|(name, number)| format!("{} {name}", count(*number)))
