@@ -48,12 +48,15 @@ impl Answers {
                 return Err(format!("it claims to ignore a request that it answers: {reply:?}"));
             }
             let (client, sequence) = command_of(reply);
+            if matches!(reply, Reply::NotLeader { .. }) && scene.node.knows(client, sequence) {
+                return Err(format!("it refuses {client} {sequence}, and would not take it again"));
+            }
             self.open.remove(&(scene.id, client, sequence));
         }
         // A client that has gone on needs no answer. A deposed leader may forget an expired one.
         let has_expired = |client, sequence| sessions.seen(client, sequence) == Seen::Expired;
         self.open.retain(|&(node, client, sequence)| {
-            self.latest[&client] == sequence
+            !has_gone_on(self.latest[&client], sequence, sessions)
                 && (node != scene.id || core.leads() || !has_expired(client, sequence))
         });
         let is_due = |client, sequence| match sessions.seen(client, sequence) {
@@ -110,12 +113,20 @@ impl Answers {
             Reply::Applied(applied) => seen == Seen::Answered(&applied.output),
             Reply::NotLeader { leader, .. } => !core.leads() && *leader == core.leader(),
             Reply::Busy { .. } => undecided(core).iter().sum::<usize>() >= self.most_undecided,
-            Reply::Superseded { .. } => self.latest.get(&client) > Some(&sequence),
+            Reply::Superseded { .. } => {
+                self.latest.get(&client).is_some_and(|last| has_gone_on(*last, sequence, sessions))
+            }
             Reply::Expired { last, .. } => {
-                seen == Seen::Expired && Some(*last) >= sessions.expired()
+                let mut taken = sessions.iter().map(|(id, ..)| id).chain(sessions.expired());
+                seen == Seen::Expired && taken.all(|id| id <= *last)
             }
         }
     }
+}
+
+/// Returns whether a client that has sent its command `last` has the answer to an earlier one.
+fn has_gone_on(last: SequenceNumber, earlier: SequenceNumber, of: &Sessions<Outcome>) -> bool {
+    earlier.0 + of.limits().in_flight <= last.0
 }
 
 /// Returns the sizes of the commands that a leader has proposed and not decided.

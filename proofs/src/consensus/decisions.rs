@@ -6,6 +6,7 @@ use bisim::session::Limits;
 use bisim::state_machine::{Logged, LoggedOf, Replicated};
 
 use super::Core;
+use super::ledger::Ledger;
 use crate::cluster::Scene;
 use crate::simulation::Store;
 
@@ -17,11 +18,14 @@ pub(super) struct Decisions {
     /// For each command, the term of the node that first decided it.
     terms: Vec<Term>,
     states: Vec<Replicated<Store>>,
+    /// The specification of the last state.
+    ledger: Ledger,
 }
 
 impl Decisions {
     pub(super) fn new(limits: Limits) -> Self {
-        Self { chosen: Vec::new(), terms: Vec::new(), states: vec![Replicated::new(limits)] }
+        let (states, ledger) = (vec![Replicated::new(limits)], Ledger::new(limits));
+        Self { chosen: Vec::new(), terms: Vec::new(), states, ledger }
     }
 
     /// Returns the state after the commands up to an index.
@@ -49,7 +53,7 @@ impl Decisions {
                 let chosen = votes.iter().find(|vote| count(*vote) > scene.disks().count() / 2);
                 self.choose(chosen.ok_or_else(|| {
                     format!("Durability: index {} was decided before a majority stored it", index.0)
-                })?);
+                })?)?;
                 self.terms.push(core.memory().map(|(term, _)| term).unwrap_or_default());
             }
             let chosen = &self.chosen[index.0 as usize - 1];
@@ -61,13 +65,18 @@ impl Decisions {
         Ok(())
     }
 
-    fn choose(&mut self, command: &Command) {
+    fn choose(&mut self, command: &Command) -> Result<(), String> {
         let mut state = self.states[self.chosen.len()].clone();
         if let Logged::Command(command) = command {
-            state.apply(command);
+            self.ledger.apply(&mut state, command)?;
+        }
+        // Any command may be decided again, long after its client has gone on or has expired.
+        if let Some(Logged::Command(old)) = self.chosen.get(self.chosen.len() / 2) {
+            self.ledger.apply(&mut state, old)?;
         }
         self.states.push(state);
         self.chosen.push(command.clone());
+        Ok(())
     }
 
     /// Returns whether a log holds, or has discarded, all that was decided before a term.

@@ -2,10 +2,12 @@
 
 mod answers;
 mod decisions;
+mod ledger;
 mod observer;
 mod settings;
 pub(crate) mod situations;
 pub(crate) mod snapshots;
+mod timers;
 
 use bisim::consensus::{Consensus, Log, LogIndex, Term};
 use bisim::protocol::{NodeId, Protocol};
@@ -47,6 +49,25 @@ pub(crate) trait Core: Consensus + 'static {
 
     /// Returns whether the node has just ignored a message that progress needs it to answer.
     fn has_neglected(&self, _message: &Self::Message) -> bool {
+        false
+    }
+
+    /// Returns the timers that must run in the node's state.
+    fn needed_timers(&self) -> Vec<Self::Timer>;
+
+    /// Returns whether a message, which the node has just handled, may restart a timer. The node
+    /// did not lead before.
+    fn may_arm(&self, _timer: &Self::Timer, _from: NodeId, _message: &Self::Message) -> bool {
+        true
+    }
+
+    /// Returns whether a message shows a leader that its sender follows, unless it is ignored.
+    fn is_answer(_message: &Self::Message) -> bool {
+        false
+    }
+
+    /// Returns whether the node, by sending `answer` to `message`, invites a needless election.
+    fn disrupts(&self, _message: &Self::Message, _answer: &Self::Message) -> bool {
         false
     }
 

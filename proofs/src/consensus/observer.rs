@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 
 use bisim::consensus::{Log, LogIndex, Term, quorum};
-use bisim::protocol::{Effect, Event, NodeId};
+use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol as _};
 use bisim::replica::{Ignored, Replica};
 use bisim::state_machine::{LoggedOf, Replicated};
 
 use super::answers::Answers;
 use super::decisions::Decisions;
+use super::timers::Timers;
 use super::{Core, ReplicaSettings, trusts_peer};
 use crate::cluster::Scene;
 use crate::simulation::{Observer, Sketch, Store};
@@ -20,27 +21,29 @@ pub(crate) fn observer<C: Core<Command = LoggedOf<Store>>>(
 ) -> Box<dyn Observer<Replica<C, Store>>> {
     let (decisions, answers) =
         (Decisions::new(settings.sessions), Answers::new(settings.most_undecided));
-    let (checked, leaders) = Default::default();
-    Box::new(Outputs { settings, decisions, answers, checked, leaders })
+    let (checked, timers, leaders) = Default::default();
+    Box::new(Outputs { settings, decisions, answers, checked, timers, leaders })
 }
 
-struct Outputs {
+struct Outputs<C: Core> {
     settings: ReplicaSettings,
     decisions: Decisions,
     answers: Answers,
     checked: BTreeMap<NodeId, Progress>,
+    timers: BTreeMap<NodeId, Timers<C::Timer>>,
     /// The leader of each term.
     leaders: BTreeMap<Term, NodeId>,
 }
 
-/// The indices of a node after its last event.
+/// The term and the indices of a node after its last event.
 #[derive(Clone, Copy, Default)]
 struct Progress {
+    term: Term,
     decided: u64,
     snapshot: u64,
 }
 
-impl<C: Core<Command = LoggedOf<Store>>> Observer<Replica<C, Store>> for Outputs {
+impl<C: Core<Command = LoggedOf<Store>>> Observer<Replica<C, Store>> for Outputs<C> {
     fn handled(
         &mut self,
         scene: &Scene<'_, Replica<C, Store>>,
@@ -84,16 +87,18 @@ impl<C: Core<Command = LoggedOf<Store>>> Observer<Replica<C, Store>> for Outputs
     }
 }
 
-impl Outputs {
-    fn check<C: Core<Command = LoggedOf<Store>>>(
+impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
+    fn check(
         &mut self,
         scene: &Scene<'_, Replica<C, Store>>,
         effects: &[Effect<Replica<C, Store>>],
     ) -> Result<(), String> {
         let (node, core) = (scene.node, scene.node.core());
-        let now = Progress { decided: core.decided(), snapshot: core.snapshot().0 };
+        let term = core.memory().map(|(term, _)| term).unwrap_or_default();
+        let now = Progress { term, decided: core.decided(), snapshot: core.snapshot().0 };
         let restarts = matches!(scene.event, Some(Event::Recover(_)));
         let before = self.checked.insert(scene.id, now).filter(|_| !restarts).unwrap_or_default();
+        require(before.term <= now.term, "it takes back the promise of a term")?;
         require(before.decided <= now.decided, "it takes back what was decided")?;
         self.decisions.decide(scene, before.decided)?;
         require(node.last_applied() == now.decided, "it has not applied what was decided")?;
@@ -116,6 +121,10 @@ impl Outputs {
                     require(!is_stale, "it installs a snapshot behind what it had decided")?;
                     writes += 1;
                 }
+                Effect::Send { message: answer, .. } => require(
+                    scene.message().is_none_or(|(_, message)| !core.disrupts(message, answer)),
+                    "no progress: it invites a needless election",
+                )?,
                 Effect::Ignore(Ignored::Core(why)) => trusts_peer::<C>(why).map_err(|no| no.why)?,
                 _ => {}
             }
@@ -126,15 +135,29 @@ impl Outputs {
         let stored = ends(C::stored(scene.disk(scene.id)));
         let is_written = writes > 0 || core.memory().is_none_or(|memory| ends(memory) == stored);
         require(is_written, "Durability: its memory differs from its disk, and it writes nothing")?;
-        self.answers.check(scene, effects, &self.decisions, before.decided)
+        self.answers.check(scene, effects, &self.decisions, before.decided)?;
+        if restarts {
+            self.check_recovery(scene)?;
+        }
+        self.timers.entry(scene.id).or_default().check(scene, effects)
+    }
+
+    /// Checks that a replica which has run recovers like a new one. A driver may use either, and
+    /// the simulator uses new ones.
+    fn check_recovery(&self, scene: &Scene<'_, Replica<C, Store>>) -> Result<(), String> {
+        let Some(used) = scene.nodes().max_by_key(|node| node.last_applied()) else {
+            return Ok(());
+        };
+        let mut both = [used.clone(), self.settings.replica(used.core().clone())];
+        for node in &mut both {
+            let disk = scene.disk(scene.id).clone();
+            node.handle(Event::Recover(disk), &mut Effects::<_, ()>::new());
+        }
+        require(both[0] == both[1], "a replica's state outlasts its recovery")
     }
 
     /// Checks that snapshots bound the log, and that a new one restores the specified state.
-    fn check_snapshot<C: Core<Command = LoggedOf<Store>>>(
-        &self,
-        core: &C,
-        is_new: bool,
-    ) -> Result<(), String> {
+    fn check_snapshot(&self, core: &C, is_new: bool) -> Result<(), String> {
         let ReplicaSettings { snapshot_every, kept, sessions, .. } = self.settings;
         let (index, parts) = core.snapshot();
         let interval = snapshot_every.max(parts.len() as u64);
@@ -149,10 +172,7 @@ impl Outputs {
 
     /// Checks that a term has one leader, which counts only true acknowledgments and decides as
     /// soon as they make a majority.
-    fn check_leader<C: Core<Command = LoggedOf<Store>>>(
-        &mut self,
-        scene: &Scene<'_, Replica<C, Store>>,
-    ) -> Result<(), String> {
+    fn check_leader(&mut self, scene: &Scene<'_, Replica<C, Store>>) -> Result<(), String> {
         let core = scene.node.core();
         let names_itself = core.leader() == Some(scene.id);
         require(names_itself == core.leads(), "it is wrong about whether it is the leader")?;
@@ -160,6 +180,11 @@ impl Outputs {
         require(
             self.leaders.contains_key(&term) || self.decisions.is_complete(log, term),
             "Leader Completeness: it leads without a command that was decided",
+        )?;
+        let decided = LogIndex(core.decided());
+        require(
+            !core.is_own(decided.0) || log.term_at(decided) == Some(term),
+            "it takes an entry of an earlier term for its own",
         )?;
         let first = *self.leaders.entry(term).or_insert(scene.id);
         require(first == scene.id, "Election Safety: another node has led in its term")?;

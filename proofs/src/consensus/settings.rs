@@ -5,7 +5,7 @@ use std::fmt;
 use bisim::replica::Replica;
 use bisim::session::Limits;
 
-use crate::simulation::{Rng, Store};
+use crate::simulation::{Clients, Rng, Store};
 
 /// The limits of the replicas in one simulated cluster.
 #[derive(Clone, Copy, Debug)]
@@ -28,6 +28,11 @@ impl ReplicaSettings {
             sessions: Limits { clients, in_flight: rng.one_of([1, 1, 2]) },
             most_undecided: if rng.permille(250) { 64 } else { Usual::MOST_UNDECIDED },
         }
+    }
+
+    /// Creates clients that use these limits.
+    pub(crate) fn clients(&self) -> Clients {
+        Clients::pipelined(self.sessions.in_flight)
     }
 
     /// Creates a replica with these limits.

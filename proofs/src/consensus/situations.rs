@@ -3,6 +3,7 @@
 use bisim::consensus::Request;
 use bisim::protocol::Event;
 use bisim::replica::Replica;
+use bisim::session::SequenceNumber;
 use bisim::state_machine::{Internal, Logged, LoggedOf};
 
 use super::{Core, Host};
@@ -51,6 +52,12 @@ pub(crate) fn of_replicas<C: Core<Command = LoggedOf<Store>>>() -> Vec<Situation
                 && core.memory().is_some_and(|(_, log)| !core.is_own(log.last_index().0))
         })
         .critical(),
+        new("a command reaches the leader after its successor", |scene| {
+            matches!(scene.event, Some(Event::Request(Request::Propose(command)))
+                if scene.node.core().leads()
+                    && !scene.node.knows(command.client, command.sequence)
+                    && scene.node.knows(command.client, SequenceNumber(command.sequence.0 + 1)))
+        }),
         new("a node restarts from a snapshot with expired sessions", |scene| {
             let Some(Event::Recover(disk)) = scene.event else { return false };
             let mut parts = C::stored(disk).1.snapshot().into_iter().flat_map(|of| &of.state);

@@ -75,7 +75,7 @@ where
     }
 
     fn workload(&self, _nodes: u32) -> Clients {
-        Clients::varied()
+        self.settings.clients()
     }
 
     fn invariants(&self) -> Agreement {

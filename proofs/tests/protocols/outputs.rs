@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
-use bisim::consensus::Consensus as _;
+use bisim::consensus::{Consensus as _, LogIndex, Managed as _};
 use bisim::counter::gossip::GCounter;
 use bisim::lock::lease_lock;
 use bisim::paxos::multi_paxos::{self, Message};
@@ -176,10 +176,60 @@ fn the_simulator_checks_the_output_of_replicas() {
     fails(
         "does not step down",
         Bug::on_event(|node, event| match event {
-            Event::Fired(multi_paxos::Timer::Election) if node.core().leads() => Vec::new(),
+            Event::Fired(multi_paxos::Timer::Election) if node.core().leads() => {
+                let message = Message::Accepted(node.core().promised(), LogIndex(0));
+                let answer = |id| Event::Message { from: NodeId(id), message: message.clone() };
+                (0..5)
+                    .filter(|id| NodeId(*id) != node.core().id())
+                    .map(answer)
+                    .chain([event])
+                    .collect()
+            }
             _ => vec![event],
         }),
     );
+}
+
+#[test]
+fn the_simulator_checks_timers_elections_and_new_ids() {
+    type Bug = NodeMutation<<SimulatedRaft as Simulated>::Node>;
+    let fails = |why: &str, bug: Bug| {
+        let seeds = Simulation::of(0, 50, 5);
+        let summary = simulate::<SimulatedRaft>(&seeds, Some(bug), &AtomicBool::new(false));
+        let found = summary.failed.expect(why).why;
+        assert!(found.contains(why), "{found}");
+    };
+    fails(
+        "its timer Lease does not run",
+        Bug::on_effects(|_, _, effects, _| {
+            effects.retain(|effect| *effect != Effect::Arm(raft::Timer::Lease));
+        }),
+    );
+    fails(
+        "delays its timer Election",
+        Bug::on_effects(|_, event, effects, _| {
+            if let Event::Message { message: raft::Message::RequestVote(_), .. } = event {
+                effects.push(Effect::Arm(raft::Timer::Election));
+            }
+        }),
+    );
+    fails(
+        "although a majority answers",
+        Bug::on_event(|node, event| match event {
+            Event::Fired(raft::Timer::Lease) if node.core().leads() => vec![event.clone(), event],
+            _ => vec![event],
+        }),
+    );
+    fails(
+        "needless election",
+        Bug::on_effects(|_, event, effects, _| {
+            if let Event::Message { from, message: raft::Message::PreVote(request) } = event {
+                let message = raft::Message::PreVoteResponse { term: request.term };
+                effects.push(Effect::Send { to: *from, message, after: None });
+            }
+        }),
+    );
+    fails("justifies its reply", replying!(Reply::Expired { last, .. } => last.0 -= 1));
 }
 
 #[test]

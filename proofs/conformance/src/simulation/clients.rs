@@ -36,6 +36,8 @@ pub struct Clients {
     operations: u64,
     /// See [`varied`](Self::varied).
     varied: bool,
+    /// See [`pipelined`](Self::pipelined); 0 stands for 1.
+    in_flight: u64,
 }
 
 impl Clients {
@@ -50,6 +52,38 @@ impl Clients {
     /// Creates clients that also send batches, and now and then begin a new session.
     pub fn varied() -> Self {
         Self { varied: true, ..Self::default() }
+    }
+
+    /// Creates [varied](Self::varied) clients that have up to `in_flight` commands of a session
+    /// under way. These may arrive in any order.
+    pub fn pipelined(in_flight: u64) -> Self {
+        Self { in_flight, ..Self::varied() }
+    }
+
+    /// Returns the id of a user's own session, which also names the user in the history.
+    fn id(&self, user: usize) -> ClientId {
+        ClientId(self.all[user].session * self.all.len() as u64 + user as u64)
+    }
+
+    /// Returns whether a user's session has room for another command.
+    fn has_room(&self, user: usize) -> bool {
+        let waiting = self.all.iter().filter_map(|client| client.waiting);
+        let first = waiting.filter(|of| of.client == self.id(user)).map(|of| of.sequence.0).min();
+        first.is_none_or(|first| self.all[user].sequence + 1 < first + self.in_flight)
+    }
+
+    /// Returns the user whose session takes a user's next command. Pipelined users often take
+    /// their neighbour's.
+    fn choose_session(&mut self, user: usize, rng: &mut Rng) -> usize {
+        let neighbour = user ^ 1;
+        let borrows = self.in_flight > 1 && rng.permille(500);
+        if (borrows || !self.has_room(user)) && self.has_room(neighbour) {
+            return neighbour;
+        }
+        if !self.has_room(user) {
+            self.begin_session(user);
+        }
+        user
     }
 
     /// Gives a user a client id that is greater than all before.
@@ -84,7 +118,7 @@ impl Clients {
         let Reply::Applied(Applied { client, sequence, output }) = reply else { return None };
         let user = self.waiting_for(client, sequence)?;
         self.all[user].waiting = None;
-        self.history.complete(client.0, output);
+        self.history.complete(self.id(user).0, output);
         Some(user)
     }
 
@@ -106,12 +140,12 @@ impl Clients {
                 KeyValueCommand::CompareAndSwap(key, expected, value)
             }
         };
-        self.all[client].sequence += 1;
-        let id = self.all[client].session * self.all.len() as u64 + client as u64;
-        self.history.invoke(id, operation);
+        let owner = self.choose_session(client, rng);
+        self.all[owner].sequence += 1;
+        self.history.invoke(self.id(client).0, operation);
         Command {
-            client: ClientId(id),
-            sequence: SequenceNumber(self.all[client].sequence),
+            client: self.id(owner),
+            sequence: SequenceNumber(self.all[owner].sequence),
             command: operation,
         }
     }

@@ -170,7 +170,11 @@ impl<S: Simulated> World<S> {
         } else if let Some(survivors) = self.workload.survivors(&mut self.rng) {
             survivors.iter().map(|id| id.0.into()).collect()
         } else {
-            self.rng.choose(count / 2 + 1, count)
+            // A bare majority needs each of its nodes. Only a larger one can leave a node behind.
+            let least = count / 2 + 1;
+            let may_grow = S::ASYNCHRONOUS && self.rng.permille(250);
+            let size = if may_grow { self.rng.within(least..=count) } else { least };
+            self.rng.choose(size, count)
         };
         let healed = whole.iter().fold(0_u64, |set, node| set | 1 << node);
         let all = (1_u64 << count) - 1;

@@ -102,7 +102,7 @@ pub trait Simulated {
     const STRAGGLERS: u64 = 5;
 
     /// True if safety depends on no clock, as in consensus and unlike with leases. The first phase
-    /// then also fires timers early.
+    /// then also fires timers early, and some seeds heal more than a bare majority.
     const ASYNCHRONOUS: bool = false;
 
     /// A cluster of so many nodes; the rng decide which features are on.

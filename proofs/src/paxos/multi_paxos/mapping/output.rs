@@ -1,7 +1,9 @@
 //! The decisions of a Multi-Paxos node, checked against the values that the model has chosen.
 
 use bisim::consensus::{Consensus as _, Opaque, quorum};
-use bisim::paxos::multi_paxos::{Ballot, Durable, Ignored, Log, LogIndex, Message, Node, Step};
+use bisim::paxos::multi_paxos::{
+    Accept, Ballot, Durable, Ignored, Log, LogIndex, Message, Node, Step, Timer,
+};
 use bisim::protocol::NodeId;
 
 use crate::cluster::{ClusterState, Output};
@@ -84,6 +86,26 @@ impl<C: Opaque + 'static> Core for Node<C> {
     fn has_neglected(&self, message: &Message<C>) -> bool {
         matches!((self.server(), message), (Some(server), Message::Prepare(ballot, decided))
             if server.promised() < *ballot && server.decided() <= *decided)
+    }
+
+    fn needed_timers(&self) -> Vec<Timer> {
+        [Timer::Election].into_iter().chain(self.leads().then_some(Timer::Heartbeat)).collect()
+    }
+
+    /// A preempted node does not put off another's ballot.
+    fn may_arm(&self, _timer: &Timer, _from: NodeId, message: &Message<C>) -> bool {
+        match *message {
+            Message::Prepare(ballot, _) | Message::Accept(Accept { ballot, .. }) => {
+                self.server().is_some_and(|server| ballot >= server.promised())
+            }
+            Message::Promise(..) => self.leads(),
+            Message::Refused(_) => true,
+            _ => false,
+        }
+    }
+
+    fn is_answer(message: &Message<C>) -> bool {
+        matches!(message, Message::Accepted(..) | Message::Behind(..))
     }
 
     /// It decides the slots of phase 1 together with its opening no-op.

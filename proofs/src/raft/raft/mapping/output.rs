@@ -1,8 +1,8 @@
 //! The output of a Raft replica, checked against the log of the model.
 
-use bisim::consensus::Opaque;
+use bisim::consensus::{Consensus as _, Opaque};
 use bisim::protocol::NodeId;
-use bisim::raft::{AppendResult, Durable, Ignored, Log, LogIndex, Message, Node, Term};
+use bisim::raft::{AppendResult, Durable, Ignored, Log, LogIndex, Message, Node, Term, Timer};
 use bisim::replica::{self, Reply};
 use bisim::session::Limits;
 use bisim::state_machine::{Applied, Counter, Logged, Replicated};
@@ -94,5 +94,39 @@ impl<C: Opaque + 'static> Core for Node<C> {
 
     fn steps_down(&self) -> bool {
         self.config().check_quorum
+    }
+
+    fn needed_timers(&self) -> Vec<Timer> {
+        let (timer, has_lease) = match self.leads() {
+            true => (Timer::Heartbeat, self.config().check_quorum),
+            false => (Timer::Election, self.config().pre_vote && self.leader().is_some()),
+        };
+        [timer].into_iter().chain(has_lease.then_some(Timer::Lease)).collect()
+    }
+
+    /// Figure 2: only the current leader and a granted vote put off an election.
+    fn may_arm(&self, timer: &Timer, from: NodeId, message: &Message<C>) -> bool {
+        let Some(server) = self.server().filter(|_| *timer == Timer::Election) else { return true };
+        let (term, is_due) = match message {
+            Message::AppendEntries(request) | Message::CommitIndex(request) => (request.term, true),
+            Message::InstallSnapshot(request) => (request.term, true),
+            Message::RequestVote(request) => (request.term, server.voted_for() == Some(from)),
+            Message::PreVoteResponse { term } => (*term, server.voted_for() == Some(self.id())),
+            _ => return false,
+        };
+        is_due && term == server.current_term()
+    }
+
+    fn is_answer(message: &Message<C>) -> bool {
+        matches!(message, Message::AppendEntriesResponse(_))
+    }
+
+    /// Pre-vote encourages no candidate while there is a leader, and none whose log is behind.
+    fn disrupts(&self, message: &Message<C>, answer: &Message<C>) -> bool {
+        matches!((self.memory(), message, answer),
+            (Some((_, log)), Message::PreVote(request), Message::PreVoteResponse { .. })
+                if self.leader().is_some()
+                    || (request.last_log_term, request.last_log_index)
+                        < (log.last_term(), log.last_index()))
     }
 }

@@ -65,7 +65,7 @@ impl Simulated for SimulatedRaft {
     }
 
     fn workload(&self, _nodes: u32) -> Clients {
-        Clients::varied()
+        self.settings.clients()
     }
 
     fn observer(&self) -> Option<Box<dyn Observer<StoreNode>>> {
@@ -135,6 +135,8 @@ struct Seen {
     /// The end of its log.
     last: (LogIndex, Term),
     commit_index: LogIndex,
+    /// The term in which it holds a part of a snapshot, and the size of the part.
+    chunks: Option<(Term, usize)>,
 }
 
 impl Invariants<StoreNode> for Figure3 {
@@ -164,6 +166,7 @@ impl Invariants<StoreNode> for Figure3 {
                 {
                     return Err(format!("no progress: {id} leads without its no-op"));
                 }
+                self.receives(id, server)?;
                 self.leads(id, server)
             }
             None => {
@@ -276,6 +279,19 @@ impl Figure3 {
             term = Some(*before);
         }
         Ok(())
+    }
+
+    /// A part of a snapshot is discarded with its term: another leader may list the same state in
+    /// another order. The simulated store never does, so the state would not show a mix of both.
+    fn receives(&mut self, id: NodeId, server: &Server) -> Result<(), String> {
+        let now = server.partial_snapshot().map(|part| (server.current_term(), part.state.len()));
+        let before = std::mem::replace(&mut self.seen[id.0 as usize].chunks, now);
+        match before.zip(now) {
+            Some(((term, held), (later, holds))) if term < later && held <= holds => {
+                Err(format!("{id} keeps chunks of a snapshot of {term} in {later}"))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Election Safety, Leader Append-Only, and Leader Completeness.

@@ -2,7 +2,7 @@
 
 use bisim::consensus::Opaque;
 use bisim::protocol::NodeId;
-use bisim::zab::{Durable, Epoch, Ignored, Log, LogIndex, Message, Node};
+use bisim::zab::{Durable, Epoch, Ignored, Log, LogIndex, Message, Node, Phase, Role, Timer};
 
 use crate::consensus::Core;
 
@@ -33,6 +33,15 @@ impl<C: Opaque + 'static> Core for Node<C> {
                 has_epochs() && disk.log.contains(last.counter, last.epoch)
             }
             _ => true,
+        }
+    }
+
+    fn needed_timers(&self) -> Vec<Timer> {
+        match self.server().map(|server| (server.role(), server.phase())) {
+            Some((Role::Looking, _)) => vec![Timer::Election],
+            Some((Role::Leading, Phase::Discovery)) => vec![Timer::Election, Timer::Invite],
+            Some((Role::Leading, _)) => vec![Timer::Invite],
+            Some((Role::Following(_), _)) | None => Vec::new(),
         }
     }
 
