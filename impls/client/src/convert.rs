@@ -28,6 +28,7 @@ impl From<&Range> for proto::RangeRequest {
             limit: range.limit.into(),
             revision: 0,
             keys_only: false,
+            count_only: false,
             sort_order: match direction {
                 // With an order, etcd loads the whole range before it applies the limit.
                 Direction::Ascending if by == By::Key => 0,
@@ -53,6 +54,10 @@ impl proto::RangeRequest {
 
     pub(crate) fn keys_only(self) -> Self {
         Self { keys_only: true, ..self }
+    }
+
+    pub(crate) fn count_only(self) -> Self {
+        Self { count_only: true, ..self }
     }
 
     pub(crate) fn at(self, Revision(revision): Revision) -> Self {

@@ -1,14 +1,17 @@
 //! A counter for processes on different machines.
 
+use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
+use std::time::Duration;
+
 use bisim::counter::replicated_counter::{Add, Added, Client as Adder, Ignored, Retry, count};
 use bisim::store::{Answer, Bytes, CallId, Operation, Request, Response, Timer};
 use tokio::sync::watch;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::binding::{Binding, ETCD};
 use crate::etcd::Outcome;
 use crate::proto::{self, RangeRequest};
-use crate::retry::{Call, PATIENCE};
+use crate::retry::{Call, PATIENCE, jitter};
 use crate::user::{User, new_name};
 use crate::{Error, Etcd};
 
@@ -59,7 +62,7 @@ impl Counter {
         let exhausted = || Error::Refused("the client has used all its numbers".into());
         let number = self.last.checked_add(1).ok_or_else(exhausted)?;
         let added = self.add_once(number, amount).await?;
-        let own = self.user.binding.0.borrow();
+        let own = self.user.binding.own.borrow();
         let why = "the client has used this number already; give each process its own name";
         if added.number == number && own.contains(&added) {
             Ok(added.value)
@@ -84,7 +87,8 @@ impl Counter {
         if self.user.fault.as_ref().is_some_and(|why| *why != Error::Refused(DELETED.into())) {
             self.user = User::start(self.fresh.clone(), Proposals::default(), &etcd, PATIENCE);
         }
-        self.user.binding.0.send_modify(Vec::clear);
+        self.user.binding.own.send_modify(Vec::clear);
+        self.user.binding.losses.store(0, Relaxed);
         let added = timeout_at(end, self.user.ask(Add { number, amount })).await;
         added.unwrap_or_else(|_| Err(etcd.silence()))
     }
@@ -103,10 +107,31 @@ impl Counter {
 const NOT_A_COUNTER: &str = "the key is empty, or holds something else than a counter";
 const DELETED: &str = "the counter was deleted";
 
-/// The results that this process has written for its current add, or may have. Any other result is
-/// that of a process with the same name.
+/// The attempts of the current add.
 #[derive(Default)]
-struct Proposals(watch::Sender<Vec<Added>>);
+struct Proposals {
+    /// The results that this process has written, or may have. Any other result is that of a
+    /// process with the same name.
+    own: watch::Sender<Vec<Added>>,
+    /// The attempts that another add has overtaken.
+    losses: AtomicU32,
+}
+
+impl Proposals {
+    /// Counts a loss, and returns the pause before the next attempt. The first loss is no race: it
+    /// only tells the client of the adds since its last one.
+    fn back_off(&self) -> Option<Duration> {
+        let races = self.losses.fetch_add(1, Relaxed);
+        (races > 0).then(|| jitter(Duration::from_millis(16 << races.min(4))))
+    }
+}
+
+fn has_succeeded<E>(result: &Result<Response, E>) -> Option<bool> {
+    match result {
+        Ok(Response { answer: Answer::Txn { succeeded, .. }, .. }) => Some(*succeeded),
+        _ => None,
+    }
+}
 
 impl Binding for Proposals {
     type Client = Adder;
@@ -123,14 +148,21 @@ impl Binding for Proposals {
 
     async fn call(&self, etcd: &Etcd, request: Request) -> Outcome {
         let mut call = Call::new(&request);
-        let result = call.send(etcd).await?;
-        let has_won =
-            matches!(result, Ok(Response { answer: Answer::Txn { succeeded: true, .. }, .. }));
-        if (has_won || call.is_in_doubt)
+        let mut result = call.send(etcd).await?;
+        if has_succeeded(&result) == Some(false)
+            && !call.is_in_doubt
+            && let Some(pause) = self.back_off()
+        {
+            sleep(pause).await;
+            // The count is stale by now. A read would be stale again before the next attempt, but
+            // this answer arrives with the winner's, so both start level.
+            result = call.send(etcd).await?;
+        }
+        if (has_succeeded(&result) == Some(true) || call.is_in_doubt)
             && let Request::Operation(Operation::Txn(txn)) = &request
             && let [_count, Operation::Put(marker), ..] = &txn.success[..]
         {
-            self.0.send_modify(|own| own.extend(Added::parse(&marker.value)));
+            self.own.send_modify(|own| own.extend(Added::parse(&marker.value)));
         }
         Ok(result)
     }

@@ -1,7 +1,7 @@
 //! The cost of a hand-over or a task does not grow with the crowd.
 
 use bisim::store::Keys;
-use bisim_client::Queue;
+use bisim_client::{Counter, Queue};
 use tokio::task::JoinSet;
 
 use crate::crowd::{Cost, TTL, connect, fill, hand_overs, measure, queue_cost, take_turn, work};
@@ -119,4 +119,50 @@ async fn idle_connections_do_not_receive_the_payloads_of_others() {
     // The submission, the claim, and an event for each on the connection that claims.
     let cost = measure(&server, 3, tasks).await;
     assert!(cost.bytes < 5.0 * PAYLOAD as f64, "{cost:?}");
+}
+
+#[tokio::test]
+async fn a_task_costs_the_same_beside_many_running_ones() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    fill(&etcd, 300).await;
+    let queue = Queue::new(&etcd, "jobs", TTL, 2);
+    let mut busy = Vec::from_iter((0..300).map(|_| queue.worker()));
+    let mut jobs = Vec::new();
+    for worker in &mut busy {
+        jobs.push(soon(worker.next()).await.unwrap());
+    }
+    let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
+    let tasks = async {
+        for id in ["a", "b", "c", "d"] {
+            queue.submit(id, "").await.unwrap();
+            let job = soon(worker.next()).await.unwrap();
+            assert_eq!(*job.id, *id.as_bytes());
+            job.complete("", Vec::new()).await.unwrap();
+        }
+    };
+    let cost = measure(&server, 4, tasks).await;
+    show("beside 300 running tasks", &cost);
+    assert!(cost.bytes < 4_000.0, "{cost:?}");
+    // A task that has had an attempt is not overlooked among them.
+    let failed = jobs.pop().unwrap();
+    let id = failed.id.clone();
+    failed.fail("").await.unwrap();
+    assert_eq!(soon(worker.next()).await.unwrap().id, id);
+}
+
+#[tokio::test]
+async fn adders_that_race_back_off() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    let adders = (0..30).map(|_| {
+        let mut counter = Counter::new(&etcd, "orders");
+        async move {
+            for _ in 0..10 {
+                counter.add(1).await.unwrap();
+            }
+        }
+    });
+    let cost = measure(&server, 300, async { JoinSet::from_iter(adders).join_all().await }).await;
+    show("an add among 30 adders", &cost);
+    assert_eq!(Counter::new(&etcd, "orders").value().await, Ok(300));
+    assert!(cost.requests < 8.0, "{cost:?}");
 }

@@ -314,3 +314,23 @@ async fn long_cancelled_calls_lose_no_task_and_no_attempt() {
     assert_eq!(read(&etcd, &Bytes::from("effect")).await[0].version, 70);
     assert!(workers.try_join_next().is_none());
 }
+
+#[tokio::test]
+async fn a_run_whose_result_was_removed_does_not_submit_its_task_again() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    let (mut worker, mut run) = (queue.worker(), Box::pin(queue.run("a", "data")));
+    // The run makes no progress once the worker has its task.
+    let job = tokio::select! {
+        status = &mut run => panic!("{status:?}"),
+        job = soon(worker.next()) => job.unwrap(),
+    };
+    job.complete("", Vec::new()).await.unwrap();
+    assert_eq!(queue.remove("a").await, Ok(true));
+    let status = soon(run).await;
+    assert!(
+        matches!(&status, Err(Error::Unanswered(why)) if why.contains("removed")),
+        "{status:?}"
+    );
+    assert_eq!(read(&etcd, Keys::prefix(&"jobs/task/".into())).await, []);
+}

@@ -20,9 +20,9 @@ use bisim::store::{
 use prost::Message;
 use tokio::sync::Mutex;
 
-use super::layout::Layout;
+use super::layout::{Folder, Layout};
 use crate::convert::last_reads;
-use crate::etcd::Outcome;
+use crate::etcd::{Found, Outcome};
 use crate::proto::{RangeRequest, Request};
 use crate::retry::Call;
 use crate::{Error, Etcd};
@@ -85,23 +85,57 @@ impl Batch {
 
     pub(super) async fn list(&self, limit: u32) -> Result<Listing, Error> {
         let Layout { tasks, claims, .. } = &self.layout;
-        let oldest =
-            Range { order: (By::Mod, Direction::Ascending), limit, ..Range::of(tasks.all()) };
-        let ranges = [RangeRequest::of(claims.all()), (&oldest).into()];
+        let all_claims = RangeRequest::of(claims.all()).keys_only();
+        let [held, oldest] = self.read([all_claims, self.first_tasks(By::Mod, limit)]).await?;
+        let held: BTreeSet<_> = held.kvs.iter().map(|kv| claims.id(&kv.key)).collect();
+        let free = oldest.kvs.iter().filter(|kv| !held.contains(&tasks.id(&kv.key)));
+        Ok(Listing {
+            free: free.map(|kv| self.entry(kv)).collect(),
+            complete_at: (oldest.count == oldest.kvs.len() as u64).then_some(oldest.revision),
+        })
+    }
+
+    /// Lists all free tasks without the names of the running ones, if those are the majority and
+    /// every free task is new. Each claim belongs to a task, so two counts tell how many are free.
+    pub(super) async fn list_new(&self) -> Result<Option<Listing>, Error> {
+        let count = |folder: &Folder| RangeRequest::of(folder.all()).count_only();
+        let Layout { tasks, claims, .. } = &self.layout;
+        let [mut held, mut all] = self.read([count(claims), count(tasks)]).await?;
+        let free = all.count.saturating_sub(held.count);
+        if free > held.count {
+            return Ok(None);
+        }
+        if free > 0 {
+            // A claim raises its task's version. More tasks may have arrived since the count.
+            let limit = u32::try_from(2 * free + 8).unwrap_or(u32::MAX);
+            [held, all] = self.read([count(claims), self.first_tasks(By::Version, limit)]).await?;
+        }
+        all.kvs.retain(|task| task.version == 1);
+        all.kvs.sort_by_key(|task| task.mod_revision);
+        Ok((held.count + all.kvs.len() as u64 == all.count).then(|| Listing {
+            free: all.kvs.iter().map(|task| self.entry(task)).collect(),
+            complete_at: Some(all.revision),
+        }))
+    }
+
+    fn first_tasks(&self, by: By, limit: u32) -> RangeRequest {
+        let order = (by, Direction::Ascending);
+        RangeRequest::from(&Range { order, limit, ..Range::of(self.layout.tasks.all()) })
+            .keys_only()
+    }
+
+    /// Reads two ranges at one revision.
+    async fn read(&self, ranges: [RangeRequest; 2]) -> Result<[Found; 2], Error> {
         let etcd = self.etcd.clone().with_deadline(self.etcd.deadline.max(SORTING));
-        let answer = etcd.operate(Request::reads(ranges.map(RangeRequest::keys_only))).await?;
+        let answer = etcd.operate(Request::reads(ranges)).await?;
         let Response { revision, answer } = answer.map_err(refused)?;
         let malformed = || Error::Unanswered("the list of tasks is malformed".into());
         let Answer::Txn { answers, .. } = answer else { return Err(malformed()) };
-        let [Answer::Range { kvs: held, .. }, Answer::Range { kvs, count }] = &answers[..] else {
-            return Err(malformed());
-        };
-        let held: BTreeSet<_> = held.iter().map(|kv| claims.id(&kv.key)).collect();
-        let free = kvs.iter().filter(|kv| !held.contains(&tasks.id(&kv.key)));
-        Ok(Listing {
-            free: free.map(|kv| self.entry(kv)).collect(),
-            complete_at: (*count == kvs.len() as u64).then_some(revision),
-        })
+        let found = answers.into_iter().filter_map(|answer| match answer {
+            Answer::Range { kvs, count } => Some(Found { kvs, count, revision }),
+            _ => None,
+        });
+        Vec::from_iter(found).try_into().map_err(|_| malformed())
     }
 
     pub(super) async fn clear(&self) -> Result<(), Error> {

@@ -1,11 +1,14 @@
-//! Lists and removes the tasks that have ended.
+//! Reads, lists and removes the tasks that have ended.
+
+use std::mem::take;
 
 use bisim::store::{Bytes, Compare, Keys, Operation, Property, Range, Relation, Txn};
 
 use super::Queue;
 use super::layout::Folder;
+use crate::convert::last_reads;
 use crate::etcd::Found;
-use crate::proto::RangeRequest;
+use crate::proto::{RangeRequest, Request};
 use crate::retry::Call;
 use crate::{Error, Status};
 
@@ -90,6 +93,24 @@ impl Queue {
         let request = Txn { compare: vec![is_same], success, failure: Vec::new() }.into();
         let answer = self.etcd.in_time(Call::new(&request).send(&self.etcd)).await?;
         answer.map(|_| true).map_err(|why| Error::Refused(why.to_string()))
+    }
+
+    /// Reads the status of a task that was in the queue.
+    pub(super) async fn status_of_submitted(&self, id: &[u8]) -> Result<Status, Error> {
+        let [task, result, dead] = [&self.layout.tasks, &self.layout.results, &self.layout.dead]
+            .map(|folder| RangeRequest::of(&folder.key(id)));
+        let reads = Request::reads([task.keys_only(), result, dead.keys_only()]);
+        let unknown = |why| Error::Unanswered(format!("the task was submitted, but {why}"));
+        let mut response = match self.etcd.in_time(self.etcd.read(reads)).await {
+            Err(Error::Refused(why)) => Err(unknown(format!("its status cannot be read: {why}"))),
+            response => response,
+        }?;
+        match last_reads(&mut response.answer) {
+            [_, Some(result), None] => Ok(Status::Done(take(&mut result.value))),
+            [_, Some(reason), Some(_)] => Ok(Status::Dead(take(&mut reason.value))),
+            [Some(_), None, _] => Ok(Status::Waiting),
+            [None, None, _] => Err(unknown("it was removed before its result was read".into())),
+        }
     }
 
     async fn page(&self, of: &Folder, after: Option<&Bytes>, limit: u32) -> Result<Found, Error> {

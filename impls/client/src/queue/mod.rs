@@ -62,14 +62,20 @@ impl Queue {
     /// Puts a task into the queue, as [`Queue::submit`] does, and waits until it has ended.
     ///
     /// # Errors
-    /// As for [`Queue::submit`].
+    /// As for [`Queue::submit`]. Once the task is in the queue, every error is
+    /// [`Error::Unanswered`]; that includes a result that was removed before this call read it.
     pub async fn run(&self, id: &str, payload: impl Into<Bytes>) -> Result<Status, Error> {
-        let (payload, result) = (payload.into(), self.layout.results.key(id.as_bytes()));
+        let (mut payload, result) = (Some(payload.into()), self.layout.results.key(id.as_bytes()));
         let mut backoff = Backoff::up_to(self.etcd.deadline);
         loop {
             // There may be a result before the next line.
             let results = Watch::signal(&self.etcd, &result, Revision(0)).await;
-            match (self.submit(id, payload.clone()).await?, results) {
+            // A second submission could follow a removal, and would then be a new task.
+            let status = match payload.take() {
+                Some(payload) => self.submit(id, payload).await?,
+                None => self.status_of_submitted(id.as_bytes()).await?,
+            };
+            match (status, results) {
                 // After a lost connection there may be a result too.
                 (Status::Waiting, Ok(mut results)) => {
                     if let Ok(Err(_)) = timeout(RECHECK, results.next()).await {

@@ -110,9 +110,9 @@ impl Job<'_> {
     ///
     /// # Errors
     /// [`Error::Lost`] if etcd has not answered before the lease ran out. The task may be done all
-    /// the same; if not, there is another attempt. [`Error::Refused`] if no store accepts the
-    /// effect: the attempt has failed. [`Error::Unanswered`] if etcd refuses to repeat a request
-    /// whose answer was lost.
+    /// the same; if not, there is another attempt. [`Error::Refused`] if etcd refuses the
+    /// effect, or is full: the attempt has failed. [`Error::Unanswered`] if etcd refuses to repeat
+    /// a request whose answer was lost.
     pub async fn complete(
         self,
         result: impl Into<Bytes>,
