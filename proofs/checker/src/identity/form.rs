@@ -1,64 +1,91 @@
 //! The `Debug` form of a value, without the order in which its sets and maps list their members.
 
-use std::fmt::Debug;
+use std::fmt::{Debug, Write as _};
 
 use crate::fingerprint;
 
 /// Returns whether two values have the same form.
 pub(crate) fn same(a: &dyn Debug, b: &dyn Debug) -> bool {
-    let (a, b) = (format!("{a:?}"), format!("{b:?}"));
-    a == b || Form::read(&mut a.as_bytes(), false) == Form::read(&mut b.as_bytes(), false)
+    let (a, b) = (text_of(a), text_of(b));
+    a == b || read(&mut a.as_bytes(), Part::All) == read(&mut b.as_bytes(), Part::All)
 }
 
 /// A digest of the form of a value.
 pub(crate) fn digest(value: &dyn Debug) -> u64 {
-    fingerprint(&Form::read(&mut format!("{value:?}").as_bytes(), false))
+    read(&mut text_of(value).as_bytes(), Part::All)
 }
 
-/// A digest of each outermost set and map of a value, in their order.
-pub(super) fn sets(value: &dyn Debug) -> Vec<u64> {
-    Form::read(&mut format!("{value:?}").as_bytes(), false).sets
+/// A digest of the outermost sets and maps of a value, in their order.
+pub(super) fn sets(value: &dyn Debug) -> u64 {
+    read(&mut text_of(value).as_bytes(), Part::Sets)
 }
 
-#[derive(Default, PartialEq, Hash)]
-struct Form {
-    /// The text, in which each set is cut down to its opening brace.
-    text: Vec<u8>,
-    sets: Vec<u64>,
+fn text_of(value: &dyn Debug) -> String {
+    // A search may format the state after each step, and a growing string would double that cost.
+    let mut text = String::with_capacity(1024);
+    write!(text, "{value:?}").expect("a string takes any text, so the value's `Debug` has failed");
+    text
 }
 
-impl Form {
-    /// Reads to the end of the text, or to the end of a member of a set.
-    fn read(rest: &mut &[u8], is_member: bool) -> Self {
-        let (mut form, mut depth) = (Self::default(), 0usize);
-        while let Some(token) = rest.get(..token_length(rest)) {
-            if is_member && depth == 0 && matches!(token, b"," | b"}") {
-                break;
-            }
-            *rest = &rest[token.len()..];
-            form.text.extend_from_slice(token);
-            match token {
-                b"{" => form.sets.push(Self::read_set(rest)),
-                b"{ " | b"(" | b"[" => depth += 1,
-                b"}" | b")" | b"]" => depth = depth.saturating_sub(1),
-                _ => {}
-            }
+/// The part of a text that a digest covers.
+#[derive(Clone, Copy, PartialEq)]
+enum Part {
+    All,
+    /// The sets, without the text around them.
+    Sets,
+    /// All of the next member of a set.
+    Member,
+}
+
+/// Reads to the end of the text, or of a member. Returns its digest.
+fn read(rest: &mut &[u8], part: Part) -> u64 {
+    let covered = |from: &[u8], rest: &[u8]| match part {
+        Part::Sets => 0,
+        Part::All | Part::Member => from.len() - rest.len(),
+    };
+    let (mut digest, mut depth, mut from) = (0, 0usize, *rest);
+    loop {
+        let plain = rest.iter().position(|&byte| IS_SYNTAX[usize::from(byte)]);
+        *rest = &rest[plain.unwrap_or(rest.len())..];
+        let Some(token) = rest.get(..token_length(rest)) else { break };
+        if part == Part::Member && depth == 0 && matches!(token, b"," | b"}") {
+            break;
         }
-        form
-    }
-
-    /// Reads the members of a set, and its closing brace.
-    fn read_set(rest: &mut &[u8]) -> u64 {
-        let mut digest = 0u64;
-        loop {
-            *rest = rest.trim_ascii_start();
-            digest = digest.wrapping_add(fingerprint(&Self::read(rest, true)));
-            if rest.split_off_first() != Some(&b',') {
-                return digest;
+        *rest = &rest[token.len()..];
+        match token {
+            b"{" => {
+                let text = &from[..covered(from, rest)];
+                digest = fingerprint(&(digest, text, read_set(rest)));
+                from = rest;
             }
+            b"{ " | b"(" | b"[" => depth += 1,
+            b"}" | b")" | b"]" => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+    }
+    fingerprint(&(digest, &from[..covered(from, rest)]))
+}
+
+/// Reads the members of a set, and its closing brace.
+fn read_set(rest: &mut &[u8]) -> u64 {
+    let mut digest = 0u64;
+    loop {
+        *rest = rest.trim_ascii_start();
+        digest = digest.wrapping_add(read(rest, Part::Member));
+        if rest.split_off_first() != Some(&b',') {
+            return digest;
         }
     }
 }
+
+/// For each byte, whether it can begin or end a set, a member or a literal.
+const IS_SYNTAX: [bool; 256] = {
+    let (mut table, mut bytes) = ([false; 256], br#"{}()[],"'"#.as_slice());
+    while let [byte, others @ ..] = bytes {
+        (table[*byte as usize], bytes) = (true, others);
+    }
+    table
+};
 
 /// The length of a string, a character, or the brace of a struct, which a space follows. Anything
 /// else is read byte by byte.
@@ -98,5 +125,14 @@ mod tests {
         ] {
             assert!(!same(a, b), "{a} and {b}");
         }
+    }
+
+    #[test]
+    fn the_digest_of_the_sets_covers_their_places_and_no_other_text() {
+        let sets = |text: &str| super::sets(&format_args!("{text}"));
+        assert_eq!(sets("S { a: 1, b: {1, 2} }"), sets("S { a: 2, b: {2, 1} }"));
+        assert_ne!(sets("({1}, {})"), sets("({}, {1})"));
+        assert_ne!(sets("{A({1}, {})}"), sets("{A({}, {1})}"));
+        assert_ne!(sets("{A({1})}"), sets("{B({1})}"));
     }
 }
