@@ -8,6 +8,7 @@
 //! the set of all messages ever sent, so that an action of receipt may be taken again without
 //! changing anything.
 
+mod search;
 mod state;
 
 use crate::common::{
@@ -194,15 +195,9 @@ impl Spec for TwoPhaseCommit {
         ]
     }
 
-    /// The steps come in the order of the lanes, unless the transaction manager receives the
-    /// message that the last step has sent.
     #[inline]
     fn sleeps_after(&self, last: &Action, action: &Action) -> bool {
-        let needs = match (action, last) {
-            (Action::TMRcvPrepared(r), Action::RMPrepare(sender)) => r == sender,
-            _ => false,
-        };
-        !needs && self.lane_of(action) < self.lane_of(last)
+        self.is_in_sleep_set(last, action)
     }
 
     fn symmetry(&self) -> Option<Symmetry<State>> {
