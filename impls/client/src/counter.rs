@@ -1,26 +1,25 @@
 //! A counter for processes on different machines.
 
-use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use bisim::counter::replicated_counter::{Add, Added, Client as Adder, Ignored, Retry, count};
-use bisim::store::{Answer, Bytes, CallId, Operation, Request, Response, Timer};
-use tokio::sync::watch;
-use tokio::time::{Instant, sleep, timeout_at};
+use bisim::store::{Answer, CallId, Operation, Request, Response, Timer};
+use tokio::sync::{oneshot, watch};
+use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::binding::{Binding, ETCD};
 use crate::etcd::Outcome;
 use crate::proto::{self, RangeRequest};
-use crate::retry::{Call, PATIENCE, jitter};
+use crate::retry::{Call, PATIENCE, SOON};
 use crate::user::{User, new_name};
-use crate::{Error, Etcd};
+use crate::{Error, Etcd, Lock};
 
 /// A counter on which each add counts once, although requests and answers get lost.
 ///
 /// Its value is an `i64`, which wraps around. Nobody else may write to its keys, or delete it.
 #[derive(Debug)]
 pub struct Counter {
-    name: Bytes,
+    name: String,
     /// The client before its first add, to start again after a refusal.
     fresh: Adder,
     user: User<Proposals>,
@@ -46,7 +45,7 @@ impl Counter {
     /// There is no Tokio runtime.
     pub fn with_client(etcd: &Etcd, name: &str, client: &str, last: u64) -> Self {
         let fresh = Adder::new(ETCD, name, client);
-        let user = User::start(fresh.clone(), Proposals::default(), etcd, PATIENCE);
+        let user = User::start(fresh.clone(), Proposals::new(etcd, name), etcd, PATIENCE);
         Self { name: name.into(), fresh, user, last }
     }
 
@@ -85,10 +84,11 @@ impl Counter {
         let etcd = self.user.etcd.clone();
         // A new client would count a deleted counter from 0, as if nothing had happened.
         if self.user.fault.as_ref().is_some_and(|why| *why != Error::Refused(DELETED.into())) {
-            self.user = User::start(self.fresh.clone(), Proposals::default(), &etcd, PATIENCE);
+            let proposals = Proposals::new(&etcd, &self.name);
+            self.user = User::start(self.fresh.clone(), proposals, &etcd, PATIENCE);
         }
         self.user.binding.own.send_modify(Vec::clear);
-        self.user.binding.losses.store(0, Relaxed);
+        self.user.binding.has_lost.store(false, Relaxed);
         let added = timeout_at(end, self.user.ask(Add { number, amount })).await;
         added.unwrap_or_else(|_| Err(etcd.silence()))
     }
@@ -98,7 +98,8 @@ impl Counter {
     /// # Errors
     /// [`Error::Unanswered`] after 15 seconds. [`Error::Refused`] if the key holds something else.
     pub async fn value(&self) -> Result<i64, Error> {
-        let (etcd, read) = (&self.user.etcd, proto::Request::Range(RangeRequest::of(&self.name)));
+        let (etcd, key) = (&self.user.etcd, self.name.as_str().into());
+        let read = proto::Request::Range(RangeRequest::of(&key));
         let response = etcd.in_time(etcd.read(read)).await?;
         count(&response).ok_or_else(|| Error::Refused(NOT_A_COUNTER.into()))
     }
@@ -107,22 +108,43 @@ impl Counter {
 const NOT_A_COUNTER: &str = "the key is empty, or holds something else than a counter";
 const DELETED: &str = "the counter was deleted";
 
+/// The time to live of a turn in seconds.
+const TURN_TTL: u32 = 3;
+
 /// The attempts of the current add.
-#[derive(Default)]
+///
+/// In a crowd, each race costs a request of every adder, and an unlucky one loses for ever. So an
+/// adder that has lost a race waits for a turn under the lock `NAME/.turn`. The turn is only a
+/// hint: the comparison in the add decides.
 struct Proposals {
     /// The results that this process has written, or may have. Any other result is that of a
     /// process with the same name.
     own: watch::Sender<Vec<Added>>,
-    /// The attempts that another add has overtaken.
-    losses: AtomicU32,
+    /// True after a loss. The first one is no race: it tells the client of the adds since its last.
+    has_lost: AtomicBool,
+    turns: Lock,
+    /// Ends the turn when it is dropped.
+    turn: watch::Sender<Option<oneshot::Sender<()>>>,
 }
 
 impl Proposals {
-    /// Counts a loss, and returns the pause before the next attempt. The first loss is no race: it
-    /// only tells the client of the adds since its last one.
-    fn back_off(&self) -> Option<Duration> {
-        let races = self.losses.fetch_add(1, Relaxed);
-        (races > 0).then(|| jitter(Duration::from_millis(16 << races.min(4))))
+    fn new(etcd: &Etcd, name: &str) -> Self {
+        let (own, has_lost, turn) = Default::default();
+        Self { own, has_lost, turn, turns: Lock::new(etcd, &format!("{name}/.turn"), TURN_TTL) }
+    }
+
+    /// Notes a loss, and returns whether the adder should wait for a turn.
+    fn needs_turn(&self) -> bool {
+        let has_turn = self.turn.borrow().as_ref().is_some_and(|turn| !turn.is_closed());
+        self.has_lost.swap(true, Relaxed) && !has_turn
+    }
+
+    /// Waits for a turn. It ends by itself, so an add that fails holds no other adder up for long.
+    async fn take_turn(&self) {
+        let Ok(guard) = self.turns.acquire().await else { return };
+        let (turn, ended) = oneshot::channel();
+        self.turn.send_replace(Some(turn));
+        tokio::spawn(async move { (timeout(SOON, ended).await, guard) });
     }
 }
 
@@ -149,14 +171,14 @@ impl Binding for Proposals {
     async fn call(&self, etcd: &Etcd, request: Request) -> Outcome {
         let mut call = Call::new(&request);
         let mut result = call.send(etcd).await?;
-        if has_succeeded(&result) == Some(false)
-            && !call.is_in_doubt
-            && let Some(pause) = self.back_off()
-        {
-            sleep(pause).await;
+        if has_succeeded(&result) == Some(false) && !call.is_in_doubt && self.needs_turn() {
+            self.take_turn().await;
             // The count is stale by now. A read would be stale again before the next attempt, but
             // this answer arrives with the winner's, so both start level.
             result = call.send(etcd).await?;
+        }
+        if has_succeeded(&result) != Some(false) {
+            self.turn.send_replace(None);
         }
         if (has_succeeded(&result) == Some(true) || call.is_in_doubt)
             && let Request::Operation(Operation::Txn(txn)) = &request

@@ -151,18 +151,24 @@ async fn a_task_costs_the_same_beside_many_running_ones() {
 }
 
 #[tokio::test]
-async fn adders_that_race_back_off() {
+async fn a_crowd_of_adders_takes_turns() {
     let Some((server, etcd)) = Server::start().await else { return };
-    let adders = (0..30).map(|_| {
+    let adders = (0..50).map(|_| {
         let mut counter = Counter::new(&etcd, "orders");
         async move {
-            for _ in 0..10 {
-                counter.add(1).await.unwrap();
+            let mut adds = 1;
+            while counter.add(1).await.unwrap() < 400 {
+                adds += 1;
             }
+            adds
         }
     });
-    let cost = measure(&server, 300, async { JoinSet::from_iter(adders).join_all().await }).await;
-    show("an add among 30 adders", &cost);
-    assert_eq!(Counter::new(&etcd, "orders").value().await, Ok(300));
-    assert!(cost.requests < 8.0, "{cost:?}");
+    let mut shares = Vec::new();
+    let all = async { shares = JoinSet::from_iter(adders).join_all().await };
+    // Each adder but the first to reach 400 adds once more.
+    let cost = measure(&server, 449, all).await;
+    show("an add among 50 adders", &cost);
+    assert_eq!(shares.iter().sum::<i64>(), 449);
+    assert_eq!(Counter::new(&etcd, "orders").value().await, Ok(449));
+    assert!(cost.requests < 12.0 && shares.iter().all(|adds| *adds >= 2), "{cost:?} {shares:?}");
 }
