@@ -36,8 +36,6 @@ where
     M: StateMachine,
 {
     let identity = store.folder.identity.clone();
-    let address = options.listen.as_ref().unwrap_or(&identity.address).clone();
-    options.security.check(&address)?;
     Encoded::<M>::check_round_trip()?;
     let mut settings = Settings::default();
     (settings.message_bytes, settings.snapshot_bytes) =
@@ -49,6 +47,9 @@ where
     let (tick, seed) = (options.tick, fastrand::u64(..));
     let tuning = Tuning { tick, seed, held_bytes: 8 << 20, backlog_bytes: 64 << 20 };
     let driver = Driver::recover(member, store.load()?, tuning);
+    let listed = driver.member().configuration().members.address(identity.id);
+    let address = options.listen.as_deref().or(listed).unwrap_or(&identity.address).to_owned();
+    options.security.check(&address)?;
     let origin = Origin::load(&store.folder, driver.member().applied() > 0)?;
     let (hub, inputs) = Hub::new(identity, origin, options.security.clone());
     thread::scope(|scope| {

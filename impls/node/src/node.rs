@@ -44,7 +44,8 @@ impl Options {
         Self { security, ..self }
     }
 
-    /// Listens on this address, instead of the one in the member's [`Identity`].
+    /// Listens on this address. The default is the one that the cluster lists for the member, and
+    /// until then the one in its [`Identity`].
     #[must_use]
     pub fn with_listen(self, address: impl Into<String>) -> Self {
         Self { listen: Some(address.into()), ..self }

@@ -174,11 +174,14 @@ async fn a_member_gets_a_new_address_only_if_it_answers_there() {
     };
     fails(client.change_members(swapped).await, Refused, "member 2 answers there");
     second.stop().await.unwrap();
-    let _second = Node::open::<Counter>(&folders[1], quick().with_listen(&new)).await.unwrap();
+    let second = Node::open::<Counter>(&folders[1], quick().with_listen(&new)).await.unwrap();
     let client = Client::<Counter>::new("test", [&addresses[0], &new]).unwrap();
     let client = client.with_timeout(PATIENCE);
     client.change_members(moved).await.unwrap();
     assert_eq!(client.call(ADD).await, Ok(1));
+    second.stop().await.unwrap();
+    let _second = open(&folders[1]).await.unwrap();
+    assert_eq!(client.status_of(&new).await.unwrap().id, NodeId(2), "it stays at its new address");
 }
 
 #[tokio::test]
