@@ -7,6 +7,7 @@ use bisim_proofs::cli::Baseline;
 use bisim_proofs::evidence::{Bug, Deferred, Target};
 use bisim_proofs::report::count;
 use bisim_proofs::targets::targets;
+use bisim_proofs::theorems::theorems;
 
 use super::{root, text};
 
@@ -28,7 +29,10 @@ fn is_current(page: &str, lines: &[String]) {
 fn target_row(target: &Target) -> String {
     let file = |prefix| target.files.iter().find(|file| file.starts_with(prefix));
     let baseline = Baseline::read(target.name()).ok().flatten().expect("checked elsewhere");
-    let evidence: Vec<_> = target.evidence().iter().map(ToString::to_string).collect();
+    let mut evidence: Vec<_> = target.evidence().iter().map(ToString::to_string).collect();
+    if theorems().iter().any(|theorem| theorem.target() == target.name()) {
+        evidence.push("proved".into());
+    }
     format!(
         "| [{}](../{}) | {} | {} | {} |",
         target.name(),
