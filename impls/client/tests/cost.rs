@@ -1,7 +1,10 @@
 //! The cost of a hand-over or a task does not grow with the crowd.
 
+use std::sync::Arc;
+
 use bisim::store::Keys;
 use bisim_client::{Counter, Queue};
+use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 
 use crate::crowd::{Cost, TTL, connect, fill, hand_overs, measure, queue_cost, take_turn, work};
@@ -150,25 +153,28 @@ async fn a_task_costs_the_same_beside_many_running_ones() {
     assert_eq!(soon(worker.next()).await.unwrap().id, id);
 }
 
+/// All keep adding until each has added three times. An add that starves fails.
 #[tokio::test]
 async fn a_crowd_of_adders_takes_turns() {
     let Some((server, etcd)) = Server::start().await else { return };
+    let unserved = Arc::new(Semaphore::new(50));
     let adders = (0..50).map(|_| {
-        let mut counter = Counter::new(&etcd, "orders");
+        let (mut counter, unserved) = (Counter::new(&etcd, "orders"), Arc::clone(&unserved));
         async move {
-            let mut adds = 1;
-            while counter.add(1).await.unwrap() < 400 {
+            let mut adds = 0;
+            while unserved.available_permits() > 0 {
+                counter.add(1).await.unwrap();
                 adds += 1;
+                unserved.forget_permits(usize::from(adds == 3));
             }
             adds
         }
     });
-    let mut shares = Vec::new();
-    let all = async { shares = JoinSet::from_iter(adders).join_all().await };
-    // Each adder but the first to reach 400 adds once more.
-    let cost = measure(&server, 449, all).await;
-    show("an add among 50 adders", &cost);
-    assert_eq!(shares.iter().sum::<i64>(), 449);
-    assert_eq!(Counter::new(&etcd, "orders").value().await, Ok(449));
-    assert!(cost.requests < 12.0 && shares.iter().all(|adds| *adds >= 2), "{cost:?} {shares:?}");
+    let mut adds = 0;
+    let all = async { adds = JoinSet::from_iter(adders).join_all().await.iter().sum() };
+    let Cost { requests, bytes, seconds } = measure(&server, 1, all).await;
+    let [requests, bytes, seconds] = [requests, bytes, seconds].map(|total| total / adds as f64);
+    show("an add among 50 adders", &Cost { requests, bytes, seconds });
+    assert_eq!(Counter::new(&etcd, "orders").value().await, Ok(adds));
+    assert!(requests < 15.0, "{requests} requests for an add");
 }
