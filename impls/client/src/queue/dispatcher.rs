@@ -256,15 +256,17 @@ impl Dispatcher {
 
     /// Lists more tasks than the last batch had, and more until one is free or none is left.
     async fn list(&self, last: usize) -> Result<Listing, Error> {
+        let without_oversized = |mut listing: Listing| {
+            listing.free.retain(|entry| !self.oversized.contains(&entry.id));
+            listing
+        };
+        if let Some(complete) = self.batch.list_new().await? {
+            return Ok(without_oversized(complete));
+        }
         let mut limit = u32::try_from(last).unwrap_or(u32::MAX);
-        let mut only_new = self.batch.list_new().await?;
         loop {
             limit = limit.saturating_mul(GROWTH).max(FIRST_BATCH);
-            let mut listing = match only_new.take() {
-                Some(listing) => listing,
-                None => self.batch.list(limit).await?,
-            };
-            listing.free.retain(|entry| !self.oversized.contains(&entry.id));
+            let listing = without_oversized(self.batch.list(limit).await?);
             if listing.complete_at.is_some() || !listing.free.is_empty() {
                 return Ok(listing);
             }
