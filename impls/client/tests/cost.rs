@@ -136,14 +136,15 @@ async fn a_task_costs_the_same_beside_many_running_ones() {
     }
     let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
     let tasks = async {
-        for id in ["a", "b", "c", "d"] {
-            queue.submit(id, "").await.unwrap();
+        for id in (0..150).map(|id| id.to_string()) {
+            queue.submit(&id, "").await.unwrap();
             let job = soon(worker.next()).await.unwrap();
             assert_eq!(*job.id, *id.as_bytes());
             job.complete("", Vec::new()).await.unwrap();
         }
     };
-    let cost = measure(&server, 4, tasks).await;
+    // Two of so many listings read the names of the running tasks.
+    let cost = measure(&server, 150, tasks).await;
     show("beside 300 running tasks", &cost);
     assert!(cost.bytes < 4_000.0, "{cost:?}");
     // A task that has had an attempt is not overlooked among them.

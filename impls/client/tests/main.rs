@@ -7,6 +7,7 @@ mod connection;
 mod cost;
 mod counter;
 mod crowd;
+mod deleted;
 mod deployment;
 mod differential;
 mod examples;

@@ -27,6 +27,7 @@ async fn a_worker_that_was_overtaken_has_no_effect() {
     let job = new.next().await.unwrap();
     assert_eq!((late.attempt, job.attempt), (1, 2));
     assert_eq!(late.complete("late", effect()).await, Ok(Status::Waiting));
+    assert_eq!(read(&etcd, &Bytes::from("jobs/claim/a")).await.len(), 1, "the new claim stays");
     assert_eq!(read(&etcd, &Bytes::from("effect")).await, []);
     assert_eq!(job.complete("new", effect()).await, Ok(Status::Done("new".into())));
     assert_eq!(read(&etcd, &Bytes::from("effect")).await[0].version, 1);
@@ -224,19 +225,6 @@ async fn a_damaged_batch_loses_no_task() {
         }
         assert_eq!(read(&etcd, Keys::prefix(&"jobs/task/".into())).await, []);
     }
-}
-
-#[tokio::test]
-async fn a_batch_of_deleted_tasks_is_given_up() {
-    let Some((server, etcd)) = Server::start().await else { return };
-    fill(&etcd, 500).await;
-    let queue = Queue::new(&etcd, "jobs", 600, 1);
-    let mut worker = queue.worker();
-    drop(soon(worker.next()).await.unwrap());
-    write(&etcd, Operation::DeleteRange(Keys::prefix(&"jobs/task/".into()))).await;
-    queue.submit("new", "").await.unwrap();
-    assert_eq!(*soon(worker.next()).await.unwrap().id, *b"new");
-    assert!(server.metric("grpc_server_started_total{grpc_method=\"Txn\"") < 250.0);
 }
 
 #[tokio::test]

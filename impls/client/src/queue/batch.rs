@@ -55,6 +55,8 @@ pub(super) struct Listing {
     pub(super) free: Vec<Entry>,
     /// The revision of the listing, if it covers all tasks.
     pub(super) complete_at: Option<Revision>,
+    /// True if it rests on the number of claims, not on their names.
+    pub(super) is_estimate: bool,
 }
 
 /// The state of the stored batch; all zero if there is none.
@@ -92,17 +94,19 @@ impl Batch {
         Ok(Listing {
             free: free.map(|kv| self.entry(kv)).collect(),
             complete_at: (oldest.count == oldest.kvs.len() as u64).then_some(oldest.revision),
+            is_estimate: false,
         })
     }
 
-    /// Lists all free tasks without the names of the running ones, if those are the majority and
-    /// every free task is new. Each claim belongs to a task, so two counts tell how many are free.
-    pub(super) async fn list_new(&self) -> Result<Option<Listing>, Error> {
+    /// Lists the free tasks without the names of the running ones, if those are the majority and
+    /// more than `few`, and every free task is new. Two counts tell how many are free. That is an
+    /// estimate: the claim of a task that somebody has deleted hides a free one.
+    pub(super) async fn list_new(&self, few: u64) -> Result<Option<Listing>, Error> {
         let count = |folder: &Folder| RangeRequest::of(folder.all()).count_only();
         let Layout { tasks, claims, .. } = &self.layout;
         let [mut held, mut all] = self.read([count(claims), count(tasks)]).await?;
         let free = all.count.saturating_sub(held.count);
-        if free > held.count {
+        if free > held.count || held.count <= few {
             return Ok(None);
         }
         if free > 0 {
@@ -115,6 +119,7 @@ impl Batch {
         Ok((held.count + all.kvs.len() as u64 == all.count).then(|| Listing {
             free: all.kvs.iter().map(|task| self.entry(task)).collect(),
             complete_at: Some(all.revision),
+            is_estimate: true,
         }))
     }
 

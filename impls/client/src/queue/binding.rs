@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bisim::scheduler::lease_queue::{Client, Phase, Reply, Request};
 use bisim::store::{
-    self, Answer, Bytes, CallId, Compare, KeyValue, LeaseId, Operation, Property, Put, Range,
+    self, Answer, Bytes, CallId, Compare, KeyValue, Keys, LeaseId, Operation, Property, Put, Range,
     Relation, Response, Revision, Timer, Txn,
 };
 use tokio::sync::{Mutex, watch};
@@ -147,6 +147,27 @@ impl Participant {
         let answer = Answer::Txn { succeeded: false, answers: Vec::new() };
         Ok(result.or(Ok(Response { revision: Revision(0), answer })))
     }
+
+    /// Ends an attempt. If somebody has deleted the task, the worker's claim is left over, and
+    /// would block a new task of that name for as long as the worker lives.
+    async fn end(&self, etcd: &Etcd, request: &store::Request, is_latest: &Compare) -> Outcome {
+        let mut result = Call::new(request).send(etcd).await?;
+        if let Ok(Response { answer: answer @ Answer::Txn { succeeded: false, .. }, .. }) =
+            &mut result
+            && let [None, None] = last_reads(answer)
+            && let Keys::One(task) = &is_latest.keys
+        {
+            let layout = &self.queue.layout;
+            let claim = Keys::One(layout.claims.key(&layout.tasks.id(task)));
+            // One revision wrote the task and its claim.
+            let compare = vec![Compare { keys: claim.clone(), ..is_latest.clone() }];
+            let success = vec![Operation::DeleteRange(claim)];
+            let release = Txn { compare, success, failure: Vec::new() }.into();
+            // The status holds even if etcd refuses this.
+            let _released = Call::new(&release).send(etcd).await;
+        }
+        Ok(result)
+    }
 }
 
 impl Binding for Participant {
@@ -172,8 +193,11 @@ impl Binding for Participant {
             [Range(_), Range(_)] => self.find(etcd).await,
             [Put(_), Put(claim), ..] => self.claim(etcd, &request, claim).await,
             [Put(task), Range(_), ..] => Call::new(&padded(txn, task).into()).send(etcd).await,
-            _ if txn.failure.is_empty() => self.bury(etcd, &request).await,
-            _ => Call::new(&request).send(etcd).await,
+            _ => match &txn.compare[..] {
+                _ if txn.failure.is_empty() => self.bury(etcd, &request).await,
+                [is_latest] => self.end(etcd, &request, is_latest).await,
+                _ => Call::new(&request).send(etcd).await,
+            },
         }
     }
 

@@ -1,0 +1,103 @@
+//! Tasks that an operator deletes from etcd while workers run.
+
+use bisim::store::{Keys, Operation};
+use bisim_client::{Etcd, Job, Queue, Status, Worker};
+
+use crate::crowd::{TTL, connect, fill};
+use crate::server::{Server, soon, write};
+
+/// So many running tasks that a listing counts them, and does not read their names.
+const RUNNING: usize = 20;
+
+async fn delete(etcd: &Etcd, prefix: &[u8]) {
+    let tasks = Keys::prefix(&[b"jobs/task/", prefix].concat().into());
+    write(etcd, Operation::DeleteRange(tasks)).await;
+}
+
+/// Gives each worker a task, and deletes the first of them. Its claim stays.
+async fn with_one_deleted<'w>(etcd: &Etcd, workers: &'w mut [Worker]) -> Vec<Job<'w>> {
+    fill(etcd, workers.len()).await;
+    let mut jobs = Vec::new();
+    for worker in workers {
+        jobs.push(soon(worker.next()).await.unwrap());
+    }
+    delete(etcd, &jobs[0].id).await;
+    jobs
+}
+
+#[tokio::test]
+async fn a_batch_of_deleted_tasks_is_given_up() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    fill(&etcd, 500).await;
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    let mut worker = queue.worker();
+    drop(soon(worker.next()).await.unwrap());
+    delete(&etcd, b"").await;
+    queue.submit("new", "").await.unwrap();
+    assert_eq!(*soon(worker.next()).await.unwrap().id, *b"new");
+    assert!(server.metric("grpc_server_started_total{grpc_method=\"Txn\"") < 250.0);
+}
+
+#[tokio::test]
+async fn the_claim_of_a_deleted_task_hides_no_new_task() {
+    for running in [1, RUNNING] {
+        let Some((server, etcd)) = Server::start().await else { return };
+        let queue = Queue::new(&etcd, "jobs", TTL, 2);
+        let mut busy = Vec::from_iter((0..running).map(|_| queue.worker()));
+        let _jobs = with_one_deleted(&etcd, &mut busy).await;
+        queue.submit("new", "").await.unwrap();
+        let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
+        assert_eq!(*soon(worker.next()).await.unwrap().id, *b"new");
+    }
+}
+
+#[tokio::test]
+async fn the_claim_of_a_deleted_task_hides_no_failed_task() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", TTL, 2);
+    let mut busy = Vec::from_iter((0..RUNNING).map(|_| queue.worker()));
+    let mut jobs = with_one_deleted(&etcd, &mut busy).await;
+    let failed = jobs.pop().unwrap();
+    let id = failed.id.clone();
+    failed.fail("").await.unwrap();
+    let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
+    assert_eq!(soon(worker.next()).await.unwrap().id, id);
+}
+
+/// The worker never waits: there is a new task each time that it looks.
+#[tokio::test]
+async fn a_stream_of_new_tasks_starves_no_failed_task() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", TTL, 2);
+    let mut busy = Vec::from_iter((0..RUNNING).map(|_| queue.worker()));
+    let mut jobs = with_one_deleted(&etcd, &mut busy).await;
+    jobs.pop().unwrap().fail("").await.unwrap();
+    let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
+    for number in 0..RUNNING {
+        queue.submit(&format!("new {number}"), "").await.unwrap();
+        let job = soon(worker.next()).await.unwrap();
+        if job.attempt == 2 {
+            return;
+        }
+        job.complete("", Vec::new()).await.unwrap();
+    }
+    panic!("the failed task gets no second attempt");
+}
+
+#[tokio::test]
+async fn a_deleted_task_can_be_submitted_again() {
+    let Some((_server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", TTL, 2);
+    let mut worker = queue.worker();
+    for (id, completes) in [("a", true), ("b", false)] {
+        queue.submit(id, "old").await.unwrap();
+        let old = soon(worker.next()).await.unwrap();
+        delete(&etcd, id.as_bytes()).await;
+        queue.submit(id, "new").await.unwrap();
+        let end = if completes { old.complete("", Vec::new()).await } else { old.fail("").await };
+        assert_eq!(end, Ok(Status::Waiting));
+        let new = soon(worker.next()).await.unwrap();
+        assert_eq!((new.attempt, &*new.payload), (1, &b"new"[..]));
+        new.complete("", Vec::new()).await.unwrap();
+    }
+}
