@@ -143,10 +143,10 @@ async fn a_task_costs_the_same_beside_many_running_ones() {
             job.complete("", Vec::new()).await.unwrap();
         }
     };
-    // Two of so many listings read the names of the running tasks.
     let cost = measure(&server, 150, tasks).await;
     show("beside 300 running tasks", &cost);
-    assert!(cost.bytes < 4_000.0, "{cost:?}");
+    // The names of the running tasks, 21 kB, are read once in two seconds.
+    assert!(cost.bytes < 4_000.0 + 10_500.0 * cost.seconds, "{cost:?}");
     // A task that has had an attempt is not overlooked among them.
     let failed = jobs.pop().unwrap();
     let id = failed.id.clone();

@@ -4,7 +4,7 @@ use bisim::store::{Keys, Operation};
 use bisim_client::{Etcd, Job, Queue, Status, Worker};
 
 use crate::crowd::{TTL, connect, fill};
-use crate::server::{Server, soon, write};
+use crate::server::{Server, read, soon, until, write};
 
 /// So many running tasks that a listing counts them, and does not read their names.
 const RUNNING: usize = 20;
@@ -64,7 +64,7 @@ async fn the_claim_of_a_deleted_task_hides_no_failed_task() {
     assert_eq!(soon(worker.next()).await.unwrap().id, id);
 }
 
-/// The worker never waits: there is a new task each time that it looks.
+/// No worker waits, and none looks twice: each has a new connection, and finds a new task.
 #[tokio::test]
 async fn a_stream_of_new_tasks_starves_no_failed_task() {
     let Some((server, etcd)) = Server::start().await else { return };
@@ -72,32 +72,47 @@ async fn a_stream_of_new_tasks_starves_no_failed_task() {
     let mut busy = Vec::from_iter((0..RUNNING).map(|_| queue.worker()));
     let mut jobs = with_one_deleted(&etcd, &mut busy).await;
     jobs.pop().unwrap().fail("").await.unwrap();
-    let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
-    for number in 0..RUNNING {
+    let mut number = 0;
+    until(async || {
+        number += 1;
         queue.submit(&format!("new {number}"), "").await.unwrap();
+        let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
         let job = soon(worker.next()).await.unwrap();
-        if job.attempt == 2 {
-            return;
-        }
+        let attempt = job.attempt;
         job.complete("", Vec::new()).await.unwrap();
-    }
-    panic!("the failed task gets no second attempt");
+        attempt == 2
+    })
+    .await;
 }
 
 #[tokio::test]
-async fn a_deleted_task_can_be_submitted_again() {
+async fn a_task_that_replaces_a_deleted_one_does_not_wait_for_its_worker() {
+    for running in [1, RUNNING] {
+        let Some((server, etcd)) = Server::start().await else { return };
+        let queue = Queue::new(&etcd, "jobs", TTL, 2);
+        let mut busy = Vec::from_iter((0..running).map(|_| queue.worker()));
+        let mut jobs = with_one_deleted(&etcd, &mut busy).await;
+        let old = jobs.swap_remove(0);
+        queue.submit(&old.id.to_string(), "new").await.unwrap();
+        let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
+        let new = soon(worker.next()).await.unwrap();
+        assert_eq!((&new.id, new.attempt, &*new.payload), (&old.id, 1, &b"new"[..]));
+        assert_eq!(old.complete("old", Vec::new()).await, Ok(Status::Waiting));
+        assert_eq!(new.complete("new", Vec::new()).await, Ok(Status::Done("new".into())));
+    }
+}
+
+#[tokio::test]
+async fn the_claim_of_a_deleted_task_ends_with_its_attempt() {
     let Some((_server, etcd)) = Server::start().await else { return };
     let queue = Queue::new(&etcd, "jobs", TTL, 2);
     let mut worker = queue.worker();
-    for (id, completes) in [("a", true), ("b", false)] {
-        queue.submit(id, "old").await.unwrap();
-        let old = soon(worker.next()).await.unwrap();
-        delete(&etcd, id.as_bytes()).await;
-        queue.submit(id, "new").await.unwrap();
-        let end = if completes { old.complete("", Vec::new()).await } else { old.fail("").await };
+    for completes in [true, false] {
+        queue.submit("a", "").await.unwrap();
+        let job = soon(worker.next()).await.unwrap();
+        delete(&etcd, b"a").await;
+        let end = if completes { job.complete("", Vec::new()).await } else { job.fail("").await };
         assert_eq!(end, Ok(Status::Waiting));
-        let new = soon(worker.next()).await.unwrap();
-        assert_eq!((new.attempt, &*new.payload), (1, &b"new"[..]));
-        new.complete("", Vec::new()).await.unwrap();
+        assert_eq!(read(&etcd, Keys::prefix(&"jobs/claim/".into())).await, []);
     }
 }

@@ -9,13 +9,14 @@
 //! | `length` | the number of entries; it is written last |
 //! | `tickets` | nothing; its version counts the tickets |
 //! | `0`, `1`, ... | the pages |
+//! | `estimates` | nothing; until its lease ends, a listing may be an estimate |
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bisim::store::{
-    self, Answer, By, Compare, Direction, KeyValue, Operation, Property, Put, Range, Relation,
-    Response, Revision, Txn,
+    self, Answer, By, Compare, Direction, KeyValue, LeaseId, Operation, Property, Put, Range,
+    Relation, Response, Revision, Txn,
 };
 use prost::Message;
 use tokio::sync::Mutex;
@@ -25,6 +26,7 @@ use crate::convert::last_reads;
 use crate::etcd::{Found, Outcome};
 use crate::proto::{RangeRequest, Request};
 use crate::retry::Call;
+use crate::user::new_name;
 use crate::{Error, Etcd};
 
 /// The entries in a page.
@@ -33,6 +35,10 @@ const PAGE: usize = 16;
 const PAGES_AT_ONCE: usize = 64;
 /// The time for etcd to sort a long queue.
 const SORTING: Duration = Duration::from_secs(60);
+/// The names of so many claims cost no more than an estimate.
+const FEW_CLAIMS: u64 = 8;
+/// The time in seconds after which some connection must read the names of the claims again.
+pub(super) const ESTIMATES_TTL: u32 = 2;
 
 /// A task that was free.
 #[derive(Clone, Message)]
@@ -81,7 +87,7 @@ impl Batch {
     }
 
     pub(super) fn entry(&self, task: &KeyValue) -> Entry {
-        let submitted = (task.version == 1).then_some(task.mod_revision.0);
+        let submitted = is_new(task).then_some(task.mod_revision.0);
         Entry { id: self.layout.tasks.id(&task.key).to_vec(), submitted }
     }
 
@@ -90,7 +96,8 @@ impl Batch {
         let all_claims = RangeRequest::of(claims.all()).keys_only();
         let [held, oldest] = self.read([all_claims, self.first_tasks(By::Mod, limit)]).await?;
         let held: BTreeSet<_> = held.kvs.iter().map(|kv| claims.id(&kv.key)).collect();
-        let free = oldest.kvs.iter().filter(|kv| !held.contains(&tasks.id(&kv.key)));
+        let free =
+            oldest.kvs.iter().filter(|task| is_new(task) || !held.contains(&tasks.id(&task.key)));
         Ok(Listing {
             free: free.map(|kv| self.entry(kv)).collect(),
             complete_at: (oldest.count == oldest.kvs.len() as u64).then_some(oldest.revision),
@@ -99,22 +106,33 @@ impl Batch {
     }
 
     /// Lists the free tasks without the names of the running ones, if those are the majority and
-    /// more than `few`, and every free task is new. Two counts tell how many are free. That is an
-    /// estimate: the claim of a task that somebody has deleted hides a free one.
-    pub(super) async fn list_new(&self, few: u64) -> Result<Option<Listing>, Error> {
+    /// every free task is new. Two counts tell how many are free. That is an estimate: the claim of
+    /// a task that somebody has deleted hides a free one. So an exact listing is due now and then.
+    pub(super) async fn list_new(&self) -> Result<Option<Listing>, Error> {
         let count = |folder: &Folder| RangeRequest::of(folder.all()).count_only();
         let Layout { tasks, claims, .. } = &self.layout;
-        let [mut held, mut all] = self.read([count(claims), count(tasks)]).await?;
+        let estimates = self.layout.batch.key(b"estimates");
+        let counts = [count(claims), count(tasks), RangeRequest::of(&estimates).count_only()];
+        let [mut held, mut all, permit] = self.read(counts).await?;
         let free = all.count.saturating_sub(held.count);
-        if free > held.count || held.count <= few {
+        if free > held.count || held.count <= FEW_CLAIMS {
+            return Ok(None);
+        }
+        if permit.count == 0 {
+            let lease = LeaseId(new_name());
+            // If etcd refuses either request, the next listing is exact too.
+            let _granted =
+                self.send(store::Request::LeaseGrant { id: lease, ttl: ESTIMATES_TTL }).await?;
+            let _put =
+                self.send(Operation::from(Put { lease, ..Put::new(&estimates, "") })).await?;
             return Ok(None);
         }
         if free > 0 {
-            // A claim raises its task's version. More tasks may have arrived since the count.
+            // More tasks may have arrived since the count.
             let limit = u32::try_from(2 * free + 8).unwrap_or(u32::MAX);
             [held, all] = self.read([count(claims), self.first_tasks(By::Version, limit)]).await?;
         }
-        all.kvs.retain(|task| task.version == 1);
+        all.kvs.retain(is_new);
         all.kvs.sort_by_key(|task| task.mod_revision);
         Ok((held.count + all.kvs.len() as u64 == all.count).then(|| Listing {
             free: all.kvs.iter().map(|task| self.entry(task)).collect(),
@@ -129,8 +147,8 @@ impl Batch {
             .keys_only()
     }
 
-    /// Reads two ranges at one revision.
-    async fn read(&self, ranges: [RangeRequest; 2]) -> Result<[Found; 2], Error> {
+    /// Reads ranges at one revision.
+    async fn read<const N: usize>(&self, ranges: [RangeRequest; N]) -> Result<[Found; N], Error> {
         let etcd = self.etcd.clone().with_deadline(self.etcd.deadline.max(SORTING));
         let answer = etcd.operate(Request::reads(ranges)).await?;
         let Response { revision, answer } = answer.map_err(refused)?;
@@ -210,6 +228,12 @@ impl Batch {
     async fn send(&self, request: impl Into<store::Request>) -> Outcome {
         self.etcd.in_time(Call::new(&request.into()).send(&self.etcd)).await
     }
+}
+
+/// A claim raises its task's version. So a new task is free, even if a deleted one of the same
+/// name has left its claim.
+pub(super) fn is_new(task: &KeyValue) -> bool {
+    task.version == 1
 }
 
 fn refused(why: store::Error) -> Error {

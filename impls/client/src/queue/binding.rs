@@ -12,7 +12,7 @@ use tokio::sync::{Mutex, watch};
 
 use super::Queue;
 use super::backlog::{Backlog, Candidate, Verdict};
-use super::batch::Entry;
+use super::batch::{Entry, is_new};
 use crate::binding::Binding;
 use crate::convert::last_reads;
 use crate::etcd::Outcome;
@@ -95,7 +95,10 @@ impl Participant {
             .map(|folder| RangeRequest::of(&folder.key(&entry.id)));
         let reads = proto::Request::reads([claim, task.clone().keys_only(), unseen]);
         let mut answer = etcd.read(reads).await?.answer;
-        let [None, Some(free), unseen] = last_reads(&mut answer) else { return Ok(None) };
+        let [claim, Some(free), unseen] = last_reads(&mut answer) else { return Ok(None) };
+        if claim.is_some() && !is_new(free) {
+            return Ok(None);
+        }
         let unseen = unseen_claims(free, unseen);
         free.version = free.version.saturating_sub(unseen);
         if free.version > self.queue.max_attempts {
@@ -149,7 +152,7 @@ impl Participant {
     }
 
     /// Ends an attempt. If somebody has deleted the task, the worker's claim is left over, and
-    /// would block a new task of that name for as long as the worker lives.
+    /// would spoil each estimate of the free tasks for as long as the worker lives.
     async fn end(&self, etcd: &Etcd, request: &store::Request, is_latest: &Compare) -> Outcome {
         let mut result = Call::new(request).send(etcd).await?;
         if let Ok(Response { answer: answer @ Answer::Txn { succeeded: false, .. }, .. }) =

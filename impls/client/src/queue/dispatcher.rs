@@ -16,7 +16,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::Queue;
 use super::backlog::{Message, Verdict, Waiter};
-use super::batch::{Batch, Entry, Listing};
+use super::batch::{Batch, ESTIMATES_TTL, Entry, Listing, is_new};
 use crate::driver::or_never;
 use crate::proto::RangeRequest;
 use crate::retry::Backoff;
@@ -35,10 +35,8 @@ const MISSES: u32 = 64;
 const TURN_TTL: u32 = 3;
 /// The longest time for which a connection keeps its turn while no worker waits.
 const LINGER: Duration = Duration::from_millis(250);
-/// The longest time for which workers wait on the word of an estimate.
-const DOUBT: Duration = Duration::from_secs(2);
-/// Each estimate saves up for so many names of claims, until an exact listing is paid for.
-const SAVING: u64 = 4;
+/// The length of a turn that begins with an estimate. The next holder then lists exactly.
+const DOUBT: Duration = Duration::from_secs(ESTIMATES_TTL as u64 + 1);
 
 pub(super) struct Dispatcher {
     queue: Queue,
@@ -51,8 +49,6 @@ pub(super) struct Dispatcher {
     lent: usize,
     oversized: BTreeSet<Vec<u8>>,
     misses: u32,
-    /// The number of claims up to which the next listing is exact.
-    saved: u64,
     draws: JoinSet<Result<Option<Entry>, Error>>,
     turn_ttl: u32,
     /// The wait for a turn, in [`Mode::Following`].
@@ -73,8 +69,6 @@ struct Turn {
     ends: Instant,
     /// The revision at which all tasks were listed.
     listed: Revision,
-    /// The time from which an exact listing replaces an estimate, if a worker waits.
-    doubted: Option<Instant>,
     /// The watches of tasks and of claims.
     watches: Option<[Watch; 2]>,
 }
@@ -86,7 +80,7 @@ impl Turn {
             loop {
                 tokio::select! {
                     event = tasks.next() => match event? {
-                        Event::Put(task) if task.version == 1 => return Ok(Event::Put(task)),
+                        Event::Put(task) if is_new(&task) => return Ok(Event::Put(task)),
                         _ => {}
                     },
                     event = claims.next() => if let event @ Event::Delete { .. } = event? {
@@ -114,7 +108,6 @@ impl Dispatcher {
             lent: 0,
             oversized: BTreeSet::new(),
             misses: 0,
-            saved: SAVING,
             draws: JoinSet::new(),
             turn_ttl: TURN_TTL,
             acquiring: JoinSet::new(),
@@ -152,7 +145,6 @@ impl Dispatcher {
             self.wanted_at = Instant::now();
         }
         let is_lingering = turn.is_some() && self.waiters.is_empty();
-        let doubted = turn.as_ref().and_then(|turn| turn.doubted).filter(|_| !is_lingering);
         tokio::select! {
             biased;
             message = inbox.recv() => message.into_iter().for_each(|message| self.receive(message)),
@@ -168,7 +160,6 @@ impl Dispatcher {
             () = sleep_until(self.wanted_at + LINGER), if is_lingering => {
                 self.mode = Mode::Following;
             }
-            () = or_never(doubted.map(sleep_until)) => self.list_exactly().await?,
             change = or_never(turn.map(|turn| turn.change())) => match change {
                 // A broken watch is no reason to refuse a worker: a new listing replaces it.
                 Some(Err(why)) => return Err(Error::Unanswered(why.to_string())),
@@ -252,7 +243,6 @@ impl Dispatcher {
         }
         self.misses = 0;
         let Listing { free, complete_at, is_estimate } = self.list(last.length).await?;
-        self.saved = if is_estimate { self.saved + SAVING } else { SAVING };
         let is_long = free.len() > self.waiters.len() + FEW;
         if is_long || last.length > 0 {
             self.batch.clear().await?;
@@ -261,19 +251,9 @@ impl Dispatcher {
             return Ok(Mode::Drawing);
         }
         self.free = free.into();
-        let ends = Instant::now() + RECHECK;
-        let doubted = is_estimate.then(|| Instant::now() + DOUBT);
-        let turn = |listed| Turn { guard, ends, listed, doubted, watches: None };
-        Ok(complete_at.map_or(Mode::Following, |listed| Mode::Leading(Box::new(turn(listed)))))
-    }
-
-    /// Begins the turn again, without an estimate.
-    async fn list_exactly(&mut self) -> Result<(), Error> {
-        if let Mode::Leading(turn) = std::mem::replace(&mut self.mode, Mode::Following) {
-            self.saved = u64::MAX;
-            self.mode = self.lead(turn.guard).await?;
-        }
-        Ok(())
+        let ends = Instant::now() + if is_estimate { DOUBT } else { RECHECK };
+        let turn = |listed| Mode::Leading(Box::new(Turn { guard, ends, listed, watches: None }));
+        Ok(complete_at.map_or(Mode::Following, turn))
     }
 
     /// Lists more tasks than the last batch had, and more until one is free or none is left.
@@ -282,7 +262,7 @@ impl Dispatcher {
             listing.free.retain(|entry| !self.oversized.contains(&entry.id));
             listing
         };
-        if let Some(complete) = self.batch.list_new(self.saved).await? {
+        if let Some(complete) = self.batch.list_new().await? {
             return Ok(without_oversized(complete));
         }
         let mut limit = u32::try_from(last).unwrap_or(u32::MAX);

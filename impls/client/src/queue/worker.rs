@@ -106,7 +106,8 @@ impl Job<'_> {
     }
 
     /// Carries out the effect of the task on etcd, and keeps the result, in one step; or neither if
-    /// a later attempt has begun. Returns the task's status.
+    /// a later attempt has begun or the task was deleted. Returns the task's status, which is
+    /// [`Status::Waiting`] while there is no result.
     ///
     /// # Errors
     /// [`Error::Lost`] if etcd has not answered before the lease ran out. The task may be done all
