@@ -153,12 +153,12 @@ impl Participant {
 
     /// Ends an attempt. If somebody has deleted the task, the worker's claim is left over, and
     /// would spoil each estimate of the free tasks for as long as the worker lives.
-    async fn end(&self, etcd: &Etcd, request: &store::Request, is_latest: &Compare) -> Outcome {
+    async fn end(&self, etcd: &Etcd, request: &store::Request, compare: &[Compare]) -> Outcome {
         let mut result = Call::new(request).send(etcd).await?;
         if let Ok(Response { answer: answer @ Answer::Txn { succeeded: false, .. }, .. }) =
             &mut result
             && let [None, None] = last_reads(answer)
-            && let Keys::One(task) = &is_latest.keys
+            && let [is_latest @ Compare { keys: Keys::One(task), .. }] = compare
         {
             let layout = &self.queue.layout;
             let claim = Keys::One(layout.claims.key(&layout.tasks.id(task)));
@@ -196,11 +196,8 @@ impl Binding for Participant {
             [Range(_), Range(_)] => self.find(etcd).await,
             [Put(_), Put(claim), ..] => self.claim(etcd, &request, claim).await,
             [Put(task), Range(_), ..] => Call::new(&padded(txn, task).into()).send(etcd).await,
-            _ => match &txn.compare[..] {
-                _ if txn.failure.is_empty() => self.bury(etcd, &request).await,
-                [is_latest] => self.end(etcd, &request, is_latest).await,
-                _ => Call::new(&request).send(etcd).await,
-            },
+            _ if txn.failure.is_empty() => self.bury(etcd, &request).await,
+            _ => self.end(etcd, &request, &txn.compare).await,
         }
     }
 
