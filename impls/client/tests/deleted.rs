@@ -1,7 +1,10 @@
 //! Tasks that an operator deletes from etcd while workers run.
 
-use bisim::store::{Keys, Operation};
+use std::time::Duration;
+
+use bisim::store::{Keys, LeaseId, Operation, Put, Request};
 use bisim_client::{Etcd, Job, Queue, Status, Worker};
+use tokio::time::timeout;
 
 use crate::crowd::{TTL, connect, fill};
 use crate::server::{Server, read, soon, until, write};
@@ -62,6 +65,23 @@ async fn the_claim_of_a_deleted_task_hides_no_failed_task() {
     failed.fail("").await.unwrap();
     let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
     assert_eq!(soon(worker.next()).await.unwrap().id, id);
+}
+
+#[tokio::test]
+async fn a_worker_does_not_wait_long_on_an_estimate() {
+    let Some((server, etcd)) = Server::start().await else { return };
+    let queue = Queue::new(&etcd, "jobs", TTL, 2);
+    let mut busy = Vec::from_iter((0..RUNNING).map(|_| queue.worker()));
+    let mut jobs = with_one_deleted(&etcd, &mut busy).await;
+    jobs.pop().unwrap().fail("").await.unwrap();
+    // As if another connection had just listed exactly.
+    let lease = LeaseId(1);
+    etcd.execute(&Request::LeaseGrant { id: lease, ttl: 10 }).await.unwrap().unwrap();
+    write(&etcd, Put { lease, ..Put::new(&"jobs/.batch/estimates".into(), "") }.into()).await;
+    let mut worker = Queue::new(&connect(&server, 1).await[0], "jobs", TTL, 2).worker();
+    // A turn that begins with an exact listing lasts for a minute.
+    let job = timeout(Duration::from_secs(50), worker.next()).await.unwrap().unwrap();
+    assert_eq!(job.attempt, 2);
 }
 
 /// No worker waits, and none looks twice: each has a new connection, and finds a new task.
