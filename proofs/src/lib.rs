@@ -10,14 +10,18 @@ pub use bisim_checker as checker;
 pub use bisim_checker::{liveness, report};
 pub use bisim_conformance::{refinement, sampling, sequences, threads};
 
+mod catalogue;
 #[doc = include_str!("check_your_own.md")]
 pub mod check_your_own {}
 pub mod cli;
 pub mod cluster;
 mod consensus;
+mod entry;
 pub mod evidence;
+mod exclusion;
 pub mod simulation;
 pub mod targets;
+mod theorem;
 pub mod theorems;
 
 pub mod channel;

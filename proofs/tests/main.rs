@@ -9,7 +9,6 @@ mod protocols;
 mod refinement;
 mod released;
 mod stored;
-mod targets;
 mod theorems;
 mod threads;
 mod tidy;

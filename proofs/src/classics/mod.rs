@@ -2,10 +2,10 @@
 //! `models/src/classics/README.md`.
 
 pub mod abstract_lock;
-pub mod bakery;
 pub mod dijkstra_mutex;
+pub mod bakery;
 pub mod lamport_mutex;
-pub mod peterson;
 pub mod readers_writers;
-pub mod termination_detection;
+pub mod peterson;
 pub mod two_phase_commit;
+pub mod termination_detection;

@@ -15,7 +15,7 @@ use super::{pages, say, write};
 use crate::checker::Verdict;
 use crate::cluster::SITUATION;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, Target};
-use crate::report::{count, fold, render};
+use crate::report::count;
 
 /// Checks the implementations on all cores, and prints their reports in order. The worst result is
 /// the command's.
@@ -145,15 +145,7 @@ fn print(report: &ConformReport, file: Option<&Path>) {
     for note in &report.notes {
         println!("  {note}");
     }
-    if let Some(divergence) = &report.divergence {
-        println!();
-        for line in divergence.lines() {
-            println!("{}", fold(&format!("  {line}"), 4));
-        }
-    }
-    if let Some(trace) = &report.trace {
-        print!("{}", render(trace, "✗"));
-    }
+    print!("{}", report.counterexample());
     if let Some(file) = file {
         println!("  replay   bisim replay {}", file.display());
     }

@@ -130,10 +130,7 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
     );
     match &summary.failed {
         Some(failed) => {
-            println!();
-            failed.transcript.iter().for_each(|line| println!("  {line}"));
-            println!();
-            println!("  the nodes had {}", failed.subject);
+            print!("{}", failed.counterexample());
             println!("✗ {}: seed {}: {}", args.protocol, failed.seed, failed.why);
             let healed = args.healed.to_possible_value().expect("each has a name");
             println!(

@@ -152,15 +152,20 @@ impl<M: LateErrors> Conformance for AskingAgain<M> {
     }
 
     fn conform(&self, options: &ConformOptions) -> Vec<ConformReport> {
-        let explored = match options {
-            ConformOptions { weaken: true, .. } => return Vec::new(),
-            ConformOptions { quick: true, .. } => &M::WITH_ERRORS[..1],
-            ConformOptions { exhaustive: true, .. } => M::WITH_ERRORS,
+        self.evidence().iter().flat_map(|&evidence| self.conform_by(evidence, options)).collect()
+    }
+
+    fn conform_by(&self, evidence: Evidence, options: &ConformOptions) -> Vec<ConformReport> {
+        let explored = match (evidence, options) {
+            (_, ConformOptions { weaken: true, .. }) => &[],
+            (Evidence::Sampled, ConformOptions { exhaustive: false, .. }) => {
+                return vec![Self::sample(options)];
+            }
+            (Evidence::Refined, ConformOptions { quick: true, .. }) => &M::WITH_ERRORS[..1],
+            (Evidence::Refined, ConformOptions { exhaustive: true, .. }) => M::WITH_ERRORS,
             _ => &[],
         };
-        let sampled = (!options.exhaustive).then(|| Self::sample(options));
-        let explored = explored.iter().map(|scope| Self::explore(*scope, options));
-        sampled.into_iter().chain(explored).collect()
+        explored.iter().map(|scope| Self::explore(*scope, options)).collect()
     }
 
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {

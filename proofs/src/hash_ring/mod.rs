@@ -1,7 +1,8 @@
 //! The hash rings.
 
-pub mod bounded_load;
 pub mod hash_ring;
+pub mod bounded_load;
+
 mod truncated;
 
 pub use truncated::Truncated;

@@ -2,6 +2,7 @@
 
 use bisim_models::lock::mutex::Call;
 
+use crate::exclusion::excluded;
 use crate::threads::{Algorithm, Plain, Runtime, ScenarioOf, System, Tell};
 
 /// A lock without data.
@@ -69,16 +70,4 @@ where
     fn end(self, results: &[(Call, bool)]) -> Result<(), String> {
         excluded(self.count.get(), results.iter().map(|(_, taken)| *taken))
     }
-}
-
-/// Compares a count with the number of calls that have raised it by one under the lock.
-///
-/// # Errors
-/// When they differ: the lock does not exclude.
-pub fn excluded(count: u32, taken: impl Iterator<Item = bool>) -> Result<(), String> {
-    let taken = taken.filter(|taken| *taken).count();
-    if count as usize == taken {
-        return Ok(());
-    }
-    Err(format!("mutual exclusion: {taken} additions under the lock made {count}"))
 }

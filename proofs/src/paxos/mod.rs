@@ -1,6 +1,6 @@
 //! Single-decree Paxos: the chain `consensus <- voting <- paxos`.
 
 pub mod consensus;
-pub mod multi_paxos;
-pub mod paxos;
 pub mod voting;
+pub mod paxos;
+pub mod multi_paxos;

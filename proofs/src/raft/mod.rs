@@ -1,4 +1,5 @@
 //! Raft. The README of `impls/src/raft` maps paper, model, code and evidence.
 
-pub mod etcd;
 pub mod raft;
+
+pub mod etcd;

@@ -1,4 +1,4 @@
 //! Remote procedure calls. The mapping table is in `impls/src/rpc/README.md`.
 
-pub mod alternating_bit;
 pub mod rpc;
+pub mod alternating_bit;

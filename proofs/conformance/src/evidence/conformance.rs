@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use crate::checker::Verdict;
-use crate::report::{Replayed, Trace, TraceError, TraceFile};
+use crate::report::{Replayed, Trace, TraceError, TraceFile, fold, render};
 
 /// The kinds of evidence (README.md, "The evidence").
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -114,6 +114,18 @@ impl ConformReport {
     pub fn figure(&mut self, name: impl Into<String>, value: impl Into<Value>) {
         self.figures.push(Figure { name: name.into(), value: value.into() });
     }
+
+    /// Returns the first divergence and the run that leads to it, as lines for a terminal. The text
+    /// is empty if there is none.
+    pub fn counterexample(&self) -> String {
+        let mut text = String::new();
+        if let Some(divergence) = &self.divergence {
+            text.push('\n');
+            text.extend(divergence.lines().map(|line| fold(&format!("  {line}"), 4) + "\n"));
+        }
+        text.extend(self.trace.as_ref().map(|trace| render(trace, "✗")));
+        text
+    }
 }
 
 /// A system under test: an implementation, or a model, that is checked against a model.
@@ -126,6 +138,14 @@ pub trait Conformance: Send + Sync {
 
     /// Runs the evidence that the options ask for; one report for each scenario or scope.
     fn conform(&self, options: &ConformOptions) -> Vec<ConformReport>;
+
+    /// Runs the part of [`conform`](Self::conform) that gives one kind of evidence. By default it
+    /// runs all of it, and drops the other reports.
+    fn conform_by(&self, evidence: Evidence, options: &ConformOptions) -> Vec<ConformReport> {
+        let mut reports = self.conform(options);
+        reports.retain(|report| report.evidence == evidence);
+        reports
+    }
 
     /// Runs a recorded trace of the system again.
     ///

@@ -56,6 +56,14 @@ pub struct Failed {
     pub transcript: Vec<Moment>,
 }
 
+impl Failed {
+    /// Returns the last events and the random choices of the cluster, as lines for a terminal.
+    pub fn counterexample(&self) -> String {
+        let events: String = self.transcript.iter().map(|event| format!("  {event}\n")).collect();
+        format!("\n{events}\n  the nodes had {}\n", self.subject)
+    }
+}
+
 /// One run.
 pub(crate) struct Run {
     pub(super) hash: u64,

@@ -49,22 +49,28 @@ impl<A: Algorithm> Conformance for Threads<A> {
     }
 
     fn conform(&self, options: &ConformOptions) -> Vec<ConformReport> {
+        let kinds = [Evidence::Interleaved, Evidence::Sampled];
+        kinds.into_iter().flat_map(|evidence| self.conform_by(evidence, options)).collect()
+    }
+
+    fn conform_by(&self, evidence: Evidence, options: &ConformOptions) -> Vec<ConformReport> {
         let interrupt = &options.interrupt;
-        if options.exhaustive {
-            return Vec::new();
-        }
-        if options.weaken {
-            return weaken::<A>(A::SURVIVORS, interrupt);
-        }
         let goes_on = || !interrupt.load(Ordering::Relaxed);
-        let groups = A::groups(options.quick);
-        let explored = groups.iter().take_while(|_| goes_on());
-        let explored = explored.map(|group| conform_group::<A, A::OnLoom>(group, interrupt));
-        let mut reports: Vec<_> = explored.collect();
-        let samples = A::sampled();
-        let samples = samples.iter().take_while(|_| goes_on());
-        reports.extend(samples.map(|samples| report_sampled(samples, options)));
-        reports
+        match evidence {
+            _ if options.exhaustive => Vec::new(),
+            Evidence::Interleaved if options.weaken => weaken::<A>(A::SURVIVORS, interrupt),
+            Evidence::Interleaved => {
+                let groups = A::groups(options.quick);
+                let groups = groups.iter().take_while(|_| goes_on());
+                groups.map(|group| conform_group::<A, A::OnLoom>(group, interrupt)).collect()
+            }
+            Evidence::Sampled if !options.weaken => {
+                let samples = A::sampled();
+                let samples = samples.iter().take_while(|_| goes_on());
+                samples.map(|samples| report_sampled(samples, options)).collect()
+            }
+            _ => Vec::new(),
+        }
     }
 
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {

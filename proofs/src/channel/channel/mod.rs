@@ -7,6 +7,7 @@ mod scenarios;
 use bisim_models::channel::channel::Channel;
 
 use crate::channel::fifo::ChannelRefinesFifo;
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
 use crate::threads::Threads;
@@ -16,6 +17,8 @@ pub use scenarios::{
     Adapter, Buffered, Call, Capacity, ChannelAlgorithm, LoomChannel, SelectAlgorithm,
     ShuttleChannel, StdChannel, Tracked, Values, on,
 };
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -1,12 +1,16 @@
 //! Lamport's first-in first-out buffer, which the model of the channel refines.
 
+mod bugs;
 mod mapping;
 
 use bisim_models::channel::fifo::Fifo;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 
 pub use mapping::{ChannelRefinesFifo, Wired};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {
@@ -17,6 +21,7 @@ pub fn target() -> Target {
             "tlaplus/Examples, SpecifyingSystems/FIFO/InnerFIFO.tla",
         ],
         files: &["models/src/channel/fifo.rs"],
+        bugs: bugs::bugs(),
         ..Target::of::<Fifo>("channel")
     }
 }

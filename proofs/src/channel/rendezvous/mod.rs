@@ -1,11 +1,16 @@
 //! The channel without a buffer. Its code, its mapping and its scenarios are those of
 //! [`channel`](super::channel).
 
+mod bugs;
+
 use bisim_models::channel::rendezvous::Rendezvous;
 
 use crate::channel::channel::ChannelAlgorithm;
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {
@@ -18,6 +23,7 @@ pub fn target() -> Target {
             "benches/channel.rs",
         ],
         systems: vec![Threads::<ChannelAlgorithm<Rendezvous>>::boxed()],
+        bugs: bugs::bugs(),
         ..Target::of::<Rendezvous>("channel")
     }
 }

@@ -1,8 +1,13 @@
 //! Dijkstra's algorithm for mutual exclusion.
 
+mod bugs;
+
 use bisim_models::classics::mutual_exclusion::dijkstra::DijkstraMutex;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {
@@ -13,6 +18,7 @@ pub fn target() -> Target {
             "tlaplus/Examples, dijkstra-mutex/DijkstraMutex.tla",
         ],
         files: &["models/src/classics/mutual_exclusion/dijkstra.rs"],
+        bugs: bugs::bugs(),
         ..Target::of::<DijkstraMutex>("classics")
     }
 }

@@ -5,10 +5,13 @@ mod mapping;
 
 use bisim_models::classics::peterson::Peterson;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
 
 pub use mapping::PetersonRefinesLock;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

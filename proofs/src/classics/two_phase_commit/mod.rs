@@ -4,7 +4,10 @@ mod bugs;
 
 use bisim_models::classics::two_phase_commit::TwoPhaseCommit;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -6,10 +6,13 @@ mod scenarios;
 
 use bisim_models::counter::Counter;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use scenarios::{Call, CounterAlgorithm, Counts, Judged, Kind, Makes, Shipped};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -5,7 +5,10 @@ mod bugs;
 use bisim::counter::gossip::EscrowCounter;
 
 use crate::counter::gossip;
+use crate::entry::Entry;
 use crate::evidence::Target;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -2,13 +2,16 @@
 
 mod bugs;
 mod mapping;
-pub(crate) mod tie;
+mod tie;
 
 use crate::cluster::LateErrors as _;
 use crate::counter::simulation::Counting;
+use crate::entry::Entry;
 use crate::evidence::Target;
 
 pub use mapping::CounterNodes;
+
+pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
 /// The target.
 pub fn target() -> Target {

@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::counter::striped::StripedCounter;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::StripedMapping;
 pub use scenarios::{Call, PowersOfTwo, StripedAlgorithm, Stripes};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::hash_ring::bounded_load::BoundedLoad;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::sequences::Sequences;
 
 pub use bugs::Variant;
 pub use mapping::Bins;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -3,16 +3,19 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-pub(crate) mod tie;
+mod tie;
 
 use bisim_models::hash_ring::ring::HashRing;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::sequences::Sequences;
 
 pub use bugs::Variant;
 pub use mapping::Ring;
 pub use scenarios::Operation;
+
+pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
 /// The target.
 pub fn target() -> Target {

@@ -7,9 +7,9 @@ use bisim_prover::{Shadow, Specification, Universe};
 use super::Ring;
 use super::scenarios::HEAVIEST;
 use crate::sequences::Sequential as _;
-use crate::theorems::{Checked, Divergence, Settings, Theorem, Tie, elements, runs};
+use crate::theorem::{Checked, Divergence, Settings, Theorem, Tie, elements, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<HashRing>(include_str!("specification.pyv"), run)
 }
 

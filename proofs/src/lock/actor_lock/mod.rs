@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::lock::actor_lock::ActorLock;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::ActorLockMapping;
 pub use scenarios::{ActorLockAlgorithm, Call, Client, Locked, clients};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -5,9 +5,9 @@ use bisim_prover::{Shadow, Specification, Universe};
 
 use super::LeaseLockNodes;
 use crate::cluster::Nodes;
-use crate::theorems::{Checked, Settings, Theorem, Tie, elements, runs};
+use crate::theorem::{Checked, Settings, Theorem, Tie, elements, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<LeaseLock>(
         include_str!("specification.pyv"),
         runs::of_nodes::<Nodes<LeaseLockNodes>>,

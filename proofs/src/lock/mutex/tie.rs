@@ -4,9 +4,9 @@ use bisim_models::lock::mutex::{Action, Call, Mutex, State};
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::MutexAlgorithm;
-use crate::theorems::{Checked, Settings, Theorem, Tie, elements, runs};
+use crate::theorem::{Checked, Settings, Theorem, Tie, elements, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<Mutex>(include_str!("specification.pyv"), runs::of_threads::<MutexAlgorithm>)
 }
 

@@ -3,15 +3,18 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
-pub(crate) mod tie;
+mod tie;
 
 use bisim_models::lock::rw_lock::RwLock;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::RwLockMapping;
 pub use scenarios::{Call, RwLockAlgorithm};
+
+pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
 /// The target.
 pub fn target() -> Target {

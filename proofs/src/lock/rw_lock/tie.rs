@@ -4,9 +4,9 @@ use bisim_models::lock::rw_lock::{Action, Pc, RwLock, State};
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::RwLockAlgorithm;
-use crate::theorems::{Checked, Settings, Theorem, Tie, elements, runs};
+use crate::theorem::{Checked, Settings, Theorem, Tie, elements, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<RwLock>(include_str!("specification.pyv"), runs::of_threads::<RwLockAlgorithm>)
 }
 

@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::lock::semaphore::Semaphore;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::SemaphoreMapping;
 pub use scenarios::{Guarded, Permits, SemaphoreAlgorithm};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

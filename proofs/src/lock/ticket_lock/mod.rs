@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::lock::ticket_lock::TicketLock;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::TicketLockMapping;
 pub use scenarios::TicketLockAlgorithm;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::lock::wait_group::WaitGroup;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::WaitGroupMapping;
 pub use scenarios::{Call, OnThreads, WaitGroupAlgorithm};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -1,8 +1,13 @@
 //! Consensus: a value is chosen, at most once.
 
+mod bugs;
+
 use bisim_models::paxos::consensus::Consensus;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {
@@ -10,6 +15,7 @@ pub fn target() -> Target {
         title: "a value is chosen, at most once",
         papers: &["tlaplus/Examples, PaxosHowToWinATuringAward/Consensus.tla"],
         files: &["models/src/paxos/consensus.rs"],
+        bugs: bugs::bugs(),
         ..Target::of::<Consensus>("paxos")
     }
 }

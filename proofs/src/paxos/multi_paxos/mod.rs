@@ -3,12 +3,13 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-pub(crate) mod tie;
+mod tie;
 
 use bisim_models::paxos::multi_paxos::MultiPaxos;
 
 use crate::cluster::{Nodes, Schedules};
 use crate::consensus::snapshots::Compacting;
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
 use crate::simulation::shipped;
@@ -16,6 +17,9 @@ use crate::simulation::shipped;
 pub use mapping::{FaultyMultiPaxos, MultiPaxosNodes, SlotRefinesPaxos};
 pub use scenarios::SimulatedMultiPaxos;
 pub use scenarios::prepared::leader_changes;
+
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_theorem(tie::theorem).with_scopes::<MultiPaxos>();
 
 /// The target.
 pub fn target() -> Target {

@@ -7,9 +7,9 @@ use bisim_prover::{Shadow, Specification, Universe};
 use super::FaultyMultiPaxos;
 use crate::consensus::snapshots::{Compacting, WithSnapshots};
 use crate::paxos::paxos::tie::{Promise, propose};
-use crate::theorems::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
+use crate::theorem::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<WithSnapshots<MultiPaxos>>(
         include_str!("specification.pyv"),
         runs::of_nodes::<Compacting<FaultyMultiPaxos>>,

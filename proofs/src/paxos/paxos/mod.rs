@@ -4,11 +4,12 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
-pub(crate) mod tie;
+mod tie;
 
 use bisim_models::paxos::paxos::Paxos;
 
 use crate::cluster::Schedules;
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
 
@@ -16,6 +17,8 @@ pub use mapping::{Implementation, PaxosRefinesVoting};
 pub use scenarios::{
     Faulty, PaxosCluster, PaxosScope, PaxosState, Proposal, Published, REFINED, SMALL, chosen,
 };
+
+pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
 /// The target.
 pub fn target() -> Target {

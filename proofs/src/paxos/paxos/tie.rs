@@ -5,9 +5,9 @@ use bisim_models::paxos::{Acceptor, Ballot, Constants, ValueId};
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::{Faulty, Implementation};
-use crate::theorems::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
+use crate::theorem::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<Paxos>(
         include_str!("specification.pyv"),
         runs::of_nodes::<Implementation<Faulty>>,

@@ -1,13 +1,17 @@
 //! Voting, which refines consensus.
 
+mod bugs;
 mod mapping;
 
 use bisim_models::paxos::voting::Voting;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
 
 pub use mapping::VotingRefinesConsensus;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {
@@ -16,6 +20,7 @@ pub fn target() -> Target {
         papers: &["tlaplus/Examples, PaxosHowToWinATuringAward/Voting.tla"],
         files: &["models/src/paxos/voting.rs"],
         systems: vec![Edges::<VotingRefinesConsensus>::boxed()],
+        bugs: bugs::bugs(),
         ..Target::of::<Voting>("paxos")
     }
 }

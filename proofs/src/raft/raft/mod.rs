@@ -3,11 +3,12 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
-pub(crate) mod tie;
+mod tie;
 
 use bisim_models::raft::Raft;
 
 use crate::cluster::Schedules;
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
 use crate::simulation::shipped;
@@ -17,6 +18,8 @@ pub use scenarios::{
     Add, Figure3, REFINED, RaftCluster, RaftNetwork, RaftNode, RaftScope, RaftState, SMALL,
     SimulatedRaft, leader_changes, servers,
 };
+
+pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem).with_scopes::<Raft>();
 
 /// The target.
 pub fn target() -> Target {

@@ -6,9 +6,9 @@ use bisim_models::raft::{
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::Implementation;
-use crate::theorems::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
+use crate::theorem::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<Raft>(include_str!("specification.pyv"), runs::of_nodes::<Implementation>)
 }
 

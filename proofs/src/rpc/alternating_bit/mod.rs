@@ -4,7 +4,10 @@ mod bugs;
 
 use bisim_models::rpc::alternating_bit::AlternatingBit;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

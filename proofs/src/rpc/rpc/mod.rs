@@ -6,11 +6,14 @@ mod mapping;
 mod scenarios;
 
 use crate::cluster::Nodes;
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::simulation::shipped;
 
 pub use mapping::RpcNodes;
 pub use scenarios::{RpcScope, SimulatedRpc};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::scheduler::executor::Executor;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::ExecutorMapping;
 pub use scenarios::ExecutorAlgorithm;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -3,13 +3,16 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-pub(crate) mod tie;
+mod tie;
 
 use crate::cluster::LateErrors as _;
+use crate::entry::Entry;
 use crate::evidence::Target;
 
 pub use mapping::LeaseQueueNodes;
 pub use scenarios::{QueueNode, SimulatedQueue};
+
+pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
 /// The target.
 pub fn target() -> Target {

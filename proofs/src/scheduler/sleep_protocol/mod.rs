@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::scheduler::sleep_protocol::SleepProtocol;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::SleepMapping;
 pub use scenarios::{Call, SleepAlgorithm, SleepOnThreads};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -6,11 +6,14 @@ mod scenarios;
 
 use bisim_models::scheduler::work_stealing::WorkStealing;
 
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
 
 pub use mapping::DequeMapping;
 pub use scenarios::{Call, DequeAlgorithm, DequeOnThreads};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

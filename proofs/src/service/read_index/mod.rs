@@ -8,7 +8,10 @@ use bisim_models::service::read_index::ReadIndex;
 
 use super::sampled::Members;
 use crate::cluster::Schedules;
+use crate::entry::Entry;
 use crate::evidence::Target;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// The target.
 pub fn target() -> Target {

@@ -3,13 +3,16 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-pub(crate) mod tie;
+mod tie;
 
 use bisim_models::service::reconfiguration::Reconfiguration;
 
 use super::sampled::Members;
 use crate::cluster::Schedules;
+use crate::entry::Entry;
 use crate::evidence::Target;
+
+pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
 /// The target.
 pub fn target() -> Target {

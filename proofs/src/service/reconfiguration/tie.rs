@@ -4,9 +4,9 @@ use bisim_models::service::reconfiguration::{Action, Entry, Reconfiguration, Sta
 use bisim_prover::{Shadow, Specification, Universe};
 
 use crate::service::sampled::Members;
-use crate::theorems::{Checked, Settings, Theorem, Tie, runs};
+use crate::theorem::{Checked, Settings, Theorem, Tie, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<Reconfiguration>(
         include_str!("specification.pyv"),
         runs::of_nodes::<Members<Reconfiguration>>,

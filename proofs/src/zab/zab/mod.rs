@@ -3,16 +3,21 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-pub(crate) mod tie;
+mod tie;
+
+use bisim_models::zab::Zab;
 
 use crate::cluster::{Nodes, Schedules};
 use crate::consensus::snapshots::Compacting;
+use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::simulation::shipped;
 
 pub use mapping::ZabNodes;
 pub use scenarios::SimulatedZab;
 pub use scenarios::prepared::leader_changes;
+
+pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem).with_scopes::<Zab>();
 
 /// The target.
 pub fn target() -> Target {

@@ -5,9 +5,9 @@ use bisim_prover::{Shadow, Specification, Universe};
 
 use super::ZabNodes;
 use crate::consensus::snapshots::{Compacting, WithSnapshots};
-use crate::theorems::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
+use crate::theorem::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 
-pub(crate) fn theorem() -> Theorem {
+pub(super) fn theorem() -> Theorem {
     Theorem::new::<WithSnapshots<Zab>>(
         include_str!("specification.pyv"),
         runs::of_nodes::<Compacting<ZabNodes>>,

@@ -10,7 +10,7 @@ use bisim_prover::Shadow;
 
 use crate::cluster::small;
 use crate::consensus::snapshots::{Extended, Snapshots};
-use crate::theorems::{Checked, elements};
+use crate::theorem::{Checked, elements};
 
 impl Snapshots for Zab {
     type Reports = ();

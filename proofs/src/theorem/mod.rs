@@ -1,9 +1,4 @@
-//! The theorems of the targets, and the ties of their specifications to models and code.
-//!
-//! A theorem is about a specification in first-order logic, which `bisim-prover` proves for sorts
-//! of any size. A *tie* is a bounded simulation check that needs no solver: a state of the
-//! specification, the *shadow*, follows each step of the model by the transitions that the step
-//! names. See `docs/proofs.md`.
+//! A theorem, and the search that ties its specification to a model and to code.
 
 mod quorums;
 mod report;
@@ -17,30 +12,11 @@ use bisim_models::common::{Params, Preset};
 pub use bisim_prover::Specification;
 
 use crate::checker::{Instance, TargetModel};
-use crate::{counter, hash_ring, lock, paxos, raft, scheduler, service, zab};
 pub(crate) use quorums::Quorums;
 pub use report::{Divergence, TieReport};
 use search::Search;
 use tie::UntypedTie;
 pub(crate) use tie::{Checked, Settings, Tie, elements};
-
-/// The theorems of all targets that have one.
-pub fn theorems() -> Vec<Theorem> {
-    vec![
-        lock::mutex::tie::theorem(),
-        lock::rw_lock::tie::theorem(),
-        lock::lease_lock::tie::theorem(),
-        counter::replicated_counter::tie::theorem(),
-        scheduler::task_queue::tie::theorem(),
-        scheduler::lease_queue::tie::theorem(),
-        hash_ring::hash_ring::tie::theorem(),
-        paxos::paxos::tie::theorem(),
-        paxos::multi_paxos::tie::theorem(),
-        raft::raft::tie::theorem(),
-        zab::zab::tie::theorem(),
-        service::reconfiguration::tie::theorem(),
-    ]
-}
 
 /// Follows the run of the implementation that a seed decides. Returns the number of its steps.
 type Run = fn(&Specification, u64) -> Result<u64, Divergence>;

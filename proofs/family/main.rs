@@ -1,0 +1,80 @@
+//! The named tests of some families, without the other families and the command line:
+//! `cargo test -p bisim-family -F lock mutex::sampled`.
+//!
+//! This is a second root for the sources of `bisim-proofs`. It stands for that crate, so that the
+//! same tests compile against both.
+
+#![allow(dead_code, unused_imports, unreachable_pub, reason = "the other families are missing")]
+
+extern crate self as bisim_proofs;
+
+use bisim_checker as checker;
+use bisim_checker::{liveness, report};
+use bisim_conformance::{refinement, sampling, sequences, threads};
+
+#[path = "../src/catalogue.rs"]
+mod catalogue;
+#[path = "../src/cluster/mod.rs"]
+mod cluster;
+#[path = "../src/consensus/mod.rs"]
+mod consensus;
+#[path = "../src/entry.rs"]
+mod entry;
+#[path = "../src/evidence.rs"]
+mod evidence;
+#[path = "../src/exclusion.rs"]
+mod exclusion;
+#[path = "../src/simulation/mod.rs"]
+mod simulation;
+#[path = "../src/targets.rs"]
+mod targets;
+#[path = "../src/theorem/mod.rs"]
+mod theorem;
+#[path = "../src/theorems.rs"]
+mod theorems;
+#[path = "../src/cli"]
+mod cli {
+    mod baseline;
+    pub use baseline::change as baseline_change;
+}
+
+#[cfg(feature = "counter")]
+#[path = "../src/counter/mod.rs"]
+mod counter;
+#[cfg(feature = "lock")]
+#[path = "../src/lock/mod.rs"]
+mod lock;
+#[cfg(feature = "channel")]
+#[path = "../src/channel/mod.rs"]
+mod channel;
+#[cfg(feature = "scheduler")]
+#[path = "../src/scheduler/mod.rs"]
+mod scheduler;
+#[cfg(feature = "rpc")]
+#[path = "../src/rpc/mod.rs"]
+mod rpc;
+#[cfg(feature = "paxos")]
+#[path = "../src/paxos/mod.rs"]
+mod paxos;
+#[cfg(feature = "raft")]
+#[path = "../src/raft/mod.rs"]
+mod raft;
+#[cfg(feature = "zab")]
+#[path = "../src/zab/mod.rs"]
+mod zab;
+#[cfg(feature = "service")]
+#[path = "../src/service/mod.rs"]
+mod service;
+#[cfg(feature = "hash_ring")]
+#[path = "../src/hash_ring/mod.rs"]
+mod hash_ring;
+#[cfg(feature = "classics")]
+#[path = "../src/classics/mod.rs"]
+mod classics;
+
+#[path = "../tests/targets/suite/mod.rs"]
+mod suite;
+
+fn main() -> std::process::ExitCode {
+    suite::run(|family| format!("cargo test -p bisim-family -F {family}"))
+}

@@ -1,0 +1,26 @@
+//! The seeded bug of the channel without a buffer.
+
+use bisim_models::channel::channel::{Action, Pc};
+use bisim_models::channel::rendezvous::Rendezvous;
+
+use crate::checker::{Mutation, step_with};
+use crate::evidence::{Bug, explored, known};
+
+pub(super) fn bugs() -> Vec<Bug> {
+    vec![send_returns_early()]
+}
+
+fn send_returns_early() -> Bug {
+    let model = Mutation::new(|channel: &Rendezvous, state, action| {
+        let &Action::WaitToSend { thread, .. } = action else { return None };
+        step_with(channel, state, action, |next| {
+            next.senders.retain(|sender| *sender != thread);
+            next.thread_mut(thread).pc = Pc::Sent;
+            next.buffer.push(state.value_of(thread));
+        })
+    });
+    known("channel/send-returns-early", "own")
+        .title("a send leaves its value in a slot, and returns before a receive takes it")
+        .source("Go memory model, Channel communication")
+        .killed_by([explored(model, "a send completes only with its receive")])
+}

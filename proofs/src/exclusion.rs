@@ -1,0 +1,13 @@
+//! The check of mutual exclusion that locks and counters share.
+
+/// Compares a count with the number of calls that have raised it by one under the lock.
+///
+/// # Errors
+/// When they differ: the lock does not exclude.
+pub fn excluded(count: u32, taken: impl Iterator<Item = bool>) -> Result<(), String> {
+    let taken = taken.filter(|taken| *taken).count();
+    if count as usize == taken {
+        return Ok(());
+    }
+    Err(format!("mutual exclusion: {taken} additions under the lock made {count}"))
+}

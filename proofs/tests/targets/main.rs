@@ -1,0 +1,8 @@
+//! One named test for each target and kind of evidence. `bisim-family` builds the same tests for
+//! one family alone.
+
+mod suite;
+
+fn main() -> std::process::ExitCode {
+    suite::run(|_| "cargo test --workspace --test targets".to_owned())
+}

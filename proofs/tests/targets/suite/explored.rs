@@ -1,0 +1,103 @@
+//! The search of a target's model.
+
+use std::collections::HashSet;
+
+use bisim_models::common::{Params, Preset};
+use bisim_proofs::checker::{Engine, Options, Untyped, UntypedAction, UntypedModel};
+use bisim_proofs::cli::baseline_change;
+use bisim_proofs::evidence::{CheckReport, Target};
+use libtest_mimic::Completion;
+use stateright::Model as _;
+
+use super::Checked;
+
+/// The most states of a model in which its actions are tried.
+const TRIED: usize = 1_000;
+
+/// Every search has the verdict and the counts of the quick baseline.
+pub(super) fn quick(target: &Target) -> Checked {
+    let search = |engine, workers| search(target, Preset::Quick, engine, workers);
+    let (one, two) = (search(Engine::Bisim, 1), search(Engine::Bisim, 2));
+    let figures = |report: &CheckReport| {
+        let outcome = &report.outcome;
+        (outcome.distinct, outcome.generated, outcome.depth, outcome.actions.clone())
+    };
+    let is_same = figures(&one) == figures(&two);
+    is_the_baseline(Preset::Quick, two)?;
+    if !is_same || one.outcome.cut.is_some() {
+        return Err(format!("one worker finds other figures than two:\n{}", one.findings()).into());
+    }
+    for engine in [Engine::StaterightBfs, Engine::StaterightDfs] {
+        let other = search(engine, 2);
+        if (other.outcome.distinct, other.verdict) != (one.outcome.distinct, one.verdict) {
+            return Err(
+                format!("{engine:?} disagrees with the baseline:\n{}", other.findings()).into()
+            );
+        }
+    }
+    offers_every_enabled_action(target)
+}
+
+pub(super) fn standard(target: &Target) -> Checked {
+    is_the_baseline(Preset::Standard, search(target, Preset::Standard, Engine::Bisim, 2))
+}
+
+fn search(target: &Target, preset: Preset, engine: Engine, workers: usize) -> CheckReport {
+    let params = Params::preset(target.model.parameters, preset);
+    let model = target.model.at(&params).expect("a preset makes a model");
+    model.run(&params, None, &Options { engine, workers, ..Options::default() })
+}
+
+fn is_the_baseline(preset: Preset, mut report: CheckReport) -> Checked {
+    let found = format!("{}\n{}", report.findings(), report.counterexample().unwrap_or_default());
+    if let Some(change) = baseline_change(preset, &report) {
+        return Err(format!("{found}✗ {}: {change}", report.target).into());
+    }
+    // Without a baseline no count is a change.
+    report.outcome.distinct += 1;
+    if baseline_change(preset, &report).is_none() {
+        let bless = format!("check {} --preset {} --bless", report.target, preset.name());
+        return Err(
+            format!("{found}✗ there is no baseline: run `cargo run --release -- {bless}`").into()
+        );
+    }
+    Ok(Completion::Completed)
+}
+
+/// A model says twice which actions are enabled: it offers candidates, and `step` refuses some of
+/// them. So `step` must refuse every action that is not offered.
+fn offers_every_enabled_action(target: &Target) -> Checked {
+    let params = Params::preset(target.model.parameters, Preset::Quick);
+    let instance = target.model.at(&params).expect("a preset makes a model");
+    let model = &instance.prepared().model;
+    let (states, actions) = first_states(model);
+    for state in &states {
+        let mut offered = Vec::new();
+        model.actions(state, &mut offered);
+        for action in actions.iter().filter(|action| !offered.contains(action)) {
+            if model.next_state(state, action.clone()).is_some() {
+                return Err(format!("{action:?} is enabled, but not offered, in {state:?}").into());
+            }
+        }
+    }
+    Ok(Completion::Completed)
+}
+
+/// The states of a model that are found first, and every action that is offered in one of them.
+fn first_states(model: &UntypedModel) -> (Vec<Untyped>, HashSet<UntypedAction>) {
+    let mut states = model.init_states();
+    let mut seen: HashSet<_> = states.iter().cloned().collect();
+    let (mut actions, mut at) = (HashSet::new(), 0);
+    while let Some(state) = states.get(at).cloned() {
+        at += 1;
+        let mut offered = Vec::new();
+        model.actions(&state, &mut offered);
+        for action in offered {
+            let next = model.next_state(&state, action.clone());
+            let next = next.filter(|next| model.within_boundary(next) && states.len() < TRIED);
+            states.extend(next.filter(|next| seen.insert(next.clone())));
+            actions.insert(action);
+        }
+    }
+    (states, actions)
+}

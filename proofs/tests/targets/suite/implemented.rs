@@ -1,0 +1,122 @@
+//! The checks of an implementation against its model, at the bounds of the main job.
+
+use std::sync::atomic::AtomicBool;
+
+use bisim_proofs::checker::Verdict;
+use bisim_proofs::evidence::{ConformOptions, ConformReport, Evidence, Simulate, Target};
+use bisim_proofs::simulation::Simulation;
+use libtest_mimic::Completion;
+
+use super::sampling::{Sampling, variables};
+use super::{Checked, Failure};
+
+const SEED: u64 = 7;
+const CASES: u32 = 300;
+/// The default of `bisim conform`. From here on a test samples as that command does: its schedules
+/// are longer, and must reach every named situation.
+const FULL: u32 = 1_000;
+
+/// The seeds of a simulation, and its nodes.
+const SEEDS: u32 = 20;
+const NODES: u32 = 5;
+
+fn quick() -> ConformOptions {
+    ConformOptions { quick: true, ..ConformOptions::default() }
+}
+
+/// Runs one kind of evidence on the systems that have it, as far as the caller reads.
+fn reports<'a>(
+    target: &'a Target,
+    evidence: Evidence,
+    options: &'a ConformOptions,
+) -> impl Iterator<Item = ConformReport> + 'a {
+    let systems = target.systems.iter().filter(move |system| system.evidence().contains(&evidence));
+    systems.flat_map(move |system| system.conform_by(evidence, options))
+}
+
+/// Returns the reports up to the first violation. The others would show the same bug again.
+fn until_violated(reports: impl Iterator<Item = ConformReport>) -> Vec<ConformReport> {
+    let mut taken = Vec::new();
+    for report in reports {
+        taken.push(report);
+        if taken.last().is_some_and(|report| report.verdict == Verdict::Violated) {
+            break;
+        }
+    }
+    taken
+}
+
+/// Checks that there are reports of this kind, and that each of them holds.
+pub(super) fn holds(evidence: Evidence, reports: &[ConformReport]) -> Checked {
+    let of_kind = || reports.iter().filter(|report| report.evidence == evidence);
+    let violated = of_kind().find(|report| report.verdict == Verdict::Violated);
+    match violated.or_else(|| of_kind().find(|report| report.verdict != Verdict::Holds)) {
+        Some(report) => {
+            let ConformReport { target, scope, verdict, .. } = report;
+            let notes: String = report.notes.iter().map(|note| format!("  {note}\n")).collect();
+            let counterexample = report.counterexample();
+            Err(format!("{target} · {evidence} · {scope}\n{notes}{counterexample}✗ {target} {evidence}: {verdict}").into())
+        }
+        None if of_kind().count() == 0 => Err(format!("no system reports {evidence}").into()),
+        None => Ok(Completion::Completed),
+    }
+}
+
+pub(super) fn sampled(target: &Target, sampling: Sampling) -> Checked {
+    let (seed, cases) = sampling.or(SEED, CASES);
+    let options = ConformOptions { seed, cases, quick: cases < FULL, ..ConformOptions::default() };
+    let reports = until_violated(reports(target, Evidence::Sampled, &options));
+    let any = |verdict| reports.iter().any(|report| report.verdict == verdict);
+    // The default sample must reach everything. Another one may not, and that is no fault.
+    if any(Verdict::Vacuous) && !any(Verdict::Violated) && (seed, cases) != (SEED, CASES) {
+        let why =
+            "no violation, but the sample misses an action or a situation: raise PROPTEST_CASES";
+        return Ok(Completion::ignored_with(why));
+    }
+    holds(Evidence::Sampled, &reports)
+        .map_err(|failure| Failure { variables: variables(seed, cases), ..failure })
+}
+
+pub(super) fn interleaved(target: &Target) -> Checked {
+    holds(Evidence::Interleaved, &until_violated(reports(target, Evidence::Interleaved, &quick())))
+}
+
+/// loom notices each weaker memory ordering, or the target lists the reason why it need not.
+pub(super) fn orderings(target: &Target) -> Checked {
+    let options = ConformOptions { weaken: true, ..quick() };
+    holds(
+        Evidence::Interleaved,
+        &reports(target, Evidence::Interleaved, &options).collect::<Vec<_>>(),
+    )
+}
+
+/// Searches the state graphs of a target's systems for refinement and coverage.
+pub(super) fn edges(target: &Target) -> Vec<ConformReport> {
+    let options = quick();
+    let of_system = target.systems.iter().flat_map(|system| match system.evidence() {
+        [Evidence::Refined, Evidence::Covered] => system.conform(&options),
+        kinds => {
+            let kinds =
+                kinds.iter().filter(|kind| [Evidence::Refined, Evidence::Covered].contains(kind));
+            kinds.flat_map(|&kind| system.conform_by(kind, &options)).collect()
+        }
+    });
+    of_system.collect()
+}
+
+/// Each case of a simulation is one seed.
+pub(super) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
+    let (first, seeds) = sampling.or(0, SEEDS);
+    let seeds = u64::from(seeds - 1).min(u64::MAX - first) + 1;
+    let summary = simulate(&Simulation::of(first, seeds, NODES), &AtomicBool::new(false));
+    match summary.failed {
+        Some(failed) => Err(Failure {
+            text: format!("{}✗ seed {}: {}", failed.counterexample(), failed.seed, failed.why),
+            variables: variables(failed.seed, 1),
+        }),
+        None if summary.runs < seeds => {
+            Err(format!("{} of {seeds} seeds ran", summary.runs).into())
+        }
+        None => Ok(Completion::Completed),
+    }
+}

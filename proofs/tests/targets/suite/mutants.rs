@@ -1,0 +1,70 @@
+//! The seeded bugs of a target.
+
+use bisim_models::common::Preset;
+use bisim_proofs::checker::Verdict;
+use bisim_proofs::evidence::{BugOptions, Mutant, Target};
+use bisim_proofs::report::TraceFile;
+use libtest_mimic::Completion;
+
+use super::Checked;
+
+/// Mutants, each with the slug of its bug.
+type Mutants = Vec<(&'static str, &'static Mutant)>;
+
+/// Returns the mutants of `cargo test`, and those that are left to `.ci/run`.
+pub(super) fn of(target: &'static Target) -> (Mutants, Mutants) {
+    let all =
+        target.bugs.iter().flat_map(|bug| bug.mutants.iter().map(|mutant| (bug.slug, mutant)));
+    all.partition(|(_, mutant)| mutant.from == Preset::Quick)
+}
+
+pub(super) fn killed(target: &Target, mutants: &Mutants) -> Checked {
+    if mutants.is_empty() {
+        return Err(format!(
+            "{}/bugs.rs seeds no bug that shows at the quick preset",
+            target.proofs()
+        )
+        .into());
+    }
+    for (slug, mutant) in mutants {
+        let t = std::time::Instant::now();
+        kill(target, slug, mutant).map_err(|why| format!("✗ {slug} {}: {why}", mutant.evidence))?;
+        if std::env::var_os("TIMES").is_some() {
+            eprintln!(
+                "TIME {:.2} {} {slug} {} {:?}",
+                t.elapsed().as_secs_f64(),
+                target.name(),
+                mutant.evidence,
+                mutant.from
+            );
+        }
+    }
+    Ok(Completion::Completed)
+}
+
+/// The check that is meant for a mutant kills it. Its trace replays, and shows nothing on the
+/// system without the bug.
+fn kill(target: &Target, slug: &'static str, mutant: &Mutant) -> Result<(), String> {
+    let fate = mutant.run(slug, &BugOptions { preset: mutant.from, ..BugOptions::default() });
+    if !mutant.is_killed(&fate) {
+        return Err(format!(
+            "\"{}\" must kill the mutant, but the result is: {}",
+            mutant.check, fate.by
+        ));
+    }
+    let Some((file, trace)) = fate.file.zip(fate.trace) else { return Ok(()) };
+    let replayed =
+        target.replay(&file).map_err(|why| format!("its trace does not replay: {why}"))?;
+    if (replayed.verdict, &replayed.trace) != (Verdict::Violated, &trace) {
+        return Err(format!(
+            "the replay of its trace is another run, with the verdict {}",
+            replayed.verdict
+        ));
+    }
+    match target.replay(&TraceFile { bug: None, ..file }) {
+        Ok(right) if right.verdict == Verdict::Violated => {
+            Err("the system without the bug fails on its trace too".to_owned())
+        }
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,42 @@
+//! The seed and the number of cases, as the environment chooses them.
+
+use std::env;
+use std::num::NonZeroU32;
+use std::str::FromStr;
+
+const SEED: &str = "BISIM_SEED";
+const CASES: &str = "PROPTEST_CASES";
+
+/// The user's choices. Each is `None` if its variable is unset or empty.
+#[derive(Clone, Copy)]
+pub(super) struct Sampling {
+    pub(super) seed: Option<u64>,
+    pub(super) cases: Option<NonZeroU32>,
+}
+
+impl Sampling {
+    pub(super) fn from_environment() -> Result<Self, String> {
+        Ok(Self { seed: number(SEED, 0)?, cases: number(CASES, 1)? })
+    }
+
+    /// Returns the seed and the cases, with a test's defaults for what the user has not chosen.
+    pub(super) fn or(self, seed: u64, cases: u32) -> (u64, u32) {
+        (self.seed.unwrap_or(seed), self.cases.map_or(cases, NonZeroU32::get))
+    }
+}
+
+/// Returns the start of a command line that chooses this seed and these cases.
+pub(super) fn variables(seed: u64, cases: u32) -> String {
+    format!("{SEED}={seed} {CASES}={cases} ")
+}
+
+fn number<T: FromStr>(variable: &str, least: u32) -> Result<Option<T>, String> {
+    let Some(text) = env::var_os(variable).filter(|text| !text.is_empty()) else { return Ok(None) };
+    let number = text.to_string_lossy().trim().parse();
+    number.map(Some).map_err(|_| {
+        format!(
+            "{variable} is {text:?}: set it to a whole number from {least}, of at most {} bits",
+            8 * size_of::<T>()
+        )
+    })
+}
