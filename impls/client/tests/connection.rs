@@ -7,6 +7,16 @@ use bisim::store::{Event, Operation, Put, Request, Revision};
 use bisim_client::{Error, Etcd, Lock, Watch};
 use tokio::time::{sleep, timeout};
 
+tests! {
+    [ETCD]:
+        one_member_that_answers_is_enough,
+        a_lock_outlives_the_loss_of_a_member,
+        a_watch_misses_nothing_when_a_member_is_lost;
+    []:
+        a_cluster_without_an_answer_is_an_error,
+        an_address_of_another_form_is_an_error;
+}
+
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// An address at which nobody answers.
@@ -14,15 +24,13 @@ fn nobody() -> String {
     format!("http://{}", free_address())
 }
 
-#[tokio::test]
 async fn one_member_that_answers_is_enough() {
-    let Some((server, _)) = Server::start().await else { return };
+    let (server, _) = Server::start().await;
     Etcd::connect([nobody(), server.endpoint.clone(), nobody()]).await.unwrap();
 }
 
-#[tokio::test]
 async fn a_lock_outlives_the_loss_of_a_member() {
-    let Some((mut servers, etcd)) = Server::cluster(3).await else { return };
+    let (mut servers, etcd) = Server::cluster(3).await;
     let guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
     // The client has talked to the first one, which may be the leader too.
     drop(servers.remove(0));
@@ -47,9 +55,8 @@ async fn changes(watch: &mut Watch, number: usize) -> Vec<Event> {
     changes
 }
 
-#[tokio::test]
 async fn a_watch_misses_nothing_when_a_member_is_lost() {
-    let Some((mut servers, etcd)) = Server::cluster(3).await else { return };
+    let (mut servers, etcd) = Server::cluster(3).await;
     let mut watch = etcd.watch(&"key".into(), Revision(0)).await.unwrap();
     let put = Request::from(Operation::from(Put::new(&"key".into(), "")));
     etcd.execute(&put).await.unwrap().unwrap();
@@ -67,7 +74,6 @@ async fn a_watch_misses_nothing_when_a_member_is_lost() {
     assert_eq!(seen, changes(&mut replayed, seen.len()).await);
 }
 
-#[tokio::test]
 async fn a_cluster_without_an_answer_is_an_error() {
     let found = Etcd::connect([nobody(), nobody()]).await;
     assert!(matches!(found, Err(Error::Unanswered(_))), "{found:?}");
@@ -75,7 +81,6 @@ async fn a_cluster_without_an_answer_is_an_error() {
     assert!(matches!(found, Err(Error::Unanswered(_))), "{found:?}");
 }
 
-#[tokio::test]
 async fn an_address_of_another_form_is_an_error() {
     for address in ["not an address", "localhost", "", "ftp://127.0.0.1:1", "127.0.0.1:99999"] {
         let found = Etcd::connect([address]).await;

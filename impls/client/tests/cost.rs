@@ -10,13 +10,28 @@ use tokio::task::JoinSet;
 use crate::crowd::{Cost, TTL, connect, fill, hand_overs, measure, queue_cost, take_turn, work};
 use crate::server::{Server, read, soon, until};
 
+tests! {
+    [ETCD]:
+        a_hand_over_wakes_one_waiter,
+        deep_a_thousand_waiters,
+        long_a_task_costs_the_same_in_a_longer_queue,
+        deep_a_hundred_thousand_tasks,
+        deep_a_hundred_thousand_tasks_on_fifty_connections,
+        long_tasks_begin_oldest_first_across_batches,
+        long_workers_with_their_own_connections_seldom_race,
+        a_new_connection_does_not_list_the_backlog_again,
+        idle_connections_do_not_receive_the_payloads_of_others,
+        a_task_costs_the_same_beside_many_running_ones,
+        a_crowd_of_adders_takes_turns;
+}
+
 fn show(what: &str, Cost { requests, bytes, seconds }: &Cost) {
     println!("{what}: {requests:.2} requests, {bytes:.0} bytes, {:.2} ms", seconds * 1e3);
 }
 
 async fn lock_cost_is_constant(crowds: &[usize]) {
     for &waiters in crowds {
-        let Some((server, etcd)) = Server::start().await else { return };
+        let (server, etcd) = Server::start().await;
         let turns = async {
             let cost = hand_overs(&server, &etcd, waiters, || take_turn(etcd.clone())).await;
             show(&format!("a hand-over among {waiters}"), &cost);
@@ -29,20 +44,17 @@ async fn lock_cost_is_constant(crowds: &[usize]) {
     }
 }
 
-#[tokio::test]
 async fn a_hand_over_wakes_one_waiter() {
     lock_cost_is_constant(&[50]).await;
 }
 
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
 async fn deep_a_thousand_waiters() {
     lock_cost_is_constant(&[200, 1_000]).await;
 }
 
 async fn queue_cost_is_constant(tasks: usize, done: usize, workers: usize, connections: usize) {
-    let Some(few) = queue_cost((500, 500), workers, connections).await else { return };
-    let many = queue_cost((done, tasks), workers, connections).await.unwrap();
+    let few = queue_cost((500, 500), workers, connections).await;
+    let many = queue_cost((done, tasks), workers, connections).await;
     let crowd = format!("{workers} workers on {connections} connections");
     show(&format!("{crowd}, 500 tasks"), &few);
     show(&format!("{crowd}, {done} of {tasks} tasks"), &many);
@@ -50,49 +62,38 @@ async fn queue_cost_is_constant(tasks: usize, done: usize, workers: usize, conne
     assert!(many.requests < few.requests * 1.1 && many.bytes < few.bytes * 1.1, "{few:?} {many:?}");
 }
 
-#[tokio::test]
-#[ignore = "long: .ci/run runs it"]
 async fn long_a_task_costs_the_same_in_a_longer_queue() {
     queue_cost_is_constant(10_000, 500, 10, 1).await;
     queue_cost_is_constant(10_000, 500, 1, 1).await;
 }
 
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
 async fn deep_a_hundred_thousand_tasks() {
     queue_cost_is_constant(100_000, 100_000, 50, 1).await;
     queue_cost_is_constant(100_000, 500, 1, 1).await;
 }
 
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
 async fn deep_a_hundred_thousand_tasks_on_fifty_connections() {
     queue_cost_is_constant(100_000, 100_000, 50, 50).await;
 }
 
-#[tokio::test]
-#[ignore = "long: .ci/run runs it"]
 async fn long_tasks_begin_oldest_first_across_batches() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     fill(&etcd, 1_000).await;
     work(&server, &vec![etcd.clone(); 1], 600).await;
     let left = read(&etcd, Keys::prefix(&"jobs/task/".into())).await;
     assert_eq!((left.len(), &*left[399].key), (400, &b"jobs/task/000399"[..]));
 }
 
-#[tokio::test]
-#[ignore = "long: .ci/run runs it"]
 async fn long_workers_with_their_own_connections_seldom_race() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     fill(&etcd, 600).await;
     let cost = work(&server, &connect(&server, 50).await, 600).await;
     show("50 connections", &cost);
     assert!(cost.requests < 9.0 && cost.bytes < 3_000.0, "{cost:?}");
 }
 
-#[tokio::test]
 async fn a_new_connection_does_not_list_the_backlog_again() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     fill(&etcd, 500).await;
     for (number, etcd) in connect(&server, 3).await.iter().enumerate() {
         let mut worker = Queue::new(etcd, "jobs", TTL, 1).worker();
@@ -102,10 +103,9 @@ async fn a_new_connection_does_not_list_the_backlog_again() {
     }
 }
 
-#[tokio::test]
 async fn idle_connections_do_not_receive_the_payloads_of_others() {
     const PAYLOAD: usize = 100_000;
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let mut workers = JoinSet::new();
     for etcd in connect(&server, 10).await {
         let mut worker = Queue::new(&etcd, "jobs", TTL, 1).worker();
@@ -124,9 +124,8 @@ async fn idle_connections_do_not_receive_the_payloads_of_others() {
     assert!(cost.bytes < 5.0 * PAYLOAD as f64, "{cost:?}");
 }
 
-#[tokio::test]
 async fn a_task_costs_the_same_beside_many_running_ones() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     fill(&etcd, 300).await;
     let queue = Queue::new(&etcd, "jobs", TTL, 2);
     let mut busy = Vec::from_iter((0..300).map(|_| queue.worker()));
@@ -155,9 +154,8 @@ async fn a_task_costs_the_same_beside_many_running_ones() {
 }
 
 /// All keep adding until each has added three times. An add that starves fails.
-#[tokio::test]
 async fn a_crowd_of_adders_takes_turns() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let unserved = Arc::new(Semaphore::new(50));
     let adders = (0..50).map(|_| {
         let (mut counter, unserved) = (Counter::new(&etcd, "orders"), Arc::clone(&unserved));

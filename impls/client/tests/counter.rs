@@ -6,9 +6,16 @@ use bisim_client::{Counter, Error};
 
 use crate::server::Server;
 
-#[tokio::test]
+tests! {
+    [ETCD]:
+        an_add_that_is_repeated_after_a_crash_counts_once,
+        a_counter_that_was_deleted_is_an_error,
+        another_value_is_not_a_counter,
+        of_two_clients_with_one_name_only_the_adds_that_count_succeed;
+}
+
 async fn an_add_that_is_repeated_after_a_crash_counts_once() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let start = |last| Counter::with_client(&etcd, "orders", "till-3", last);
     let mut counter = start(0);
     assert_eq!(counter.add_once(7, 5).await, Ok(Added { number: 7, value: 5 }));
@@ -23,9 +30,8 @@ async fn an_add_that_is_repeated_after_a_crash_counts_once() {
     assert_eq!(counter.value().await, Ok(5));
 }
 
-#[tokio::test]
 async fn a_counter_that_was_deleted_is_an_error() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let mut counter = Counter::new(&etcd, "orders");
     assert_eq!(counter.add(5).await, Ok(5));
     let delete = Operation::DeleteRange(Keys::prefix(&"orders".into()));
@@ -35,9 +41,8 @@ async fn a_counter_that_was_deleted_is_an_error() {
     assert!(matches!(Counter::new(&etcd, "").add(1).await, Err(Error::Refused(_))));
 }
 
-#[tokio::test]
 async fn another_value_is_not_a_counter() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let put = Operation::from(Put::new(&"name".into(), "anna"));
     etcd.execute(&put.into()).await.unwrap().unwrap();
     let mut counter = Counter::new(&etcd, "name");
@@ -47,9 +52,8 @@ async fn another_value_is_not_a_counter() {
     assert_eq!(counter.value().await, Err(refused));
 }
 
-#[tokio::test]
 async fn of_two_clients_with_one_name_only_the_adds_that_count_succeed() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let [mut one, mut other] = [(); 2].map(|()| Counter::with_client(&etcd, "orders", "till", 0));
     for (count, amount) in [(1, 100), (2, 100), (3, 1)] {
         assert_eq!(one.add(1).await, Ok(count));

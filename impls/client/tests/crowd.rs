@@ -115,12 +115,12 @@ pub(crate) async fn queue_cost(
     (done, tasks): (usize, usize),
     workers: usize,
     connections: usize,
-) -> Option<Cost> {
-    let (server, etcd) = Server::start().await?;
+) -> Cost {
+    let (server, etcd) = Server::start().await;
     fill(&etcd, tasks).await;
     let shared = connect(&server, connections).await.into_iter().cycle().take(workers);
     let cost = work(&server, &Vec::from_iter(shared), done).await;
     let memory = server.metric("go_memstats_sys_bytes");
     assert!(memory < 1e9, "etcd has taken {memory} bytes");
-    Some(cost)
+    cost
 }

@@ -9,6 +9,17 @@ use tokio::time::timeout;
 use crate::crowd::{TTL, connect, fill};
 use crate::server::{Server, read, soon, until, write};
 
+tests! {
+    [ETCD]:
+        a_batch_of_deleted_tasks_is_given_up,
+        the_claim_of_a_deleted_task_hides_no_new_task,
+        the_claim_of_a_deleted_task_hides_no_failed_task,
+        a_worker_does_not_wait_long_on_an_estimate,
+        a_stream_of_new_tasks_starves_no_failed_task,
+        a_task_that_replaces_a_deleted_one_does_not_wait_for_its_worker,
+        the_claim_of_a_deleted_task_ends_with_its_attempt;
+}
+
 /// So many running tasks that a listing counts them, and does not read their names.
 const RUNNING: usize = 20;
 
@@ -28,9 +39,8 @@ async fn with_one_deleted<'w>(etcd: &Etcd, workers: &'w mut [Worker]) -> Vec<Job
     jobs
 }
 
-#[tokio::test]
 async fn a_batch_of_deleted_tasks_is_given_up() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     fill(&etcd, 500).await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
     let mut worker = queue.worker();
@@ -41,10 +51,9 @@ async fn a_batch_of_deleted_tasks_is_given_up() {
     assert!(server.metric("grpc_server_started_total{grpc_method=\"Txn\"") < 250.0);
 }
 
-#[tokio::test]
 async fn the_claim_of_a_deleted_task_hides_no_new_task() {
     for running in [1, RUNNING] {
-        let Some((server, etcd)) = Server::start().await else { return };
+        let (server, etcd) = Server::start().await;
         let queue = Queue::new(&etcd, "jobs", TTL, 2);
         let mut busy = Vec::from_iter((0..running).map(|_| queue.worker()));
         let _jobs = with_one_deleted(&etcd, &mut busy).await;
@@ -54,9 +63,8 @@ async fn the_claim_of_a_deleted_task_hides_no_new_task() {
     }
 }
 
-#[tokio::test]
 async fn the_claim_of_a_deleted_task_hides_no_failed_task() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", TTL, 2);
     let mut busy = Vec::from_iter((0..RUNNING).map(|_| queue.worker()));
     let mut jobs = with_one_deleted(&etcd, &mut busy).await;
@@ -67,9 +75,8 @@ async fn the_claim_of_a_deleted_task_hides_no_failed_task() {
     assert_eq!(soon(worker.next()).await.unwrap().id, id);
 }
 
-#[tokio::test]
 async fn a_worker_does_not_wait_long_on_an_estimate() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", TTL, 2);
     let mut busy = Vec::from_iter((0..RUNNING).map(|_| queue.worker()));
     let mut jobs = with_one_deleted(&etcd, &mut busy).await;
@@ -85,9 +92,8 @@ async fn a_worker_does_not_wait_long_on_an_estimate() {
 }
 
 /// No worker waits, and none looks twice: each has a new connection, and finds a new task.
-#[tokio::test]
 async fn a_stream_of_new_tasks_starves_no_failed_task() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", TTL, 2);
     let mut busy = Vec::from_iter((0..RUNNING).map(|_| queue.worker()));
     let mut jobs = with_one_deleted(&etcd, &mut busy).await;
@@ -105,10 +111,9 @@ async fn a_stream_of_new_tasks_starves_no_failed_task() {
     .await;
 }
 
-#[tokio::test]
 async fn a_task_that_replaces_a_deleted_one_does_not_wait_for_its_worker() {
     for running in [1, RUNNING] {
-        let Some((server, etcd)) = Server::start().await else { return };
+        let (server, etcd) = Server::start().await;
         let queue = Queue::new(&etcd, "jobs", TTL, 2);
         let mut busy = Vec::from_iter((0..running).map(|_| queue.worker()));
         let mut jobs = with_one_deleted(&etcd, &mut busy).await;
@@ -122,9 +127,8 @@ async fn a_task_that_replaces_a_deleted_one_does_not_wait_for_its_worker() {
     }
 }
 
-#[tokio::test]
 async fn the_claim_of_a_deleted_task_ends_with_its_attempt() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", TTL, 2);
     let mut worker = queue.worker();
     for completes in [true, false] {

@@ -5,11 +5,21 @@ use std::time::Duration;
 
 use bisim::store::{Keys, Request, Revision};
 use bisim_client::{Counter, Error, Etcd, Lock, Options, Queue, Status};
+use bisim_test_support::Process;
 use tokio::time::{sleep, timeout};
 
-use crate::server::{
-    Process, Server, filled, free_address, is_installed, read, soon, until, write,
-};
+use crate::server::{Server, filled, free_address, read, soon, until, write};
+
+tests! {
+    [ETCD]:
+        long_a_lock_is_held_through_the_proxy,
+        watches_that_nobody_reads_hold_nothing_up,
+        long_an_outage_is_reported_with_its_cause_and_ends,
+        long_a_lease_lasts_as_long_as_etcd_has_granted;
+    [ETCD, ETCDCTL]:
+        a_learner_among_the_endpoints_is_passed_over,
+        running_clients_report_a_restore;
+}
 
 /// Uses a watch, a lock, a lease, a counter and a queue, all under `app/`.
 pub(crate) async fn use_everything(etcd: &Etcd) {
@@ -45,9 +55,9 @@ pub(crate) async fn proxy(server: &Server, options: Options) -> (Process, Etcd) 
         let mut command = Command::new("etcd");
         command.args(["grpc-proxy", "start", "--endpoints", &server.endpoint]);
         command.args(["--listen-addr", &address, "--advertise-client-url", &address]);
-        let mut proxy = Process(command.stderr(Stdio::null()).spawn().unwrap());
+        let mut proxy = Process::spawn(command.stderr(Stdio::null()));
         // It ends at once if another process has taken its port meanwhile.
-        while proxy.0.try_wait().unwrap().is_none() {
+        while proxy.runs() {
             if let Ok(etcd) = Etcd::connect_with([&address], options.clone()).await {
                 return (proxy, etcd);
             }
@@ -56,10 +66,8 @@ pub(crate) async fn proxy(server: &Server, options: Options) -> (Process, Etcd) 
     }
 }
 
-#[tokio::test]
-#[ignore = "long: .ci/run runs it"]
 async fn long_a_lock_is_held_through_the_proxy() {
-    let Some((server, _)) = Server::start().await else { return };
+    let (server, _) = Server::start().await;
     let (_proxy, etcd) = soon(proxy(&server, Options::new())).await;
     use_everything(&etcd).await;
     let guard = Lock::new(&etcd, "lock", 6).acquire().await.unwrap();
@@ -67,12 +75,8 @@ async fn long_a_lock_is_held_through_the_proxy() {
     guard.release().await.unwrap();
 }
 
-#[tokio::test]
 async fn a_learner_among_the_endpoints_is_passed_over() {
-    if !is_installed("etcdctl", "etcd-client") {
-        return;
-    }
-    let Some((server, _)) = Server::start().await else { return };
+    let (server, _) = Server::start().await;
     let learner = server.learner().await;
     let says_so = |why: Error| why.to_string().contains("learner");
     until(async || Etcd::connect([&learner.endpoint]).await.is_err_and(says_so)).await;
@@ -80,9 +84,8 @@ async fn a_learner_among_the_endpoints_is_passed_over() {
     use_everything(&Etcd::connect([list]).await.unwrap()).await;
 }
 
-#[tokio::test]
 async fn watches_that_nobody_reads_hold_nothing_up() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
     let mut unread = Vec::new();
     for _ in 0..4 {
@@ -98,10 +101,8 @@ async fn watches_that_nobody_reads_hold_nothing_up() {
     }
 }
 
-#[tokio::test]
-#[ignore = "long: .ci/run runs it"]
 async fn long_an_outage_is_reported_with_its_cause_and_ends() {
-    let Some((mut server, etcd)) = Server::start().await else { return };
+    let (mut server, etcd) = Server::start().await;
     let guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
     let (mut counter, queue) = (Counter::new(&etcd, "count"), Queue::new(&etcd, "jobs", 600, 1));
     let mut worker = queue.worker();
@@ -118,24 +119,18 @@ async fn long_an_outage_is_reported_with_its_cause_and_ends() {
     soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap();
 }
 
-#[tokio::test]
-#[ignore = "long: .ci/run runs it"]
 async fn long_a_lease_lasts_as_long_as_etcd_has_granted() {
     // The shortest lease is one and a half election timeouts: 15 seconds.
     let flags = ["--election-timeout=10000", "--heartbeat-interval=1000"];
-    let Some((mut server, etcd)) = Server::with(&flags, Options::new()).await else { return };
+    let (mut server, etcd) = Server::with(&flags, Options::new()).await;
     let (lock, mut guard) = (Lock::new(&etcd, "lock", 1), None);
     until(async || lock.acquire().await.map(|held| guard = Some(held)).is_ok()).await;
     server.kill();
     assert!(timeout(Duration::from_secs(2), guard.unwrap().lost()).await.is_err());
 }
 
-#[tokio::test]
 async fn running_clients_report_a_restore() {
-    if !is_installed("etcdctl", "etcd-client") {
-        return;
-    }
-    let Some((mut server, etcd)) = Server::start().await else { return };
+    let (mut server, etcd) = Server::start().await;
     server.save().await;
     for _ in 0..20 {
         write(&etcd, filled("value", 1)).await;

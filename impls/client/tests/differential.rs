@@ -13,6 +13,12 @@ use proptest::strategy::ValueTree;
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 use tokio::time::timeout;
 
+tests! {
+    [ETCD]:
+        etcd_and_the_store_give_the_same_answers,
+        a_lease_that_runs_out_deletes_its_keys_in_one_revision_and_in_order;
+}
+
 const REQUESTS: usize = 10_000;
 /// The most servers that are started to make a failure shorter.
 const ATTEMPTS: usize = 200;
@@ -124,7 +130,7 @@ fn expected(requests: &[Request]) -> Results {
 /// The results of a new etcd up to the first one that is not as expected; `None` if all are.
 async fn difference(requests: &[Request]) -> Option<(usize, String)> {
     let (results, events) = expected(requests);
-    let (_server, etcd) = Server::start().await.expect("there is an etcd");
+    let (_server, etcd) = Server::start().await;
     let all = || Keys::prefix(&Bytes::default());
     let mut live = etcd.watch(all(), Revision(0)).await.unwrap();
     for (number, (request, expected)) in requests.iter().zip(results).enumerate() {
@@ -165,7 +171,6 @@ async fn shrink(mut requests: Vec<Request>, mut why: String) -> (Vec<Request>, S
     (requests, why)
 }
 
-#[tokio::test]
 async fn etcd_and_the_store_give_the_same_answers() {
     if Server::start().await.is_none() {
         return;
@@ -182,9 +187,8 @@ async fn etcd_and_the_store_give_the_same_answers() {
     }
 }
 
-#[tokio::test]
 async fn a_lease_that_runs_out_deletes_its_keys_in_one_revision_and_in_order() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let lease = LeaseId(7);
     let mut requests = vec![Request::LeaseGrant { id: lease, ttl: 1 }];
     let put = |name| Put { lease, ..Put::new(&Bytes::from(name), "") };

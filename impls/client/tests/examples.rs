@@ -4,6 +4,13 @@ use bisim::store::{Bytes, Keys};
 
 use crate::server::{Server, read};
 
+tests! {
+    [ETCD]:
+        the_lock_sells_the_ticket,
+        the_counter_counts_each_add,
+        the_queue_has_the_results;
+}
+
 #[expect(dead_code, reason = "its main function looks for an etcd that runs already")]
 #[path = "../examples/counter.rs"]
 mod counter;
@@ -14,24 +21,21 @@ mod lock;
 #[path = "../examples/queue.rs"]
 mod queue;
 
-#[tokio::test]
 async fn the_lock_sells_the_ticket() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     lock::run(&etcd).await.unwrap();
     assert_eq!(read(&etcd, &Bytes::from("example/ticket")).await.len(), 1);
 }
 
-#[tokio::test]
 async fn the_counter_counts_each_add() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     counter::run(&etcd).await.unwrap();
     counter::run(&etcd).await.unwrap();
     assert_eq!(*read(&etcd, &Bytes::from("example/count")).await[0].value, *b"60");
 }
 
-#[tokio::test]
 async fn the_queue_has_the_results() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     queue::run(&etcd).await.unwrap();
     let results = read(&etcd, Keys::prefix(&"example/squares/result/".into())).await;
     let results: Vec<_> = results.iter().map(|kv| kv.value.to_string()).collect();

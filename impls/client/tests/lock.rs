@@ -4,10 +4,25 @@ use std::io;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use crate::server::{Process, Server, filled, is_installed, read, soon, until, write};
+use crate::server::{Server, filled, read, soon, until, write};
 use bisim::store::{Bytes, KeyValue, Keys, Operation, Put, Request};
 use bisim_client::{Error, Etcd, Lock};
+use bisim_test_support::Process;
 use tokio::time::{sleep, timeout};
+
+tests! {
+    [ETCD]:
+        one_client_at_a_time_holds_the_lock,
+        a_holder_that_was_overtaken_changes_nothing,
+        who_stops_waiting_leaves_the_queue,
+        the_holder_learns_that_etcd_is_gone,
+        a_write_that_is_too_large_does_not_lose_the_lock,
+        a_write_has_the_documented_limits,
+        locks_with_nested_names_are_independent,
+        the_holder_learns_that_its_key_was_deleted;
+    [ETCD, ETCDCTL]:
+        the_lock_and_that_of_etcdctl_exclude_each_other;
+}
 
 const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -30,10 +45,9 @@ fn put(key: &str, value: &str) -> Vec<Operation> {
     vec![Put::new(&key.into(), value).into()]
 }
 
-#[tokio::test]
 async fn one_client_at_a_time_holds_the_lock() {
     const ROUNDS: usize = 10;
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let count = Bytes::from("count");
     let add = async |etcd: Etcd| {
         for _ in 0..ROUNDS {
@@ -51,20 +65,16 @@ async fn one_client_at_a_time_holds_the_lock() {
     assert_eq!(queue(&etcd).await, []);
 }
 
-#[tokio::test]
 async fn the_lock_and_that_of_etcdctl_exclude_each_other() {
-    if !is_installed("etcdctl", "etcd-client") {
-        return;
-    }
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let etcdctl = |arguments: &[&str]| {
         let mut command = Command::new("etcdctl");
         command.env("ETCDCTL_API", "3").env("ETCDCTL_ENDPOINTS", &server.endpoint);
-        command.args(arguments).stdout(Stdio::piped()).spawn().map(Process)
+        Process::spawn(command.args(arguments).stdout(Stdio::piped()))
     };
     // It holds the lock until there is a key `end`.
     let wait = "while end=$(etcdctl get end) && [ -z \"$end\" ]; do sleep 0.05; done";
-    let mut other = etcdctl(&["lock", "lock", "--", "sh", "-c", wait]).unwrap();
+    let mut other = etcdctl(&["lock", "lock", "--", "sh", "-c", wait]);
     until_queue_has(&etcd, 1).await;
     let (lock, connection) = (Lock::new(&etcd, "lock", 10), etcd.clone());
     let acquired = tokio::spawn(async move {
@@ -76,22 +86,21 @@ async fn the_lock_and_that_of_etcdctl_exclude_each_other() {
     let (guard, keys) = timeout(PATIENCE, acquired).await.unwrap().unwrap();
     assert_eq!(keys.len(), 1, "the key of etcdctl is gone when the lock is held: {keys:?}");
     assert_eq!(keys[0].create_revision, guard.token().0);
-    assert!(other.0.wait().unwrap().success());
+    assert!(other.wait().unwrap().success());
 
     // The other way round, etcdctl prints the queue when it holds the lock.
     let show = ["etcdctl", "get", "--prefix", "--keys-only", "lock/"];
-    let mut other = etcdctl(&[&["lock", "lock", "--"], &show[..]].concat()).unwrap();
+    let mut other = etcdctl(&[&["lock", "lock", "--"], &show[..]].concat());
     until_queue_has(&etcd, 2).await;
     guard.release().await.unwrap();
-    let output = other.0.stdout.take().unwrap();
+    let output = other.stdout.take().unwrap();
     let output = tokio::task::spawn_blocking(|| io::read_to_string(output)).await;
     let output = output.unwrap().unwrap();
     assert_eq!(output.matches("lock/").count(), 1, "{output}");
 }
 
-#[tokio::test]
 async fn a_holder_that_was_overtaken_changes_nothing() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let old = Lock::new(&etcd, "lock", 3_000).acquire().await.unwrap();
     old.write(put("value", "old")).await.unwrap();
     let lease = queue(&etcd).await[0].lease;
@@ -104,9 +113,8 @@ async fn a_holder_that_was_overtaken_changes_nothing() {
     assert_eq!(old.release().await, Err(Error::Lost));
 }
 
-#[tokio::test]
 async fn who_stops_waiting_leaves_the_queue() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let lock = Lock::new(&etcd, "lock", 3_000);
     let guard = lock.acquire().await.unwrap();
     let waiting = tokio::spawn({
@@ -120,9 +128,8 @@ async fn who_stops_waiting_leaves_the_queue() {
     until_queue_has(&etcd, 0).await;
 }
 
-#[tokio::test]
 async fn the_holder_learns_that_etcd_is_gone() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let guard = Lock::new(&etcd, "lock", 5).acquire().await.unwrap();
     // It outlives its first lease only if the client renews it.
     let lost = timeout(Duration::from_secs(6), guard.lost()).await;
@@ -132,9 +139,8 @@ async fn the_holder_learns_that_etcd_is_gone() {
     assert_eq!(guard.write(vec![]).await, Err(Error::Lost));
 }
 
-#[tokio::test]
 async fn a_write_that_is_too_large_does_not_lose_the_lock() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let guard = Lock::new(&etcd, "lock", 10).acquire().await.unwrap();
     for length in [1_400_000, 3_000_000] {
         let refused = guard.write(put("value", &"x".repeat(length))).await;
@@ -144,9 +150,8 @@ async fn a_write_that_is_too_large_does_not_lose_the_lock() {
     guard.release().await.unwrap();
 }
 
-#[tokio::test]
 async fn a_write_has_the_documented_limits() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
     let puts = |count, length| (0..count).map(|n| filled(&format!("{n:02}"), length)).collect();
     guard.write(puts(63, 780_000 / 63)).await.unwrap();
@@ -156,9 +161,8 @@ async fn a_write_has_the_documented_limits() {
     guard.release().await.unwrap();
 }
 
-#[tokio::test]
 async fn locks_with_nested_names_are_independent() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let inner = Lock::new(&etcd, "lock/users", 600).acquire().await.unwrap();
     inner.write(put("value", "")).await.unwrap();
     let lock = Lock::new(&etcd, "lock", 600);
@@ -177,9 +181,8 @@ async fn locks_with_nested_names_are_independent() {
     until(async || watches() == 0.0).await;
 }
 
-#[tokio::test]
 async fn the_holder_learns_that_its_key_was_deleted() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     for is_watching in [true, false] {
         let guard = Lock::new(&etcd, "lock", 3_000).acquire().await.unwrap();
         if is_watching {

@@ -1,7 +1,26 @@
-//! Tests on real etcd servers, which they start. Without one on the PATH they are skipped; with
-//! `CI=true` they fail.
+//! Tests on real etcd servers, which they start.
 
 #![expect(clippy::unwrap_used, reason = "a test may panic")]
+
+/// Lists the tests of a module, after the programs that they need. The compiler warns of a function
+/// that is missing here.
+macro_rules! tests {
+    ($([$($program:ident),*]: $($test:ident),+;)+) => {
+        pub(crate) fn tests() -> Vec<bisim_test_support::Test> {
+            let mut tests = Vec::new();
+            $(
+                let needs = &[$(bisim_test_support::$program),*];
+                $(
+                    let path = concat!(module_path!(), "::", stringify!($test));
+                    let (_, name) = path.split_once("::").expect("a path starts with the crate");
+                    let run = || crate::block_on($test());
+                    tests.push(bisim_test_support::Test { name, needs, run });
+                )+
+            )+
+            tests
+        }
+    };
+}
 
 mod connection;
 mod cost;
@@ -18,3 +37,30 @@ mod refusals;
 mod released;
 mod security;
 mod server;
+
+fn main() -> std::process::ExitCode {
+    if let Some(client) = faults::own_client() {
+        block_on(client);
+        return std::process::ExitCode::SUCCESS;
+    }
+    let modules = [
+        connection::tests(),
+        cost::tests(),
+        counter::tests(),
+        deleted::tests(),
+        deployment::tests(),
+        differential::tests(),
+        examples::tests(),
+        faults::tests(),
+        lock::tests(),
+        queue::tests(),
+        refusals::tests(),
+        released::tests(),
+        security::tests(),
+    ];
+    bisim_test_support::run(modules.into_iter().flatten())
+}
+
+fn block_on(future: impl Future<Output = ()>) {
+    tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(future);
+}

@@ -10,13 +10,30 @@ use tokio::time::timeout;
 use crate::crowd::fill;
 use crate::server::{Server, filled, read, soon, until, write};
 
+tests! {
+    [ETCD]:
+        a_worker_that_was_overtaken_has_no_effect,
+        a_task_that_is_dropped_is_tried_again_until_it_is_dead,
+        a_worker_that_waits_finds_a_new_task_at_once,
+        a_worker_that_stopped_waiting_claims_nothing,
+        a_claim_that_nobody_saw_is_no_attempt,
+        a_worker_goes_on_after_a_cancelled_completion,
+        the_largest_task_can_be_claimed_and_buried,
+        a_task_of_the_documented_size_outlives_its_worker_as_a_dead_letter,
+        ended_tasks_are_listed_in_pages_and_removed,
+        a_damaged_batch_loses_no_task,
+        tasks_with_long_names_are_done_in_order,
+        a_connection_that_vanishes_in_its_turn_blocks_no_other,
+        long_cancelled_calls_lose_no_task_and_no_attempt,
+        a_run_whose_result_was_removed_does_not_submit_its_task_again;
+}
+
 fn effect() -> Vec<Operation> {
     vec![Put::new(&"effect".into(), "").into()]
 }
 
-#[tokio::test]
 async fn a_worker_that_was_overtaken_has_no_effect() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", 3_000, 3);
     queue.submit("a", "data").await.unwrap();
     let (mut old, mut new) = (queue.worker(), queue.worker());
@@ -34,9 +51,8 @@ async fn a_worker_that_was_overtaken_has_no_effect() {
     new.stop().await.unwrap();
 }
 
-#[tokio::test]
 async fn a_task_that_is_dropped_is_tried_again_until_it_is_dead() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", 10, 2);
     queue.submit("a", "data").await.unwrap();
     let mut worker = queue.worker();
@@ -46,9 +62,8 @@ async fn a_task_that_is_dropped_is_tried_again_until_it_is_dead() {
     assert_eq!(queue.run("a", "data").await, Ok(dead));
 }
 
-#[tokio::test]
 async fn a_worker_that_waits_finds_a_new_task_at_once() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     // Without a look when the keys change, it would look again after 20 minutes.
     let queue = Queue::new(&etcd, "jobs", 3_600, 2);
     let mut worker = queue.worker();
@@ -71,9 +86,8 @@ async fn is_pending(future: impl Future) -> bool {
     }
 }
 
-#[tokio::test]
 async fn a_worker_that_stopped_waiting_claims_nothing() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
     let (mut away, mut other) = (queue.worker(), queue.worker());
     tokio::select! {
@@ -88,9 +102,8 @@ async fn a_worker_that_stopped_waiting_claims_nothing() {
     assert_eq!(soon(other.next()).await.unwrap().attempt, 1);
 }
 
-#[tokio::test]
 async fn a_claim_that_nobody_saw_is_no_attempt() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
     queue.submit("a", "data").await.unwrap();
     for _ in 0..2 {
@@ -109,9 +122,8 @@ async fn a_claim_that_nobody_saw_is_no_attempt() {
     until(async || read(&etcd, Keys::prefix(&"jobs/".into())).await.is_empty()).await;
 }
 
-#[tokio::test]
 async fn a_worker_goes_on_after_a_cancelled_completion() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", 600, 2);
     queue.submit("a", "data").await.unwrap();
     let mut worker = queue.worker();
@@ -124,10 +136,9 @@ async fn a_worker_goes_on_after_a_cancelled_completion() {
     assert_eq!(queue.submit("a", "").await, Ok(Status::Done("ok".into())));
 }
 
-#[tokio::test]
 async fn the_largest_task_can_be_claimed_and_buried() {
     let flags = ["--max-request-bytes=20000"];
-    let Some((_server, etcd)) = Server::with(&flags, Options::new()).await else { return };
+    let (_server, etcd) = Server::with(&flags, Options::new()).await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
     let mut worker = queue.worker();
     for id in ["a".into(), "b".repeat(1_500)] {
@@ -155,9 +166,8 @@ async fn the_largest_task_can_be_claimed_and_buried() {
     assert_eq!(*soon(queue.worker().next()).await.unwrap().id, *b"small");
 }
 
-#[tokio::test]
 async fn a_task_of_the_documented_size_outlives_its_worker_as_a_dead_letter() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let (queue, id) = (Queue::new(&etcd, "jobs", 600, 1), "a".repeat(96));
     let near_the_limit = queue.submit("a", vec![7; (3 << 19) - 30]).await;
     assert_eq!(near_the_limit, Err(Error::Refused("request is too large".into())));
@@ -173,9 +183,8 @@ async fn a_task_of_the_documented_size_outlives_its_worker_as_a_dead_letter() {
     assert!(*queue.dead_letters(None, 1).await.unwrap()[0].payload == vec![7; 1_570_000]);
 }
 
-#[tokio::test]
 async fn ended_tasks_are_listed_in_pages_and_removed() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
     let (mut worker, mut expected) = (queue.worker(), Vec::new());
     for id in ["", "a", "a/b", "b", "cc"] {
@@ -203,9 +212,8 @@ async fn ended_tasks_are_listed_in_pages_and_removed() {
     assert!(queue.results(None, 0).await.is_err());
 }
 
-#[tokio::test]
 async fn a_damaged_batch_loses_no_task() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let delete = |key: &str| Operation::DeleteRange(Keys::prefix(&key.into()));
     for damage in [
         filled("jobs/.batch/tickets", 0),
@@ -227,10 +235,9 @@ async fn a_damaged_batch_loses_no_task() {
     }
 }
 
-#[tokio::test]
 async fn tasks_with_long_names_are_done_in_order() {
     let flags = ["--max-request-bytes=20000"];
-    let Some((_server, etcd)) = Server::with(&flags, Options::new()).await else { return };
+    let (_server, etcd) = Server::with(&flags, Options::new()).await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
     // One page of the shorter names fits into a request, and none of the longer ones.
     for length in [1_100, 1_500] {
@@ -247,9 +254,8 @@ async fn tasks_with_long_names_are_done_in_order() {
     }
 }
 
-#[tokio::test]
 async fn a_connection_that_vanishes_in_its_turn_blocks_no_other() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let endpoint = server.endpoint.clone();
     let process = tokio::runtime::Runtime::new().unwrap();
     process.spawn(async move {
@@ -281,10 +287,8 @@ async fn work_impatiently(queue: Queue) {
     }
 }
 
-#[tokio::test]
-#[ignore = "long: .ci/run runs it"]
 async fn long_cancelled_calls_lose_no_task_and_no_attempt() {
-    let Some((server, etcd)) = Server::start().await else { return };
+    let (server, etcd) = Server::start().await;
     let mut workers = JoinSet::new();
     for _ in 0..3 {
         let queue = Queue::new(&Etcd::connect([&server.endpoint]).await.unwrap(), "jobs", 600, 2);
@@ -303,9 +307,8 @@ async fn long_cancelled_calls_lose_no_task_and_no_attempt() {
     assert!(workers.try_join_next().is_none());
 }
 
-#[tokio::test]
 async fn a_run_whose_result_was_removed_does_not_submit_its_task_again() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
     let (mut worker, mut run) = (queue.worker(), Box::pin(queue.run("a", "data")));
     // The run makes no progress once the worker has its task.

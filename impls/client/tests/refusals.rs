@@ -6,7 +6,18 @@ use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tonic::Status;
 
-use crate::server::{Server, filled, free_address, is_installed, read, soon, write};
+use crate::server::{Server, filled, free_address, read, soon, write};
+
+tests! {
+    []:
+        a_refusal_after_a_lost_answer_leaves_the_outcome_unknown,
+        the_limit_of_one_member_says_nothing_about_a_copy_at_another;
+    [ETCD]:
+        a_member_that_is_still_starting_is_passed_over,
+        a_request_that_a_learner_refuses_goes_to_the_next_member;
+    [ETCD, ETCDCTL]:
+        a_full_database_refuses_only_what_it_has_not_done;
+}
 
 /// Starts a server that answers with these errors in order, and then repeats the last one.
 async fn scripted(errors: Vec<Status>) -> String {
@@ -36,7 +47,6 @@ fn denied() -> Status {
     Status::permission_denied("etcdserver: permission denied")
 }
 
-#[tokio::test]
 async fn a_refusal_after_a_lost_answer_leaves_the_outcome_unknown() {
     let lost = Status::unavailable("etcdserver: request timed out");
     let etcd = Etcd::connect([scripted(vec![denied(), lost, denied()]).await]).await.unwrap();
@@ -46,7 +56,6 @@ async fn a_refusal_after_a_lost_answer_leaves_the_outcome_unknown() {
     assert_eq!(counter.add(1).await, Err(Error::Refused(denied().message().into())));
 }
 
-#[tokio::test]
 async fn the_limit_of_one_member_says_nothing_about_a_copy_at_another() {
     let lost = scripted(vec![denied(), Status::unavailable("etcdserver: request timed out")]).await;
     let strict = scripted(vec![Status::invalid_argument("etcdserver: request is too large")]).await;
@@ -56,17 +65,15 @@ async fn the_limit_of_one_member_says_nothing_about_a_copy_at_another() {
     assert_eq!(queue.submit("b", "").await, Err(Error::Refused("request is too large".into())));
 }
 
-#[tokio::test]
 async fn a_member_that_is_still_starting_is_passed_over() {
-    let Some((server, _)) = Server::start().await else { return };
+    let (server, _) = Server::start().await;
     let starting = Status::failed_precondition("etcdserver: not capable");
     let endpoints = [scripted(vec![denied(), starting]).await, server.endpoint.clone()];
     assert_eq!(Counter::new(&Etcd::connect(endpoints).await.unwrap(), "count").add(1).await, Ok(1));
 }
 
-#[tokio::test]
 async fn a_request_that_a_learner_refuses_goes_to_the_next_member() {
-    let Some((server, direct)) = Server::start().await else { return };
+    let (server, direct) = Server::start().await;
     let learner = Status::failed_precondition("etcdserver: rpc not supported for learner");
     let endpoints = [scripted(vec![denied(), learner]).await, server.endpoint.clone()];
     write(&Etcd::connect(endpoints).await.unwrap(), filled("value", 1)).await;
@@ -91,14 +98,10 @@ macro_rules! until_full {
     }};
 }
 
-#[tokio::test]
 async fn a_full_database_refuses_only_what_it_has_not_done() {
-    if !is_installed("etcdctl", "etcd-client") {
-        return;
-    }
     // etcd learns its size when it commits. With frequent commits, requests are in flight then.
     let flags = ["--quota-backend-bytes=800000", "--backend-batch-limit=10"];
-    let Some((server, etcd)) = Server::with(&flags, Options::new()).await else { return };
+    let (server, etcd) = Server::with(&flags, Options::new()).await;
     let mut clients = Vec::new();
     for name in 0..32 {
         let guard = Lock::new(&etcd, &format!("lock{name}"), 600).acquire().await.unwrap();

@@ -11,6 +11,15 @@ use tokio::time::timeout;
 
 use crate::server::{Server, read};
 
+tests! {
+    []:
+        errors_have_their_variants;
+    [ETCD]:
+        a_stored_counter_knows_its_last_add,
+        a_stored_holder_keeps_the_lock_until_its_lease_ends,
+        a_stored_queue_keeps_results_claims_and_attempts;
+}
+
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// Puts the stored keys in the order of their creation, with their versions. Returns the leases.
@@ -38,18 +47,16 @@ async fn revoke(etcd: &Etcd, leases: Vec<LeaseId>) {
     }
 }
 
-#[tokio::test]
 async fn a_stored_counter_knows_its_last_add() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     restore(&etcd).await;
     let mut counter = Counter::with_client(&etcd, "orders", "till", 1);
     assert_eq!(counter.add_once(2, -8).await, Ok(Added { number: 2, value: 42 }));
     assert_eq!((counter.add(1).await, counter.value().await), (Ok(43), Ok(43)));
 }
 
-#[tokio::test]
 async fn a_stored_holder_keeps_the_lock_until_its_lease_ends() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let leases = restore(&etcd).await;
     let lock = Lock::new(&etcd, "lock", 60);
     let mut waiter = tokio::spawn(async move { lock.acquire().await });
@@ -67,9 +74,8 @@ async fn a_stored_holder_keeps_the_lock_until_its_lease_ends() {
     guard.release().await.unwrap();
 }
 
-#[tokio::test]
 async fn a_stored_queue_keeps_results_claims_and_attempts() {
-    let Some((_server, etcd)) = Server::start().await else { return };
+    let (_server, etcd) = Server::start().await;
     let mut leases = restore(&etcd).await;
     let queue = Queue::new(&etcd, "jobs", 60, 2);
     assert_eq!(queue.submit("done", "").await, Ok(Status::Done("sent".into())));
@@ -88,7 +94,6 @@ async fn a_stored_queue_keeps_results_claims_and_attempts() {
     worker.stop().await.unwrap();
 }
 
-#[tokio::test]
 async fn errors_have_their_variants() {
     fn is_send<T: Send>() {}
     is_send::<(Counter, Error, Etcd, Guard, Lock, Queue, Watch, Worker)>();

@@ -8,7 +8,14 @@ use bisim_client::{Counter, Error, Etcd, Lock, Options};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 
 use crate::deployment::{proxy, use_everything};
-use crate::server::{Server, filled, is_installed, soon, write};
+use crate::server::{Server, filled, soon, write};
+
+tests! {
+    [ETCD]:
+        both_sides_check_certificates;
+    [ETCD, ETCDCTL]:
+        a_user_logs_in_again_when_the_token_is_void;
+}
 
 type Authority = CertifiedIssuer<'static, KeyPair>;
 
@@ -39,7 +46,6 @@ async fn failure(endpoint: &str, options: Options) -> Error {
     soon(connect).await
 }
 
-#[tokio::test]
 async fn both_sides_check_certificates() {
     let (ca, stranger) = (authority("ours"), authority("theirs"));
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("tls-{}", process::id()));
@@ -55,9 +61,7 @@ async fn both_sides_check_certificates() {
     let (certificate, key) = issue(&ca);
     let anonymous = Options::new().with_ca(format!("\u{feff}{}", ca.pem().replace('\n', "\r\n")));
     let right = anonymous.clone().with_identity(&certificate, &key);
-    let Some((server, etcd)) = Server::with(&Vec::from_iter(flags), right.clone()).await else {
-        return;
-    };
+    let (server, etcd) = Server::with(&Vec::from_iter(flags), right.clone()).await;
     use_everything(&etcd).await;
     assert!(!format!("{etcd:?}").contains(key.lines().nth(1).unwrap()));
     let url = &server.endpoint;
@@ -82,15 +86,9 @@ async fn both_sides_check_certificates() {
     fs::remove_dir_all(folder).unwrap();
 }
 
-#[tokio::test]
 async fn a_user_logs_in_again_when_the_token_is_void() {
-    if !is_installed("etcdctl", "etcd-client") {
-        return;
-    }
     let anna = Options::new().with_user("anna", "secret");
-    let Some((server, early)) = Server::with(&["--bcrypt-cost=4"], anna.clone()).await else {
-        return;
-    };
+    let (server, early) = Server::with(&["--bcrypt-cost=4"], anna.clone()).await;
     let grant = "--user=root:root role grant-permission app --prefix readwrite app/";
     for command in [
         "user add root:root",

@@ -4,29 +4,18 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::net::{TcpListener, TcpStream};
 use std::path::PathBuf;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use std::{env, io};
 
 use bisim::store::{Answer, KeyValue, Keys, Operation, Put, Range};
 use bisim_client::{Etcd, Options};
+use bisim_test_support::{Process, output};
 use tokio::time::{sleep, timeout};
 
 /// The longest time until new servers answer.
 const START: Duration = Duration::from_secs(90);
-
-/// Returns whether a program is on the PATH. With `CI=true` a missing one fails the test.
-pub(crate) fn is_installed(program: &str, package: &str) -> bool {
-    let path = env::var_os("PATH").unwrap_or_default();
-    let found = env::split_paths(&path).any(|folder| folder.join(program).is_file());
-    if !found {
-        let why = format!("there is no {program} on the PATH: install the package {package}");
-        assert!(!env::var("CI").is_ok_and(|value| value == "true"), "{why}");
-        eprintln!("skipped: {why}");
-    }
-    found
-}
 
 /// A loopback address that is free, and that no other test of this process gets.
 pub(crate) fn free_address() -> String {
@@ -42,16 +31,6 @@ pub(crate) fn free_address() -> String {
     }
 }
 
-/// A process that does not outlive its test.
-pub(crate) struct Process(pub(crate) Child);
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        // It may have ended by itself.
-        let _ended = self.0.kill().and_then(|()| self.0.wait());
-    }
-}
-
 /// A server, which ends with this value.
 pub(crate) struct Server {
     process: Process,
@@ -63,34 +42,29 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// Starts a server; `None`, with a message, if none is installed.
-    pub(crate) async fn start() -> Option<(Self, Etcd)> {
+    /// Starts a server.
+    pub(crate) async fn start() -> (Self, Etcd) {
         Self::with(&[], Options::new()).await
     }
 
     /// Starts a server with more flags. It uses TLS if they name a certificate.
-    pub(crate) async fn with(flags: &[&str], options: Options) -> Option<(Self, Etcd)> {
-        Self::launch(1, flags, options).await.map(|(mut servers, etcd)| (servers.remove(0), etcd))
+    pub(crate) async fn with(flags: &[&str], options: Options) -> (Self, Etcd) {
+        let (mut servers, etcd) = Self::launch(1, flags, options).await;
+        (servers.remove(0), etcd)
     }
 
     /// Starts a cluster of so many servers.
-    pub(crate) async fn cluster(size: usize) -> Option<(Vec<Self>, Etcd)> {
+    pub(crate) async fn cluster(size: usize) -> (Vec<Self>, Etcd) {
         // Without pre-vote, a member that a busy machine holds up deposes the leader.
         Self::launch(size, &["--pre-vote"], Options::new()).await
     }
 
-    async fn launch(size: usize, flags: &[&str], options: Options) -> Option<(Vec<Self>, Etcd)> {
-        if !is_installed("etcd", "etcd-server") {
-            return None;
-        }
+    async fn launch(size: usize, flags: &[&str], options: Options) -> (Vec<Self>, Etcd) {
         let began = Instant::now();
         loop {
-            let mut servers = Self::spawn(size, flags).expect("etcd starts");
+            let mut servers = Self::spawn(size, flags);
             // One ends at once if another process has taken one of its ports meanwhile.
-            while servers
-                .iter_mut()
-                .all(|server| server.process.0.try_wait().expect("it is a child").is_none())
-            {
+            while servers.iter_mut().all(|server| server.process.runs()) {
                 let endpoints = servers.iter().map(|server| &server.endpoint);
                 // A majority answers even if one member is about to end.
                 let mut are_up = true;
@@ -99,7 +73,7 @@ impl Server {
                         are_up && Etcd::connect_with([endpoint], options.clone()).await.is_ok();
                 }
                 if are_up && let Ok(etcd) = Etcd::connect_with(endpoints, options.clone()).await {
-                    return Some((servers, etcd));
+                    return (servers, etcd);
                 }
                 assert!(began.elapsed() < START, "etcd does not answer");
                 sleep(Duration::from_millis(50)).await;
@@ -108,7 +82,7 @@ impl Server {
         }
     }
 
-    fn spawn(size: usize, flags: &[&str]) -> io::Result<Vec<Self>> {
+    fn spawn(size: usize, flags: &[&str]) -> Vec<Self> {
         let addresses = Vec::from_iter((0..2 * size).map(|_| format!("http://{}", free_address())));
         let (endpoints, peers) = addresses.split_at(size);
         let cluster: Vec<_> = peers.iter().map(|peer| format!("{}={peer}", name(peer))).collect();
@@ -118,7 +92,7 @@ impl Server {
             .collect()
     }
 
-    fn member(endpoint: &str, peer: &str, cluster: &str, flags: &[&str]) -> io::Result<Self> {
+    fn member(endpoint: &str, peer: &str, cluster: &str, flags: &[&str]) -> Self {
         let scheme = if flags.contains(&"--cert-file") { "https" } else { "http" };
         let endpoint = &*endpoint.replace("http", scheme);
         // Memory, where there is some, since a disk takes most of the time.
@@ -134,10 +108,11 @@ impl Server {
             .args(["--name", name(peer), "--initial-cluster", cluster])
             .args(["--logger", "zap", "--log-level", "fatal"])
             .args(flags)
+            .stdin(Stdio::null())
             .stdout(Stdio::null())
             .stderr(Stdio::null());
-        let process = Process(command.spawn()?);
-        Ok(Self { process, command, folder, peer: peer.into(), endpoint: endpoint.into() })
+        let process = Process::spawn(&mut command);
+        Self { process, command, folder, peer: peer.into(), endpoint: endpoint.into() }
     }
 
     /// Runs `etcdctl`, which must succeed. The clients renew their leases meanwhile.
@@ -145,10 +120,8 @@ impl Server {
         let mut command = Command::new("etcdctl");
         command.env("ETCDCTL_API", "3").env("ETCDCTL_ENDPOINTS", &self.endpoint);
         command.args(["--dial-timeout=60s", "--command-timeout=60s"]).args(words.split(' '));
-        let output = tokio::task::spawn_blocking(move || command.output())
-            .await
-            .expect("no panic")
-            .expect("etcdctl starts");
+        let output =
+            tokio::task::spawn_blocking(move || output(&mut command)).await.expect("no panic");
         assert!(output.status.success(), "{words}: {}", String::from_utf8_lossy(&output.stderr));
     }
 
@@ -158,7 +131,6 @@ impl Server {
         self.etcdctl(&format!("member add {} --learner --peer-urls={peer}", name(&peer))).await;
         let cluster = [&self.peer, &peer].map(|peer| format!("{}={peer}", name(peer))).join(",");
         Self::member(&endpoint, &peer, &cluster, &["--initial-cluster-state=existing"])
-            .expect("etcd starts")
     }
 
     /// Saves a snapshot for [`Server::restore`].
@@ -195,12 +167,12 @@ impl Server {
 
     /// Kills the server with SIGKILL. It keeps its folder.
     pub(crate) fn kill(&mut self) {
-        self.process.0.kill().and_then(|()| self.process.0.wait()).expect("it is a child");
+        self.process.kill().and_then(|()| self.process.wait()).expect("it is a child");
     }
 
     /// Starts the server again after [`Server::kill`].
     pub(crate) fn restart(&mut self) {
-        self.process = Process(self.command.spawn().expect("etcd starts"));
+        self.process = Process::spawn(&mut self.command);
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
-use std::process::{Child, Command};
+use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use bisim_node::{Algorithm, Client, Identity, Membership, Node, NodeId};
@@ -39,7 +39,7 @@ pub(crate) async fn soon(mut condition: impl AsyncFnMut() -> bool) -> bool {
 
 /// A process that ends when it is dropped.
 pub(crate) struct Process {
-    pub(crate) child: Child,
+    pub(crate) child: bisim_test_support::Process,
     output: NamedTempFile,
 }
 
@@ -47,7 +47,8 @@ impl Process {
     pub(crate) fn start(command: &mut Command) -> Self {
         let output = NamedTempFile::new().unwrap();
         let file = || output.as_file().try_clone().unwrap();
-        Self { child: command.stdout(file()).stderr(file()).spawn().unwrap(), output }
+        command.stdin(Stdio::null()).stdout(file()).stderr(file());
+        Self { child: bisim_test_support::Process::spawn(command), output }
     }
 
     pub(crate) fn output(&self) -> String {
@@ -55,12 +56,11 @@ impl Process {
     }
 
     pub(crate) fn signal(&self, name: &str) {
-        let line = format!("kill -{name} {}", self.child.id());
-        assert!(Command::new("sh").args(["-c", &line]).status().unwrap().success());
+        self.child.signal(name);
     }
 
     pub(crate) fn runs(&mut self) -> bool {
-        self.child.try_wait().unwrap().is_none()
+        self.child.runs()
     }
 
     pub(crate) async fn prints(&self, words: &str) {
@@ -84,8 +84,6 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        _ = self.child.kill();
-        _ = self.child.wait();
         if std::thread::panicking() {
             eprintln!("{}", self.output());
         }

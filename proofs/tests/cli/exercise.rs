@@ -2,6 +2,9 @@
 
 use std::io::Write as _;
 use std::process::Stdio;
+use std::time::Duration;
+
+use bisim_test_support::Process;
 
 use super::{command, exit, folder, stdout};
 
@@ -9,11 +12,11 @@ use super::{command, exit, folder, stdout};
 fn answered(args: &str, lines: &str) -> String {
     let mut command = command(&folder("exercise"), args);
     let command = command.stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut child = command.spawn().expect("the binary runs");
+    let mut child = Process::spawn(command);
     let mut stdin = child.stdin.take().expect("it is piped");
     stdin.write_all(lines.as_bytes()).expect("the command reads its answers");
     drop(stdin);
-    let output = child.wait_with_output().expect("it ends");
+    let output = child.ends_within(Duration::from_secs(60));
     assert_eq!(exit(&output), 0, "{args}");
     stdout(&output)
 }

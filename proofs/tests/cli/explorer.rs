@@ -2,17 +2,20 @@
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
-use std::process::{Child, Stdio};
-use std::thread::sleep;
+use std::process::Stdio;
 use std::time::Duration;
 
+use bisim_test_support::Process;
 use serde_json::Value;
 
 use super::{command, folder};
 
+/// The processor time within which the Explorer must start, or find the counterexample.
+const WORK: Duration = Duration::from_secs(30);
+
 /// The Explorer of a model, which ends with the test.
 struct Explorer {
-    child: Child,
+    child: Process,
     /// The lines that it has printed.
     lines: Vec<String>,
     address: String,
@@ -21,7 +24,7 @@ struct Explorer {
 impl Explorer {
     fn of(name: &str, args: &str) -> Self {
         let mut command = command(&folder(name), &format!("explore {args} --port 0"));
-        let mut child = command.stdout(Stdio::piped()).spawn().expect("the binary runs");
+        let mut child = Process::spawn(command.stdout(Stdio::piped()));
         let lines = BufReader::new(child.stdout.take().expect("it is piped")).lines();
         let lines = lines.map(|line| line.expect("it is text"));
         let mut said = Vec::new();
@@ -33,51 +36,42 @@ impl Explorer {
             }
         }
         let address = said[0].split("http://").nth(1).expect("it names its address").to_owned();
-        Self { child, lines: said, address }
-    }
-
-    fn ask(&self, request: &str) -> String {
         // The server starts after the line was printed.
-        for _ in 0..300 {
-            if let Ok(mut stream) = TcpStream::connect(&self.address) {
-                write!(stream, "{request} HTTP/1.0\r\n\r\n").expect("it is connected");
-                let mut answer = String::new();
-                stream.read_to_string(&mut answer).expect("it answers");
-                let (_, body) = answer.split_once("\r\n\r\n").expect("the answer has a head");
-                return body.to_owned();
-            }
-            sleep(Duration::from_millis(100));
-        }
-        panic!("the Explorer does not answer")
+        child.wait_until(WORK, |_| TcpStream::connect(&address).is_ok());
+        Self { child, lines: said, address }
     }
 }
 
-impl Drop for Explorer {
-    fn drop(&mut self) {
-        self.child.kill().expect("it runs");
-        self.child.wait().expect("it ends");
-    }
+fn ask(address: &str, request: &str) -> String {
+    let mut stream = TcpStream::connect(address).expect("the Explorer listens");
+    write!(stream, "{request} HTTP/1.0\r\n\r\n").expect("it is connected");
+    let mut answer = String::new();
+    stream.read_to_string(&mut answer).expect("it answers");
+    let (_, body) = answer.split_once("\r\n\r\n").expect("the answer has a head");
+    body.to_owned()
 }
 
 #[test]
 fn the_explorer_serves_a_model() {
     let explorer = Explorer::of("explore", "counter");
-    assert!(explorer.ask("GET /.states/").contains("wait_group"));
+    assert!(ask(&explorer.address, "GET /.states/").contains("wait_group"));
 }
 
 /// The Explorer has the counterexample of `check`, not a longer one of Stateright's search.
 #[test]
 fn the_explorer_opens_the_counterexample() {
-    let explorer = Explorer::of("explore-bug", "mutex --bug lock/late-sleeper");
+    let mut explorer = Explorer::of("explore-bug", "mutex --bug lock/late-sleeper");
     let page = explorer.lines[1].split("#/steps/").nth(1).expect("it links the counterexample");
     // The initial state and six actions, as the README shows them.
     assert_eq!(page.split('/').count(), 7, "{page}");
-    explorer.ask("POST /.runtocompletion");
-    let found = (0..300).find_map(|_| {
-        sleep(Duration::from_millis(100));
-        let status: Value = serde_json::from_str(&explorer.ask("GET /.status")).expect("JSON");
-        status["properties"][0][2].as_str().map(str::to_owned)
+    ask(&explorer.address, "POST /.runtocompletion");
+    let mut found = None;
+    explorer.child.wait_until(WORK, |_| {
+        let status: Value =
+            serde_json::from_str(&ask(&explorer.address, "GET /.status")).expect("JSON");
+        found = status["properties"][0][2].as_str().map(str::to_owned);
+        found.is_some()
     });
     assert_eq!(found.as_deref(), Some(page));
-    assert!(explorer.ask(&format!("GET /.states/{page}")).contains("Sleeping"));
+    assert!(ask(&explorer.address, &format!("GET /.states/{page}")).contains("Sleeping"));
 }

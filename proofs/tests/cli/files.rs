@@ -55,7 +55,7 @@ fn a_long_log_takes_little_memory() {
     let script = "ulimit -d 400000 && exec \"$0\" conform raft --log log";
     let mut shell = std::process::Command::new("sh");
     shell.args(["-c", script, env!("CARGO_BIN_EXE_bisim")]).current_dir(folder);
-    let output = shell.output().unwrap();
+    let output = bisim_test_support::output(&mut shell);
     assert!(stdout(&output).ends_with("30,010 lines\n"), "{}", stderr(&output));
 }
 

@@ -3,11 +3,14 @@
 use std::fs::{read_to_string, write};
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
+use std::time::Duration;
+
+use bisim_test_support::Process;
 
 use serde_json::{Value, json};
 
-use super::{bisim, command, ended_within, exit, folder, stderr, stdout};
+use super::{bisim, command, exit, folder, stderr, stdout};
 
 fn cases() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("history/tests/data/cases")
@@ -81,15 +84,14 @@ fn flags_override_assumptions() {
 fn time_and_signals_end_the_wait_for_a_silent_pipe() {
     for (seconds, code, says) in [(1, 4, "raise --seconds"), (600, 130, "interrupted")] {
         let mut command = command(&cases(), &format!("history --seconds {seconds} /dev/stdin"));
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        let mut child = Process::spawn(command.stdin(Stdio::piped()).stdout(Stdio::piped()));
         let mut pipe = child.stdin.take().unwrap();
         if code == 130 {
             // This is more than a pipe holds, so the command has begun to read.
             pipe.write_all(&vec![b'\n'; 1 << 21]).unwrap();
-            let kill = format!("kill {}", child.id());
-            assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
+            child.signal("TERM");
         }
-        let output = ended_within(60, child, "history");
+        let output = child.ends_within(Duration::from_secs(60));
         assert_eq!(exit(&output), code);
         assert!(stdout(&output).contains(says), "{}", stdout(&output));
     }

@@ -3,14 +3,14 @@
 use std::fs;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
-use std::process::{Child, Command, Output, Stdio};
-use std::thread::sleep;
+use std::process::{Output, Stdio};
 use std::time::Duration;
 
 use bisim_proofs::cli::Exit;
+use bisim_test_support::Process;
 use serde_json::Value;
 
-use super::{bisim, command, ended_within, exit, folder, stderr, stdout};
+use super::{bisim, command, exit, folder, stderr, stdout};
 
 /// Writes a file with the addresses of so many processes.
 fn hosts(folder: &Path, processes: usize) {
@@ -22,26 +22,27 @@ fn hosts(folder: &Path, processes: usize) {
     fs::write(folder.join("hosts.txt"), addresses.join("\n")).expect("written");
 }
 
-fn start(folder: &Path, args: &str, process: usize) -> Child {
+fn start(folder: &Path, args: &str, process: usize) -> Process {
     let args = format!("check {args} --hosts hosts.txt --process {process}");
     let mut command = command(folder, &args);
     let command = command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    command.spawn().expect("the binary runs")
+    Process::spawn(command)
 }
 
-/// Starts a search of hours on `N` processes, and gives them time to meet.
-fn long_search<const N: usize>(name: &str) -> [Child; N] {
+/// Starts a search of hours on `N` processes, and waits until it is under way. Processes that
+/// only wait for each other use little processor time.
+fn long_search<const N: usize>(name: &str) -> [Process; N] {
     let folder = folder(name);
     hosts(&folder, N);
     let args = "two-phase-commit --set managers=15 --safety --workers 1";
-    let all = std::array::from_fn(|process| start(&folder, args, process));
-    sleep(Duration::from_secs(6));
+    let mut all = std::array::from_fn(|process| start(&folder, args, process));
+    all.iter_mut().for_each(|process| process.let_work(Duration::from_millis(1_500)));
     all
 }
 
-/// Waits until a process ends by itself: half a minute, and not for ever.
-fn end(child: Child) -> Output {
-    ended_within(35, child, "a process of a search")
+/// Waits until a process ends by itself: after half a minute of work at most.
+fn end(child: Process) -> Output {
+    child.ends_within(Duration::from_secs(35))
 }
 
 /// The findings that do not depend on the number of processes.
@@ -103,7 +104,7 @@ fn a_process_that_is_killed_ends_the_search() {
 #[test]
 fn a_signal_to_another_process_interrupts_the_first() {
     let all = long_search("hosts-signal");
-    assert!(Command::new("kill").arg(all[1].id().to_string()).status().unwrap().success());
+    all[1].signal("TERM");
     assert_eq!(all.map(|process| exit(&end(process))), [Exit::Interrupted as i32; 2]);
 }
 

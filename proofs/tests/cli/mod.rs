@@ -7,58 +7,19 @@ mod files;
 mod history;
 mod hosts;
 mod output;
-mod pages;
 mod prove;
+mod run;
 mod scopes;
 mod signals;
 
-use std::io::Read;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
-use std::thread::{JoinHandle, sleep, spawn};
-use std::time::Duration;
+use std::process::Output;
 
 use bisim_proofs::cli::Exit;
 use serde_json::Value;
 
-/// Runs `bisim` in a folder of the test's own, where it may write traces.
-fn bisim(folder: &Path, args: &str) -> Output {
-    command(folder, args).output().expect("the binary runs")
-}
-
-fn command(folder: &Path, args: &str) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_bisim"));
-    command.args(args.split_whitespace()).current_dir(folder).stdin(Stdio::null());
-    command
-}
-
-/// Waits until a process ends by itself. Meanwhile it may write as much as it likes.
-fn ended_within(seconds: u64, mut child: Child, what: &str) -> Output {
-    fn read(mut pipe: impl Read + Send + 'static) -> JoinHandle<Vec<u8>> {
-        let mut all = Vec::new();
-        spawn(move || pipe.read_to_end(&mut all).map(|_| all).expect("it is a pipe"))
-    }
-    let stdout = child.stdout.take().map(read);
-    let stderr = child.stderr.take().map(read);
-    for _ in 0..10 * seconds {
-        if let Some(status) = child.try_wait().expect("it is a child") {
-            let [stdout, stderr] = [stdout, stderr]
-                .map(|pipe| pipe.map_or_else(Vec::new, |pipe| pipe.join().expect("it was read")));
-            return Output { status, stdout, stderr };
-        }
-        sleep(Duration::from_millis(100));
-    }
-    child.kill().expect("it runs");
-    panic!("{what} does not end");
-}
-
-fn folder(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
-    let _ = std::fs::remove_dir_all(&folder);
-    std::fs::create_dir_all(&folder).expect("the target folder can be written");
-    folder
-}
+use run::{bisim, command, folder};
 
 /// The files that a command has left in a folder's `out`.
 fn traces(folder: &Path) -> Vec<PathBuf> {
@@ -108,7 +69,6 @@ fn wrong_usage_is_one_clear_line() {
         ("check lock/late-sleeper", "a bug of mutex: run `bisim bugs lock/late-sleeper`"),
         ("bugs raft lock/late-sleeper", "a bug of mutex: run `bisim bugs lock/late-sleeper`"),
         ("bugs counter --preset deep", "[possible values: quick, standard]"),
-        ("bugs consensus", "no bug is seeded there"),
         ("check mutex --bug lock/relaxed-unlock", "run `bisim bugs lock/relaxed-unlock`"),
         ("check counter mutex --bug counter/no-wait-group", "unknown bug counter/no-wait-group"),
         ("check counter --set =3", "write NAME=VALUE"),

@@ -3,9 +3,11 @@
 use std::fs::{self, File};
 use std::path::Path;
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use bisim_proofs::cli::Exit;
 use bisim_proofs::targets::targets;
+use bisim_test_support::Process;
 use serde_json::Value;
 
 use super::{bisim, command, exit, folder, stderr, stdout, traces};
@@ -20,7 +22,7 @@ fn a_search_ends_with_a_verdict_before_the_memory_does() {
         let limited = format!("ulimit -v {kibibytes}; exec {program} check {args}");
         let mut shell = Command::new("sh");
         shell.args(["-c", &limited]).current_dir(folder("memory"));
-        let output = shell.output().expect("there is a shell");
+        let output = bisim_test_support::output(&mut shell);
         assert_eq!(exit(&output), Exit::Truncated as i32, "{args}: {}", stderr(&output));
         assert!(stdout(&output).contains("truncated because the memory is full"));
     }
@@ -89,23 +91,25 @@ fn a_list_is_of_the_targets_that_are_named() {
 #[test]
 fn an_output_that_cannot_be_written_is_an_error_unless_it_is_closed() {
     let folder = folder("full");
+    let ended =
+        |command: &mut Command| Process::spawn(command).ends_within(Duration::from_secs(60));
     for args in ["check counter --preset quick", "list --json", "--help", "bugs voting counter"] {
         let full = File::options().write(true).open("/dev/full").expect("the system has it");
-        let output = command(&folder, args).stdout(full).output().expect("the binary runs");
+        let output = ended(command(&folder, args).stdout(full).stderr(Stdio::piped()));
         assert_eq!(exit(&output), 74, "{args}: {}", stderr(&output));
         assert!(stderr(&output).contains("No space left on device"), "{}", stderr(&output));
         assert_eq!(stderr(&output).lines().count(), 1);
 
         let (reader, writer) = std::io::pipe().expect("there are pipes");
         drop(reader);
-        let output = command(&folder, args).stdout(writer).output().expect("the binary runs");
+        let output = ended(command(&folder, args).stdout(writer).stderr(Stdio::piped()));
         assert_eq!((exit(&output), stderr(&output).as_str()), (141, ""), "{args}");
     }
     // Nobody can be told, and the exit code is the same.
     let full = || File::options().write(true).open("/dev/full").expect("the system has it");
     let mut mute = command(&folder, "check counter --preset quick");
     let mute = mute.stdout(full()).stderr(full()).stdin(Stdio::null());
-    assert_eq!(mute.status().expect("the binary runs").code(), Some(74));
+    assert_eq!(exit(&ended(mute)), 74);
 }
 
 /// A trace stays until the user removes it: another run writes another file, and the same run the

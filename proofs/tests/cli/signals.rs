@@ -1,49 +1,47 @@
 //! Signals end a long run with what it knows so far.
 
 use std::fs::read_to_string;
-use std::process::{Child, Command, Output, Stdio};
-use std::thread::sleep;
+use std::process::{Command, Output, Stdio};
 use std::time::Duration;
 
+use bisim_test_support::Process;
 use serde_json::Value;
 
-use super::{command, ended_within, exit, folder, stderr, stdout};
+use super::{command, exit, folder, stderr, stdout};
 
 const SIGNALS: [(&str, u32); 3] = [("HUP", 1), ("INT", 2), ("TERM", 15)];
 
-/// Waits until a process has a handler for each of these signals. Returns those that it ignores, as
-/// a set of bits.
-fn wait_for_handlers(child: &Child, signals: &[(&str, u32)]) -> u64 {
-    for _ in 0..1_000 {
-        let status = read_to_string(format!("/proc/{}/status", child.id())).expect("it runs");
-        let mask = |name| {
-            let mask = status.lines().find_map(|line| line.strip_prefix(name));
-            let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
-            mask.expect("the system tells what the process does with signals")
-        };
-        let caught = mask("SigCgt:");
-        if signals.iter().all(|(_, number)| caught >> (number - 1) & 1 == 1) {
-            return mask("SigIgn:");
-        }
-        sleep(Duration::from_millis(10));
-    }
-    panic!("the process has no handlers");
+/// The processor time within which a process must have its handlers, or end after a signal.
+const WORK: Duration = Duration::from_secs(60);
+
+/// Returns a set of signals of a process, as bits: `SigCgt` or `SigIgn`.
+fn signals(process: &Process, set: &str) -> u64 {
+    let status = read_to_string(format!("/proc/{}/status", process.id())).expect("it runs");
+    let mask = status.lines().find_map(|line| line.strip_prefix(set)?.strip_prefix(':'));
+    let mask = mask.and_then(|mask| u64::from_str_radix(mask.trim(), 16).ok());
+    mask.expect("the system tells what the process does with signals")
+}
+
+fn wait_for_handlers(process: &mut Process, handled: &[(&str, u32)]) {
+    process.wait_until(WORK, |process| {
+        let caught = signals(process, "SigCgt");
+        handled.iter().all(|(_, number)| caught >> (number - 1) & 1 == 1)
+    });
 }
 
 /// Runs a command that takes hours, and sends it a signal, twice as `timeout` does: to the process
 /// and to its group. It must end by itself.
 fn ended_by(signal: &str, name: &str, args: &str) -> Output {
     let mut command = command(&folder(name), args);
-    let command = command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let child = command.spawn().expect("the binary runs");
-    wait_for_handlers(&child, &SIGNALS);
-    // Some of the work is done.
-    sleep(Duration::from_millis(500));
-    let id = child.id().to_string();
-    let mut kill = Command::new("kill");
-    kill.args([&format!("-{signal}"), &id, &id]);
-    assert!(kill.status().expect("kill runs").success());
-    ended_within(60, child, &format!("`bisim {args}` after SIG{signal}"))
+    let mut process = Process::spawn(command.stdout(Stdio::piped()).stderr(Stdio::piped()));
+    wait_for_handlers(&mut process, &SIGNALS);
+    // The Explorer works only when it is asked.
+    if !args.starts_with("explore") {
+        process.let_work(Duration::from_millis(500));
+    }
+    process.signal(signal);
+    process.signal(signal);
+    process.ends_within(WORK)
 }
 
 #[test]
@@ -92,9 +90,7 @@ fn a_hang_up_that_is_ignored_stays_so() {
     // As `nohup` does.
     let line = "trap '' HUP; exec \"$0\" check two-phase-commit --set managers=15";
     shell.args(["-c", line]).arg(bisim).current_dir(folder("nohup")).stdout(Stdio::null());
-    let mut child = shell.spawn().expect("there is a shell");
-    let ignored = wait_for_handlers(&child, &SIGNALS[1..]);
-    child.kill().expect("it runs");
-    child.wait().expect("it ends");
-    assert_eq!(ignored & 1, 1, "the process would end by SIGHUP");
+    let mut process = Process::spawn(&mut shell);
+    wait_for_handlers(&mut process, &SIGNALS[1..]);
+    assert_eq!(signals(&process, "SigIgn") & 1, 1, "the process would end by SIGHUP");
 }

@@ -6,6 +6,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use bisim_test_support::output;
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -53,14 +54,13 @@ fn collect(value: &Value, path: &str, keys: &mut BTreeSet<String>) {
 #[test]
 fn every_flag_remains() {
     for (command, flags) in released().flags {
-        let help =
-            String::from_utf8(bisim(&command).arg("--help").output().unwrap().stdout).unwrap();
+        let help = String::from_utf8(output(bisim(&command).arg("--help")).stdout).unwrap();
         for flag in flags {
             let declares = |line: &str| line.split_whitespace().take(2).any(|word| word == flag);
             assert!(help.lines().any(declares), "bisim {command} has lost {flag}");
         }
     }
-    assert_eq!(bisim("check no-such-target").output().unwrap().status.code(), Some(1));
+    assert_eq!(output(&mut bisim("check no-such-target")).status.code(), Some(1));
 }
 
 #[test]
@@ -77,7 +77,7 @@ fn exit_codes_and_json_keys_remain() {
             let trace = fs::read_dir(folder.join("out")).unwrap().next().unwrap().unwrap();
             args = args.replace("TRACE", &format!("out/{}", trace.file_name().display()));
         }
-        let output = bisim(&args).arg("--json").current_dir(&folder).output().unwrap();
+        let output = output(bisim(&args).arg("--json").current_dir(&folder));
         assert_eq!(output.status.code(), Some(exit), "bisim {args}");
         let mut found = BTreeSet::new();
         collect(&serde_json::from_slice(&output.stdout).unwrap(), "", &mut found);

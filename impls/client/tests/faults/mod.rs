@@ -15,23 +15,27 @@ use std::time::{Duration, Instant};
 
 use bisim::store::{Answer, Keys, Range, Request};
 use bisim_client::Etcd;
+use bisim_test_support::{Process, output};
 use tokio::time::{sleep, timeout};
 
-use crate::server::{Process, Server, is_installed};
+use crate::server::Server;
 use client::submit;
 use history::History;
+
+tests! {
+    [ETCD, ETCDCTL]:
+        twenty_seconds,
+        deep_five_minutes;
+}
 
 const CLIENTS: usize = 3;
 /// The longest time for what is left to do when the faults have ended.
 const END: Duration = Duration::from_secs(60);
 
-#[tokio::test]
 async fn twenty_seconds() {
     run(Duration::from_secs(20), "twenty-seconds").await;
 }
 
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
 async fn deep_five_minutes() {
     run(Duration::from_secs(300), "five-minutes").await;
 }
@@ -39,27 +43,23 @@ async fn deep_five_minutes() {
 /// The variables of a client's process: its endpoints, its history and its number.
 const VARIABLES: [&str; 3] = ["BISIM_ENDPOINTS", "BISIM_HISTORY", "BISIM_CLIENT"];
 
-#[tokio::test]
-#[ignore = "a client of the other tests, in a process of its own"]
-async fn one_client() {
-    let [Ok(endpoints), Ok(history), Ok(number)] = VARIABLES.map(env::var) else { return };
-    client::run(endpoints.split(','), Path::new(&history), number.parse().unwrap()).await;
+/// Returns the work of this process, if another test has started it as a client.
+pub(crate) fn own_client() -> Option<impl Future<Output = ()>> {
+    let [Ok(endpoints), Ok(history), Ok(number)] = VARIABLES.map(env::var) else { return None };
+    let number = number.parse().unwrap();
+    Some(async move { client::run(endpoints.split(','), Path::new(&history), number).await })
 }
 
 fn spawn(endpoints: &str, history: &Path, number: usize) -> Process {
     let mut command = Command::new(env::current_exe().unwrap());
-    command.args(["faults::one_client", "--exact", "--ignored", "--nocapture"]);
     let number = number.to_string();
     let values = [endpoints.as_ref(), history.as_os_str(), number.as_ref()];
     command.envs(VARIABLES.into_iter().zip(values));
-    Process(command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn().unwrap())
+    Process::spawn(command.stdin(Stdio::piped()).stdout(Stdio::null()))
 }
 
 async fn run(time: Duration, name: &str) {
-    let Some((mut servers, etcd)) = Server::cluster(3).await else { return };
-    if !is_installed("etcdctl", "etcd-client") {
-        return;
-    }
+    let (mut servers, etcd) = Server::cluster(3).await;
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join(format!("{name}.jsonl"));
     // There may be that of an earlier run.
     let _removed = std::fs::remove_file(&path);
@@ -77,11 +77,11 @@ async fn run(time: Duration, name: &str) {
     let results = client::results(&etcd, tasks);
     timeout(END, results).await.expect("the workers do all tasks");
     // A client ends when its input does.
-    clients.iter_mut().for_each(|client| drop(client.0.stdin.take()));
+    clients.iter_mut().for_each(|client| drop(client.stdin.take()));
     let last = async {
         for client in &mut clients {
             let status = loop {
-                match client.0.try_wait().unwrap() {
+                match client.try_wait().unwrap() {
                     Some(status) => break status,
                     None => sleep(Duration::from_millis(50)).await,
                 }
@@ -100,10 +100,9 @@ fn leader(servers: &[Server]) -> Option<usize> {
     let leads = |server: &Server| {
         let mut etcdctl = Command::new("etcdctl");
         etcdctl.env("ETCDCTL_API", "3").args(["endpoint", "status", "--command-timeout=1s"]);
-        let output = etcdctl.args(["--endpoints", &server.endpoint]).output();
+        let output = output(etcdctl.args(["--endpoints", &server.endpoint]));
         // The address, the name, the version, the size, and then whether it leads.
-        let output = output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned());
-        output.is_ok_and(|line| line.split(", ").nth(4) == Some("true"))
+        String::from_utf8_lossy(&output.stdout).split(", ").nth(4) == Some("true")
     };
     servers.iter().position(leads)
 }
@@ -130,14 +129,14 @@ async fn stop_holders(clients: &[Process], history: &Path, until: Instant) -> us
         sleep(Duration::from_millis(100)).await;
         if let Some(process) = history::holder(history) {
             let client = &clients[process / 3];
-            signal("STOP", client);
+            client.signal("STOP");
             let overtaken = async {
                 while history::holder(history).is_none_or(|holder| holder == process) {
                     sleep(Duration::from_millis(100)).await;
                 }
             };
             timeout(END, overtaken).await.expect("the lease ends");
-            signal("CONT", client);
+            client.signal("CONT");
             stops += 1;
             sleep(Duration::from_secs(2)).await;
         }
@@ -164,9 +163,4 @@ async fn end_leases(etcd: &Etcd, until: Instant) -> usize {
         }
     }
     ends
-}
-
-fn signal(name: &str, process: &Process) {
-    let kill = format!("kill -{name} {}", process.0.id());
-    assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
 }

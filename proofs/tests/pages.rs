@@ -1,31 +1,54 @@
 //! Pages to look at, opened in a browser.
 
-use std::path::Path;
-use std::process::Command;
+#[path = "cli/run.rs"]
+mod run;
 
-use super::{bisim, exit, folder};
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitCode};
 
-/// The page as a browser shows it at a run and a step. None without a browser, except in CI.
-fn shown(page: &Path, at: &str) -> Option<String> {
-    let url = format!("file://{}#{at}", page.display());
-    let options = ["--headless", "--no-sandbox", "--disable-gpu", "--dump-dom"];
-    let output = Command::new("chromium").args(options).arg(url).output();
-    let Ok(output) = output else {
-        let in_ci = std::env::var("CI").is_ok_and(|ci| !["", "0", "false"].contains(&&*ci));
-        assert!(!in_ci, "CI is set, and chromium is missing: install it");
-        eprintln!("skipped: there is no chromium to look at {}", page.display());
-        return None;
-    };
+use bisim_test_support::{CHROMIUM, Test, output};
+
+use run::{bisim, folder};
+
+fn main() -> ExitCode {
+    bisim_test_support::run([
+        Test { name: "each_command_writes_a_page", needs: &[], run: each_command_writes_a_page },
+        Test {
+            name: "each_command_draws_what_it_has_seen",
+            needs: &[CHROMIUM],
+            run: each_command_draws_what_it_has_seen,
+        },
+        Test {
+            name: "arrow_keys_go_through_the_steps",
+            needs: &[CHROMIUM],
+            run: arrow_keys_go_through_the_steps,
+        },
+    ])
+}
+
+/// The page as a browser shows it at a run and a step.
+fn shown(page: &Path, at: &str) -> String {
+    let folder = page.parent().expect("a page is in a folder");
+    let mut chromium = Command::new("chromium");
+    chromium.args(["--headless", "--no-sandbox", "--disable-gpu", "--dump-dom", "--no-first-run"]);
+    chromium.args([
+        "--disable-background-networking",
+        "--disable-component-update",
+        "--disable-sync",
+    ]);
+    // The user may have no home folder, or a browser that is open.
+    chromium.env("HOME", folder).arg(format!("--user-data-dir={}/profile", folder.display()));
+    let output = output(chromium.arg(format!("file://{}#{at}", page.display())));
     let text = String::from_utf8_lossy(&output.stdout).into_owned();
     // The data of the page say nothing about what it shows.
     let (before, after) = text.split_once("<script type=").expect("the page has data");
     let (_, after) = after.split_once("</script>").expect("the data end");
-    Some(format!("{before}{after}"))
+    format!("{before}{after}")
 }
 
-#[test]
-fn each_command_draws_what_it_has_seen() {
-    let folder = folder("pages");
+/// Lets each command write its page. `look` gets the page, a run and a step in it, and a text that
+/// a browser must show there.
+fn write_pages(folder: PathBuf, look: impl Fn(&Path, &str, &str)) {
     let history = r#"{"process": 0, "type": "invoke", "f": "write", "value": 1}
 {"process": 0, "type": "ok", "f": "write", "value": 1}
 {"process": 1, "type": "invoke", "f": "read"}
@@ -44,27 +67,36 @@ fn each_command_draws_what_it_has_seen() {
         ("history history.jsonl", 2, "1.1", "read → 2"),
     ] {
         let output = bisim(&folder, &format!("{args} --html page.html"));
-        assert_eq!(exit(&output), ends, "{args}");
+        assert_eq!(output.status.code(), Some(ends), "{args}");
         // Each command must write a page of its own.
         let page = folder.join("shown.html");
         std::fs::rename(folder.join("page.html"), &page).expect("the command has written the page");
         let length = page.metadata().expect("the command has written the page").len();
         assert!(length < 400_000, "{args}: {length} bytes");
-        let Some(text) = shown(&page, at) else { continue };
-        assert!(text.contains(says), "{args}: the page does not say \"{says}\"");
+        look(&page, at, says);
     }
 }
 
-#[test]
+fn each_command_writes_a_page() {
+    write_pages(folder("pages-written"), |_, _, _| ());
+}
+
+fn each_command_draws_what_it_has_seen() {
+    write_pages(folder("pages-shown"), |page, at, says| {
+        assert!(shown(page, at).contains(says), "the page does not say \"{says}\"");
+    });
+}
+
 fn arrow_keys_go_through_the_steps() {
     let folder = folder("keys");
-    assert_eq!(exit(&bisim(&folder, "check mutex --bug lock/late-sleeper --html page.html")), 2);
+    let output = bisim(&folder, "check mutex --bug lock/late-sleeper --html page.html");
+    assert_eq!(output.status.code(), Some(2));
     let page = folder.join("page.html");
     let text = std::fs::read_to_string(&page).expect("the command has written the page");
     let press =
         |key: &str| format!("dispatchEvent(new KeyboardEvent('keydown', {{ key: '{key}' }}));");
     let keys = ["End", "ArrowLeft", "ArrowLeft", "ArrowRight"].map(press).concat();
     std::fs::write(&page, format!("{text}<script>{keys}</script>")).expect("written");
-    let Some(text) = shown(&page, "1.0") else { return };
+    let text = shown(&page, "1.0");
     assert!(text.contains("5 of 6") && text.contains("Step 5, thread 0"), "{text}");
 }
