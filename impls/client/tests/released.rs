@@ -1,11 +1,14 @@
-//! A program written against the release 9da70af, on the keys that its clients left in etcd. It
-//! must compile and pass unchanged.
+//! A program written against the releases 9da70af and dadb819, on the keys that the first one left
+//! in etcd. It must compile and pass unchanged.
 
 use std::time::Duration;
 
 use bisim::counter::replicated_counter::Added;
 use bisim::store::{Bytes, Event, LeaseId, Operation, Put, Request, Revision};
-use bisim_client::{Counter, Error, Etcd, Guard, Lock, Queue, Status, Task, Watch, Worker};
+use bisim_client::{
+    Counter, DeadLetter, Ended, Error, Etcd, Guard, Lock, Options, Queue, Status, Task, Watch,
+    Worker,
+};
 use serde_json::Value;
 use tokio::time::timeout;
 
@@ -17,7 +20,8 @@ tests! {
     [ETCD]:
         a_stored_counter_knows_its_last_add,
         a_stored_holder_keeps_the_lock_until_its_lease_ends,
-        a_stored_queue_keeps_results_claims_and_attempts;
+        a_stored_queue_keeps_results_claims_and_attempts,
+        ended_tasks_are_listed_and_removed;
 }
 
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -103,4 +107,22 @@ async fn errors_have_their_variants() {
             panic!("{other}")
         }
     }
+}
+
+async fn ended_tasks_are_listed_and_removed() {
+    let (server, _) = Server::start().await;
+    let options = Options::new().with_ca("").with_identity("", "").with_user("name", "password");
+    assert!(Etcd::connect_with(["not an address"], options).await.is_err());
+    let etcd = Etcd::connect_with([&server.endpoint], Options::new()).await.unwrap();
+    let _: Option<Error> = etcd.last_failure();
+
+    let queue = Queue::new(&etcd, "jobs", 600, 1);
+    queue.submit("a", "").await.unwrap();
+    let mut worker = queue.worker();
+    worker.next().await.unwrap().complete("done", Vec::new()).await.unwrap();
+    let Ended { id, status, .. } = queue.results(None, 10).await.unwrap().remove(0);
+    assert_eq!((&id, status), (&Bytes::from("a"), Status::Done("done".into())));
+    let letters: Vec<DeadLetter> = queue.dead_letters(None, 10).await.unwrap();
+    assert_eq!((letters, queue.remove(id).await), (Vec::new(), Ok(true)));
+    worker.stop().await.unwrap();
 }

@@ -13,6 +13,7 @@ mod format;
 mod ports;
 mod proxy;
 mod refusals;
+mod released;
 mod simulation;
 #[path = "../examples/kv/store.rs"]
 mod store;

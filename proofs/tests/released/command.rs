@@ -1,5 +1,5 @@
-//! A script's view of `bisim`: flags, exit codes and JSON keys. `command.json` records the answers
-//! of the released binary.
+//! A script's view of `bisim`: flags, exit codes and JSON keys. Each `command*.json` records the
+//! answers of a release.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -24,8 +24,9 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn released() -> Released {
-    serde_json::from_str(include_str!("command.json")).expect("the record is JSON")
+fn releases() -> [Released; 2] {
+    let records = [include_str!("command.json"), include_str!("command-dadb819.json")];
+    records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
 }
 
 fn bisim(args: &str) -> Command {
@@ -53,7 +54,7 @@ fn collect(value: &Value, path: &str, keys: &mut BTreeSet<String>) {
 
 #[test]
 fn every_flag_remains() {
-    for (command, flags) in released().flags {
+    for (command, flags) in releases().into_iter().flat_map(|release| release.flags) {
         let help = String::from_utf8(output(bisim(&command).arg("--help")).stdout).unwrap();
         for flag in flags {
             let declares = |line: &str| line.split_whitespace().take(2).any(|word| word == flag);
@@ -65,23 +66,24 @@ fn every_flag_remains() {
 
 #[test]
 fn exit_codes_and_json_keys_remain() {
-    let Released { files, runs, .. } = released();
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("released");
-    let _absent = fs::remove_dir_all(&folder);
-    fs::create_dir_all(&folder).unwrap();
-    for (name, text) in files {
-        fs::write(folder.join(name), text).unwrap();
-    }
-    for Run { mut args, exit, keys } in runs {
-        if args.contains("TRACE") {
-            let trace = fs::read_dir(folder.join("out")).unwrap().next().unwrap().unwrap();
-            args = args.replace("TRACE", &format!("out/{}", trace.file_name().display()));
+    for Released { files, runs, .. } in releases() {
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("released");
+        let _absent = fs::remove_dir_all(&folder);
+        fs::create_dir_all(&folder).unwrap();
+        for (name, text) in files {
+            fs::write(folder.join(name), text).unwrap();
         }
-        let output = output(bisim(&args).arg("--json").current_dir(&folder));
-        assert_eq!(output.status.code(), Some(exit), "bisim {args}");
-        let mut found = BTreeSet::new();
-        collect(&serde_json::from_slice(&output.stdout).unwrap(), "", &mut found);
-        let lost: Vec<_> = keys.difference(&found).collect();
-        assert!(lost.is_empty(), "bisim {args} --json has lost {lost:?}");
+        for Run { mut args, exit, keys } in runs {
+            if args.contains("TRACE") {
+                let trace = fs::read_dir(folder.join("out")).unwrap().next().unwrap().unwrap();
+                args = args.replace("TRACE", &format!("out/{}", trace.file_name().display()));
+            }
+            let output = output(bisim(&args).arg("--json").current_dir(&folder));
+            assert_eq!(output.status.code(), Some(exit), "bisim {args}");
+            let mut found = BTreeSet::new();
+            collect(&serde_json::from_slice(&output.stdout).unwrap(), "", &mut found);
+            let lost: Vec<_> = keys.difference(&found).collect();
+            assert!(lost.is_empty(), "bisim {args} --json has lost {lost:?}");
+        }
     }
 }

@@ -1,14 +1,17 @@
-//! Programs written against the release 9da70af. They must compile and pass unchanged: if one
-//! fails, mend the crate, not the program. Struct literals name every field, matches name every
-//! variant, and trait implementations have only the required items.
+//! Programs written against the releases 9da70af and dadb819. They must compile and pass unchanged:
+//! if one fails, mend the crate, not the program. Struct literals name every field, matches name
+//! every variant, and trait implementations have only the required items.
 
 mod checker;
 mod command;
+mod engines;
+mod features;
 mod history;
 mod library;
 mod models;
 mod moved;
 mod proofs;
+mod service;
 
 /// Compiles only while a type can move between threads and be shared by them.
 fn is_send_and_sync<T: Send + Sync>() {}
