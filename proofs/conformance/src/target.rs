@@ -71,6 +71,14 @@ impl Target {
         kinds
     }
 
+    /// Returns whether the target has an implementation, but the bug is seeded in its model alone.
+    /// That such a bug is killed says nothing about the code.
+    pub fn is_model_only(&self, bug: &Bug) -> bool {
+        self.files.iter().any(|file| file.starts_with("impls/"))
+            && !bug.mutants.is_empty()
+            && bug.mutants.iter().all(|mutant| mutant.system.model().is_some())
+    }
+
     /// Runs a trace of the target again, on the system that it was recorded on.
     ///
     /// # Errors

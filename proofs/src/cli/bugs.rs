@@ -146,7 +146,8 @@ impl Matrix {
         };
         *count += 1;
         if !args.json {
-            println!("{mark} {:<4} {} · {}", bug.row, bug.slug, bug.title);
+            let only = if target.is_model_only(bug) { " (model only)" } else { "" };
+            println!("{mark} {:<4} {}{only} · {}", bug.row, bug.slug, bug.title);
             println!("       {} · {}", bug.source, bug.record);
             lines.iter().for_each(|line| println!("       {line}"));
             if !bug.note.is_empty() {
@@ -156,7 +157,7 @@ impl Matrix {
         self.results.push(json!({
             "target": target.name(), "bug": bug.slug, "row": bug.row, "title": bug.title,
             "source": bug.source, "record": bug.record.to_string(), "verdict": verdict,
-            "note": bug.note, "mutants": mutants,
+            "note": bug.note, "model_only": target.is_model_only(bug), "mutants": mutants,
         }));
     }
 }

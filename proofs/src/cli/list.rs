@@ -12,6 +12,7 @@ use crate::checker::walk::WalkOptions;
 use crate::evidence::{PropertyInfo, Target};
 use crate::report::count;
 use crate::targets::scoped;
+use crate::theorems::theorems;
 
 /// Prints targets with their parameters, properties and evidence.
 pub(super) fn run(args: &ListArgs) -> Result<Exit, String> {
@@ -54,11 +55,15 @@ fn print(target: &Target) {
     }
     let actions: Vec<_> = target.model.actions.iter().map(|class| class.name).collect();
     println!("  actions     {}", actions.join(", "));
-    let evidence: Vec<_> = target.evidence().iter().map(ToString::to_string).collect();
+    let mut evidence: Vec<_> = target.evidence().iter().map(ToString::to_string).collect();
+    evidence.extend(is_proved(target).then(|| "proved".to_owned()));
     println!("  evidence    {}", evidence.join(", "));
     for bug in &target.bugs {
-        println!("  bug         {} ({}): {} [{}]", bug.slug, bug.row, bug.title, bug.record);
+        let only = if target.is_model_only(bug) { ", model only" } else { "" };
+        println!("  bug         {} ({}{only}): {} [{}]", bug.slug, bug.row, bug.title, bug.record);
     }
+    let (family, module) = (target.folder, target.name().replace('-', "_"));
+    println!("  tests       cargo test -p bisim-family -F {family} {module}::");
     println!("  files       {}, {}", target.files.join(", "), target.proofs());
     if let parts @ [_, ..] = &parts(target)[..] {
         println!("  proofs      {}", parts.join(", "));
@@ -81,9 +86,12 @@ fn document(target: &Target) -> Value {
         })
     });
     let actions = target.model.actions.iter();
-    let bugs = target.bugs.iter().map(
-        |bug| json!({ "slug": bug.slug, "row": bug.row, "title": bug.title, "source": bug.source }),
-    );
+    let bugs = target.bugs.iter().map(|bug| {
+        json!({
+            "slug": bug.slug, "row": bug.row, "title": bug.title, "source": bug.source,
+            "model_only": target.is_model_only(bug),
+        })
+    });
     let scopes = scoped(target).into_iter().flat_map(|model| model.scopes).map(|scope| {
         json!({
             "name": scope.name, "title": scope.title, "reaches": scope.reaches,
@@ -104,18 +112,24 @@ fn document(target: &Target) -> Value {
         "scopes": scopes.collect::<Vec<_>>(),
         "situations": scoped(target).map_or_else(Vec::new, |model| model.situations()),
         "evidence": target.evidence(),
+        "proved": is_proved(target),
         "bugs": bugs.collect::<Vec<_>>(),
         "files": target.files,
         "proofs": target.proofs(),
     })
 }
 
-/// The files with the mapping, the scenarios and the bugs, if the command runs in the repository.
+fn is_proved(target: &Target) -> bool {
+    theorems().iter().any(|theorem| theorem.target() == target.name())
+}
+
+/// The files with the mapping, the scenarios, the bugs and the specification, if the command runs
+/// in the repository.
 fn parts(target: &Target) -> Vec<String> {
     let folder = target.proofs();
     let part = |name: &str| {
-        let paths = [format!("{folder}/{name}.rs"), format!("{folder}/{name}/mod.rs")];
+        let paths = [".rs", "/mod.rs", ".pyv"].map(|ending| format!("{folder}/{name}{ending}"));
         paths.into_iter().find(|path| Path::new(path).exists())
     };
-    ["mapping", "scenarios", "bugs"].into_iter().filter_map(part).collect()
+    ["mapping", "scenarios", "bugs", "specification"].into_iter().filter_map(part).collect()
 }

@@ -51,10 +51,14 @@ fn the_page_of_algorithms_lists_the_targets() {
     is_current("docs/algorithms.md", &lines);
 }
 
-fn bug_line(bug: &Bug) -> String {
+fn bug_line(target: &Target, bug: &Bug) -> String {
     let Bug { slug, row, title, source, record, mutants, note } = bug;
     let code = if *row == "own" { String::new() } else { format!("**{row}** ") };
-    let reason = if mutants.is_empty() { format!(" *No mutant:* {note}") } else { String::new() };
+    let reason = match mutants[..] {
+        [] => format!(" *No mutant:* {note}"),
+        _ if target.is_model_only(bug) => " *Model only.*".to_owned(),
+        _ => String::new(),
+    };
     format!("- {code}[{slug}](../{}): {title} ({source}).{reason}", record.file())
 }
 
@@ -68,14 +72,18 @@ fn the_page_of_known_bugs_lists_the_records() {
     let bugs = targets.iter().flat_map(|target| &target.bugs);
     let (absent, seeded): (Vec<_>, Vec<_>) = bugs.partition(|bug| bug.mutants.is_empty());
     let deferred = targets.iter().flat_map(|target| target.deferred).count();
+    let of_model =
+        |target: &Target| target.bugs.iter().filter(|bug| target.is_model_only(bug)).count();
+    let model_only: usize = targets.iter().map(of_model).sum();
     let mut lines = vec![format!(
-        "{} bugs have mutants, {} cannot show here, and {deferred} need a missing feature.",
+        "{} bugs have mutants, {} cannot show here, and {deferred} need a missing feature.\n\
+         {model_only} bugs of implemented targets are *model only*: no mutant changes the code.",
         seeded.len(),
         absent.len(),
     )];
     for target in targets.iter().filter(|target| target.bugs.len() + target.deferred.len() > 0) {
         lines.push(format!("\n## {}\n", target.name()));
-        lines.extend(target.bugs.iter().map(bug_line));
+        lines.extend(target.bugs.iter().map(|bug| bug_line(target, bug)));
         lines.extend(target.deferred.iter().map(deferred_line));
     }
     is_current("docs/known-bugs.md", &lines);

@@ -24,7 +24,12 @@ pub fn target() -> Target {
             "Drepper, Futexes Are Tricky, 2011, section 6",
             "Bos, Rust Atomics and Locks, 2023, chapter 9",
         ],
-        files: &["models/src/lock/mutex.rs", "impls/src/lock/mutex.rs", "benches/lock.rs"],
+        files: &[
+            "models/src/lock/mutex.rs",
+            "impls/src/lock/raw_mutex.rs",
+            "impls/src/lock/mutex.rs",
+            "benches/lock.rs",
+        ],
         systems: vec![Threads::<MutexAlgorithm>::boxed()],
         bugs: bugs::bugs(),
         ..Target::of::<Mutex>("lock")
