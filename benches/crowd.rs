@@ -48,30 +48,29 @@ async fn take_turn_in_etcd(etcd: Etcd, channel: Channel, lease: u64) {
 }
 
 /// Measures the hand-overs of our lock and of etcd's, each on a new server.
-async fn locks(waiters: usize) -> Option<[Cost; 2]> {
-    let (server, etcd) = Server::start().await?;
+async fn locks(waiters: usize) -> [Cost; 2] {
+    let (server, etcd) = Server::start().await;
     let ours = hand_overs(&server, &etcd, waiters, || take_turn(etcd.clone())).await;
     drop(server);
-    let (server, etcd) = Server::start().await?;
+    let (server, etcd) = Server::start().await;
     let channel = Channel::from_shared(server.endpoint.clone()).expect("a URL").connect_lazy();
     let lease = Cell::new(1);
     let turn = || take_turn_in_etcd(etcd.clone(), channel.clone(), lease.replace(lease.get() + 1));
-    Some([ours, hand_overs(&server, &etcd, waiters, turn).await])
+    [ours, hand_overs(&server, &etcd, waiters, turn).await]
 }
 
 /// Measures the first 500 tasks of a long queue, and a queue of 500.
-async fn queues(workers: usize) -> Option<[Cost; 2]> {
-    let long = queue_cost((500, 100_000), workers, workers).await?;
-    Some([long, queue_cost((500, 500), workers, workers).await?])
+async fn queues(workers: usize) -> [Cost; 2] {
+    let long = queue_cost((500, 100_000), workers, workers).await;
+    [long, queue_cost((500, 500), workers, workers).await]
 }
 
 /// Prints the round with the median ratio.
-async fn compare(workload: &str, peer: &str, round: impl AsyncFn() -> Option<[Cost; 2]>) {
+async fn compare(workload: &str, peer: &str, round: impl AsyncFn() -> [Cost; 2]) {
     let ratio = |[ours, peer]: &[Cost; 2]| peer.seconds / ours.seconds;
     let mut rounds = Vec::new();
     for _ in 0..ROUNDS {
-        let Some(costs) = round().await else { return };
-        rounds.push(costs);
+        rounds.push(round().await);
     }
     rounds.sort_by(|one, other| ratio(one).total_cmp(&ratio(other)));
     let median @ [Cost { requests, bytes, seconds }, _] = &rounds[ROUNDS / 2];

@@ -1,4 +1,5 @@
-//! The ties between specifications, models and code: they hold, and defects break them.
+//! The ties between specifications, models and code: defects break them. The tests `*::tied`
+//! show that they hold.
 
 use std::sync::atomic::AtomicBool;
 
@@ -19,14 +20,6 @@ fn edited(target: &str, edits: &[(&str, &str)]) -> TieReport {
         text.replacen(from, to, 1)
     });
     tie(&theorem, &text)
-}
-
-#[test]
-fn every_tie_holds_but_the_solver_was_not_run() {
-    for theorem in theorems() {
-        let report = tie(&theorem, theorem.text());
-        assert_eq!(report.verdict, Verdict::Holds, "{}: {report}", theorem.target());
-    }
 }
 
 #[test]

@@ -172,9 +172,6 @@ async fn shrink(mut requests: Vec<Request>, mut why: String) -> (Vec<Request>, S
 }
 
 async fn etcd_and_the_store_give_the_same_answers() {
-    if Server::start().await.is_none() {
-        return;
-    }
     let requests = requests();
     // A request that is too large is a test of its own.
     for error in Error::ALL.into_iter().filter(|error| *error != Error::TooLarge) {

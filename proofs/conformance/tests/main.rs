@@ -12,7 +12,24 @@ mod data_structure_template;
 #[path = "../templates/protocol/src/lib.rs"]
 mod protocol_template;
 
+use std::process::Command;
+use std::{env, thread};
+
 use bisim_conformance::{Report, Verdict};
+use bisim_test_support::output;
+
+/// Runs the body of a test of particular seeds. `BISIM_SEED` would override them, so if it is set,
+/// the test runs in a process without it.
+fn with_own_seeds(body: impl FnOnce()) {
+    if env::var_os("BISIM_SEED").is_none() {
+        return body();
+    }
+    let (thread, program) = (thread::current(), env::current_exe().expect("a test has a file"));
+    let name = thread.name().expect("a test's thread has its name");
+    let ended = output(Command::new(program).args(["--exact", name]).env_remove("BISIM_SEED"));
+    let said = String::from_utf8_lossy(&ended.stdout);
+    assert!(said.contains("ok. 1 passed"), "{said}");
+}
 
 /// Asserts the verdict and a part of the text of a report. Returns the counterexample's actions.
 #[track_caller]

@@ -72,12 +72,14 @@ fn every_seed_shrinks_to_the_smallest_counterexample() {
 
 #[test]
 fn the_seed_of_a_failure_repeats_it_in_the_first_case() {
-    let rare = |test| check(test, 4, |step| *step.after != [1, 2, 3, 4]);
-    let found = rare(Test::new().cases(100_000).seed(u64::MAX));
-    let seed = found.seed().expect("some case fails");
-    ends(&found, Violated, &format!("BISIM_SEED={seed} "));
-    assert_ne!(seed, u64::MAX, "the first case passes");
-    assert_eq!(rare(Test::new().seed(seed).cases(1)).to_string(), found.to_string());
+    super::with_own_seeds(|| {
+        let rare = |test| check(test, 4, |step| *step.after != [1, 2, 3, 4]);
+        let found = rare(Test::new().cases(100_000).seed(u64::MAX));
+        let seed = found.seed().expect("some case fails");
+        ends(&found, Violated, &format!("BISIM_SEED={seed} "));
+        assert_ne!(seed, u64::MAX, "the first case passes");
+        assert_eq!(rare(Test::new().seed(seed).cases(1)).to_string(), found.to_string());
+    });
 }
 
 #[test]

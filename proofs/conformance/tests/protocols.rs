@@ -132,10 +132,12 @@ impl<const AMOUNT: u8> Local for Adding<AMOUNT> {
 
 #[test]
 fn a_failed_simulation_names_its_seed() {
-    let test = Test::new().seed(7);
-    ends(&test.simulate::<Adding<100>>(3), Violated, "the sum fits replay: BISIM_SEED=7");
-    let disagreed = test.simulate::<Adding<0>>(3);
-    ends(&disagreed, Violated, "the last events:");
-    assert_eq!(disagreed.seed(), Some(7));
-    ends(&test.cases(0).simulate::<Adding<0>>(3), Vacuous, "0 operations");
+    super::with_own_seeds(|| {
+        let test = Test::new().seed(7);
+        ends(&test.simulate::<Adding<100>>(3), Violated, "the sum fits replay: BISIM_SEED=7");
+        let disagreed = test.simulate::<Adding<0>>(3);
+        ends(&disagreed, Violated, "the last events:");
+        assert_eq!(disagreed.seed(), Some(7));
+        ends(&test.cases(0).simulate::<Adding<0>>(3), Vacuous, "0 operations");
+    });
 }

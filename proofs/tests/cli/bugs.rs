@@ -10,7 +10,7 @@ use super::{bisim, exit, folder, stderr, stdout};
 const SOON: &str = "--max-states 3000";
 
 /// Each bug of a model is checked at the bounds of its record, at which its mutant is killed (see
-/// `mutants_of`). So the check finds the bug; here it does so where that takes no time.
+/// `*::mutants`). So the check finds the bug; here it does so where that takes no time.
 #[test]
 fn every_seeded_bug_is_looked_for_where_it_shows() {
     let folder = folder("every-bug");

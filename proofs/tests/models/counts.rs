@@ -1,58 +1,8 @@
-//! Every target has the same number of distinct states by each search, and the published number
-//! where one is published.
+//! The models have the published numbers of distinct states.
 
 use bisim_models::common::{Params, Preset};
-use bisim_proofs::checker::{Engine, Options};
-use bisim_proofs::cli::{Baseline, baseline_change};
-use bisim_proofs::evidence::{CheckReport, Target};
-use bisim_proofs::targets::targets;
-
-use super::check;
-
-fn run(target: &Target, params: &Params, engine: Engine, workers: usize) -> CheckReport {
-    check(target, params, &Options { engine, workers, ..Options::default() })
-}
-
-#[test]
-fn every_search_counts_the_states_of_the_quick_baselines() {
-    for target in targets() {
-        let params = Params::preset(target.model.parameters, Preset::Quick);
-        let one = run(&target, &params, Engine::Bisim, 1);
-        assert!(one.outcome.cut.is_none(), "{} is explored to the end", target.name());
-        let figures = |report: &CheckReport| {
-            let outcome = &report.outcome;
-            (outcome.distinct, outcome.generated, outcome.depth, outcome.actions.clone())
-        };
-        let two = run(&target, &params, Engine::Bisim, 2);
-        assert_eq!(figures(&two), figures(&one), "{}, 2 workers", target.name());
-        is_the_baseline(Preset::Quick, two);
-        for engine in [Engine::StaterightBfs, Engine::StaterightDfs] {
-            let other = run(&target, &params, engine, 2);
-            assert_eq!(
-                other.outcome.distinct,
-                one.outcome.distinct,
-                "{}, {engine:?}",
-                target.name()
-            );
-            assert_eq!(other.verdict, one.verdict, "{}, {engine:?}", target.name());
-        }
-    }
-}
-
-#[test]
-#[ignore = "long: .ci/run runs it"]
-fn long_the_standard_baselines_are_the_counts_of_runs() {
-    for target in targets() {
-        let params = Params::preset(target.model.parameters, Preset::Standard);
-        is_the_baseline(Preset::Standard, run(&target, &params, Engine::Bisim, 2));
-    }
-}
-
-fn is_the_baseline(preset: Preset, mut report: CheckReport) {
-    assert_eq!(baseline_change(preset, &report), None, "{} at {}", report.target, preset.name());
-    report.outcome.distinct += 1;
-    assert!(baseline_change(preset, &report).is_some(), "{} is compared", report.target);
-}
+use bisim_proofs::checker::Options;
+use bisim_proofs::cli::Baseline;
 
 /// Counts of other tools: target, constants, distinct states, depth.
 type Published = (&'static str, &'static [(&'static str, u32)], u64, u32);
@@ -130,14 +80,14 @@ fn published(&(target, constants, distinct, depth): &Published) {
 fn count(target: &str, constants: &[(&str, u32)], distinct: u64, depth: u32) {
     let target = super::target(target);
     let params = super::params(&target, constants);
-    // The tests of the baselines explore the quick preset, with one worker and with two.
+    // The tests `*::explored` search the quick preset, with one worker and with two.
     if params == Params::preset(target.model.parameters, Preset::Quick) {
         let baseline = Baseline::read(target.name()).ok().flatten().unwrap_or_default();
         let known = baseline.known(Preset::Quick).expect("every target has a baseline");
         return assert_eq!((known.distinct, known.depth), (distinct, depth), "{}", target.name());
     }
     for workers in [1, 2] {
-        let report = run(&target, &params, Engine::Bisim, workers);
+        let report = super::check(&target, &params, &Options { workers, ..Options::default() });
         let counts = (report.outcome.distinct, report.outcome.depth);
         assert_eq!(counts, (distinct, depth), "{} {constants:?}", target.name());
     }

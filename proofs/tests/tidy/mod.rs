@@ -1,5 +1,6 @@
 //! What can be kept mechanically: sizes, names, walls between crates, tables that tell the truth.
 
+mod catalogue;
 mod links;
 mod sans_io;
 mod tables;
@@ -7,10 +8,6 @@ mod tables;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-
-use bisim_models::common::Preset;
-use bisim_proofs::cli::Baseline;
-use bisim_proofs::targets::targets;
 
 /// The longest line, in characters.
 const LINE: usize = 100;
@@ -168,86 +165,29 @@ fn mapping_tables_name_things_that_exist() {
 }
 
 #[test]
-fn every_target_is_whole() {
-    let mut slugs = BTreeSet::new();
-    let mut names = BTreeSet::new();
-    for target in targets() {
-        let name = target.name();
-        assert!(names.insert(name), "{name} is listed twice");
-        assert!(!target.title.is_empty() && !target.papers.is_empty(), "{name} follows no paper");
-        for file in target.files {
-            assert!(root().join(file).is_file(), "{name}: there is no {file}");
-        }
-        for property in target.model.properties() {
-            assert!(!property.source.is_empty(), "{name}: {} has no source", property.name);
-        }
-        for class in target.model.actions {
-            assert!(!class.source.is_empty(), "{name}: {} has no source", class.name);
-        }
-        for bug in &target.bugs {
-            assert!(slugs.insert(bug.slug), "{} is seeded twice", bug.slug);
-            assert!(bug.slug.starts_with(&format!("{}/", target.folder)), "{}", bug.slug);
-            assert!(!bug.source.is_empty(), "{} has no source", bug.slug);
-            let record = text(bug.record.file());
-            let line = record.lines().nth(bug.record.line() as usize - 1).unwrap_or_default();
-            assert!(line.contains(bug.slug), "{} is not in {}", bug.slug, bug.record);
-            let decided = !bug.mutants.is_empty() || !bug.note.is_empty();
-            assert!(decided, "{} has neither a mutant nor a reason", bug.slug);
-        }
-    }
-}
-
-/// The files of a target, each a file or a folder of that name. Without an implementation there is
-/// no scenario, and without a mapping the system has the model's own steps.
-const FILES: [&str; 6] = ["mod", "mapping", "scenarios", "bugs", "tie", "specification.pyv"];
-
-#[test]
-fn every_target_has_the_same_files() {
-    for target in targets() {
-        let folder = target.proofs();
-        let entries = fs::read_dir(root().join(&folder));
-        let entries = entries.unwrap_or_else(|why| panic!("{folder}: {why}"));
-        let names = entries.map(|entry| entry.expect("the item can be read").file_name());
-        let names = names.map(|name| name.to_string_lossy().trim_end_matches(".rs").to_owned());
-        let names: BTreeSet<String> = names.collect();
-        assert!(names.contains("mod"), "{folder} has no mod.rs");
-        for name in &names {
-            assert!(FILES.contains(&name.as_str()), "{folder}: {name} is none of {FILES:?}");
-        }
-        let has_bugs = !target.bugs.is_empty();
-        assert_eq!(names.contains("bugs"), has_bugs, "{folder}: bugs of the target");
-    }
-}
-
-#[test]
-fn every_target_has_its_baseline() {
-    for target in targets() {
-        let baseline = Baseline::read(target.name()).expect("baselines can be read");
-        let baseline = baseline.unwrap_or_else(|| panic!("{} has no baseline", target.name()));
-        for preset in [Preset::Quick, Preset::Standard] {
-            let known = baseline.known(preset);
-            assert!(known.is_some(), "{}: no baseline at {}", target.name(), preset.name());
-        }
-    }
-    let names: BTreeSet<_> = targets().iter().map(|target| target.name().to_owned()).collect();
-    for path in files("proofs/baselines", ".toml") {
-        let name = Path::new(&path).file_stem().and_then(|stem| stem.to_str()).expect("UTF-8");
-        assert!(names.contains(name), "{path} is the baseline of no target");
-    }
-}
-
-#[test]
 fn a_script_runs_every_ignored_test() {
     for path in sources() {
         let text = text(&path);
         let mut lines = text.lines();
         while lines.any(|line| line.trim_start().starts_with("#[ignore")) {
             let name = lines.find_map(|line| line.split("fn ").nth(1)).unwrap_or_default();
-            // Another test runs `one_client` as its child process.
-            let runs =
-                ["long_", "deep_", "one_client("].iter().any(|start| name.starts_with(start));
+            let runs = ["long_", "deep_"].iter().any(|start| name.starts_with(start));
             assert!(runs, "{path}: name {name} long_* for .ci/run, or deep_* for .ci/deep");
         }
+    }
+}
+
+/// `Process` and `output` of `bisim-test-support` end a child with its test.
+#[test]
+fn no_test_starts_a_process_that_could_outlive_it() {
+    for path in sources().iter().filter(|path| path.contains("/tests/")) {
+        let text = text(path);
+        let calls = ["spawn", "output", "status"].map(|method| format!(".{method}()"));
+        let lines = text.lines().filter(|line| calls.iter().any(|call| line.contains(call)));
+        // The node's tests have methods of these names.
+        let is_own = |line: &&str| path.starts_with("impls/node/") && !line.contains("ommand");
+        let found = lines.filter(|_| text.contains("process::")).find(|line| !is_own(line));
+        assert_eq!(found, None, "{path}: start the program with bisim_test_support");
     }
 }
 

@@ -4,7 +4,7 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
-mod tie;
+pub(super) mod tie;
 
 use bisim_models::paxos::paxos::Paxos;
 

@@ -55,7 +55,8 @@ pub(super) fn holds(evidence: Evidence, reports: &[ConformReport]) -> Checked {
             let ConformReport { target, scope, verdict, .. } = report;
             let notes: String = report.notes.iter().map(|note| format!("  {note}\n")).collect();
             let counterexample = report.counterexample();
-            Err(format!("{target} · {evidence} · {scope}\n{notes}{counterexample}✗ {target} {evidence}: {verdict}").into())
+            let heading = format!("{target} · {evidence} · {scope}\n{notes}");
+            Err(format!("{heading}{counterexample}✗ {target} {evidence}: {verdict}").into())
         }
         None if of_kind().count() == 0 => Err(format!("no system reports {evidence}").into()),
         None => Ok(Completion::Completed),

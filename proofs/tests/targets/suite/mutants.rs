@@ -1,5 +1,7 @@
 //! The seeded bugs of a target.
 
+use std::collections::BTreeSet;
+
 use bisim_models::common::Preset;
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{BugOptions, Mutant, Target};
@@ -11,11 +13,27 @@ use super::Checked;
 /// Mutants, each with the slug of its bug.
 type Mutants = Vec<(&'static str, &'static Mutant)>;
 
-/// Returns the mutants of `cargo test`, and those that are left to `.ci/run`.
+/// The families whose mutants together take minutes.
+const SLOW_FAMILIES: [&str; 4] = ["paxos", "raft", "zab", "service"];
+/// The bugs that take ten seconds or more.
+const SLOW_BUGS: [&str; 4] = [
+    "lock/one-channel-for-all-answers",
+    "lock/one-wake-up",
+    "paxos/new-slots-without-phase-1",
+    "service/votes-before-storing",
+];
+
+/// Returns the mutants of `cargo test`, and those that are left to `.ci/run`. In a slow family, the
+/// former are the first mutant of each kind of evidence.
 pub(super) fn of(target: &'static Target) -> (Mutants, Mutants) {
+    let mut kinds = BTreeSet::new();
     let all =
         target.bugs.iter().flat_map(|bug| bug.mutants.iter().map(|mutant| (bug.slug, mutant)));
-    all.partition(|(_, mutant)| mutant.from == Preset::Quick)
+    all.partition(|(slug, mutant)| {
+        mutant.from == Preset::Quick
+            && !SLOW_BUGS.contains(slug)
+            && (kinds.insert(mutant.evidence) || !SLOW_FAMILIES.contains(&target.folder))
+    })
 }
 
 pub(super) fn killed(target: &Target, mutants: &Mutants) -> Checked {
@@ -27,17 +45,7 @@ pub(super) fn killed(target: &Target, mutants: &Mutants) -> Checked {
         .into());
     }
     for (slug, mutant) in mutants {
-        let t = std::time::Instant::now();
         kill(target, slug, mutant).map_err(|why| format!("✗ {slug} {}: {why}", mutant.evidence))?;
-        if std::env::var_os("TIMES").is_some() {
-            eprintln!(
-                "TIME {:.2} {} {slug} {} {:?}",
-                t.elapsed().as_secs_f64(),
-                target.name(),
-                mutant.evidence,
-                mutant.from
-            );
-        }
     }
     Ok(Completion::Completed)
 }
