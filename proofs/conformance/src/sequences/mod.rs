@@ -51,6 +51,14 @@ pub trait Sequential: Sized + 'static {
     const SAMPLED: &'static str;
     /// The checks.
     const CHECKS: &'static [&'static str];
+    /// The name of the system in trace files. The systems of one target need different names.
+    const NAME: &'static str = "implementation";
+
+    /// Returns whether the system has the model's actions of this class. A sample that never takes
+    /// such an action is vacuous.
+    fn has(_class: &str) -> bool {
+        true
+    }
 
     /// The sampled bounds.
     fn bounds() -> impl Strategy<Value = Bounds>;
@@ -88,9 +96,6 @@ pub fn values<const N: usize>(
     }
     (bounds.len() == N).then_some(values)
 }
-
-/// The name of the shipped system in trace files.
-const NAME: &str = "implementation";
 
 /// A system as a target lists it: the shipped one, or one with a bug and the check that must fail.
 pub struct Sequences<S: Sequential> {
@@ -131,7 +136,7 @@ impl<S: Sequential> Sequences<S> {
 
 impl<S: Sequential> Conformance for Sequences<S> {
     fn name(&self) -> &'static str {
-        NAME
+        S::NAME
     }
 
     fn evidence(&self) -> &'static [Evidence] {
@@ -147,7 +152,8 @@ impl<S: Sequential> Conformance for Sequences<S> {
         let seen = sample::<S>((options.seed, options.cases), None, None, &options.interrupt);
         report.figure("cases", seen.cases);
         report.figure("operations", seen.operations);
-        for (class, taken) in S::Model::ACTIONS.iter().zip(&seen.taken) {
+        let classes = S::Model::ACTIONS.iter().zip(&seen.taken);
+        for (class, taken) in classes.filter(|(class, _)| S::has(class.name)) {
             report.figure(class.name, *taken);
             if *taken == 0 {
                 report.verdict = Verdict::Vacuous;
@@ -177,7 +183,7 @@ const CASES: u32 = 4_000;
 
 impl<S: Sequential> Seeded for Sequences<S> {
     fn name(&self) -> &'static str {
-        NAME
+        S::NAME
     }
 
     fn run(&self, slug: &'static str, options: &BugOptions) -> Fate {
@@ -210,7 +216,7 @@ fn file<S: Sequential>(
     TraceFile {
         schema: TraceFile::SCHEMA,
         target: S::Model::NAME.to_owned(),
-        system: NAME.to_owned(),
+        system: S::NAME.to_owned(),
         params: bounds.clone(),
         bug: bug.map(str::to_owned),
         property: failed.check.to_owned(),
