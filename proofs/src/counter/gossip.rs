@@ -10,6 +10,7 @@ use bisim_models::common::Value;
 use bisim_models::counter::gossip::{self as model, Action, Gossip, Payload, State};
 use proptest::strategy::Strategy;
 
+use super::gossip_amounts::Amounts;
 use super::simulation::{COUNTED, Counting, Counts};
 use crate::cluster::{
     Bounds, Cluster, ClusterAction, Envelope, NodeMapping, Nodes, NodesOf, Note, NotedBag, Output,
@@ -17,6 +18,7 @@ use crate::cluster::{
 };
 use crate::evidence::Target;
 use crate::refinement::{Exception, Mismatch};
+use crate::sequences::Sequences;
 use crate::simulation::shipped;
 
 /// A shipped counter with its model.
@@ -184,11 +186,13 @@ pub const MAPPING: &str = "proofs/src/counter/gossip.rs";
 
 /// The target of a counter, without its bugs.
 pub fn target<C: Modelled>() -> Target {
-    Target {
+    let mut target = Target {
         papers: &[
             "Shapiro et al., A comprehensive study of convergent replicated data types, 2011",
         ],
         simulation: Some(shipped::<Counting<GossipNodes<C>>>),
         ..Nodes::<GossipNodes<C>>::target("counter")
-    }
+    };
+    target.systems.push(Sequences::<Amounts<C>>::boxed());
+    target
 }

@@ -1,6 +1,7 @@
 //! The counters. The shipped ones are described in `impls/src/counter/README.md`.
 
 pub mod counter;
+pub(crate) mod shared_counter;
 pub mod striped_counter;
 pub mod g_counter;
 pub mod pn_counter;
@@ -9,3 +10,7 @@ pub mod replicated_counter;
 
 pub mod gossip;
 pub mod simulation;
+
+mod edges;
+mod gossip_amounts;
+mod real_threads;

@@ -5,10 +5,11 @@ use std::sync::atomic::Ordering::Relaxed;
 use bisim_models::common::Disabled;
 use bisim_models::counter::{Action, Counter, Goroutine, Main, State};
 
+use super::mapping::{Counting, Program};
 use super::{Call, CounterAlgorithm, Counts, Judged, Kind, Makes};
 use crate::checker::Mutation;
 use crate::evidence::{Bug, Mutant, explored, known};
-use crate::threads::{Loom, Runtime, Scenario, Word, interleaved};
+use crate::threads::{Loom, Runtime, SampledMutant, Scenario, Word, interleaved};
 
 use Call::Increment;
 
@@ -35,7 +36,10 @@ fn no_wait_group() -> Bug {
     known("counter/no-wait-group", "own")
         .title("the main program prints without waiting for its goroutines")
         .source("the usual first Go program with goroutines")
-        .killed_by([explored(model, "prints the number of increments")])
+        .killed_by([
+            explored(model, "prints the number of increments"),
+            SampledMutant::<Program, Counting<false>>::failing("divergence"),
+        ])
 }
 
 /// Adds by a look and a store.

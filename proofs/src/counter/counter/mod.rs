@@ -1,7 +1,8 @@
-//! A Go program that counts, and the shipped counters of one number. There is no mapping: the
-//! counters have no model of their own, and are checked by the results of their calls.
+//! A Go program that counts, and the memory orderings of the shipped counters of one number. The
+//! target `shared-counter` compares their steps with a model.
 
 pub mod bugs;
+mod mapping;
 mod scenarios;
 
 use bisim_models::counter::Counter;
@@ -24,7 +25,7 @@ pub fn target() -> Target {
             "impls/src/counter/README.md",
             "benches/counter.rs",
         ],
-        systems: vec![Threads::<CounterAlgorithm>::boxed()],
+        systems: vec![Threads::<CounterAlgorithm>::boxed(), Threads::<mapping::Program>::boxed()],
         bugs: bugs::bugs(),
         ..Target::of::<Counter>("counter")
     }

@@ -1,5 +1,5 @@
 //! The shipped counters of one number as systems under test, and the scenarios that are run on
-//! them. They have no model of their own: they are judged by the results of their calls.
+//! them under loom. A load may be stale there, so they are judged by the results of their calls.
 
 use std::marker::PhantomData;
 

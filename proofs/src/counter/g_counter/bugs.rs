@@ -1,6 +1,7 @@
 //! The known bugs of counters whose nodes gossip. The other counters merge in the same way.
 
-use bisim::counter::gossip::{GCounter, Replica};
+use bisim::counter::gossip::{Counter as _, GCounter, Replica, Update};
+use bisim::protocol::{Effect, Event, NodeId};
 use bisim_models::counter::gossip::{self as model, Action, Gossip, Payload, State};
 
 use crate::checker::Mutation;
@@ -35,14 +36,30 @@ fn merging(merge: fn(&mut model::GCounter, &model::GCounter)) -> Mutation<Gossip
     })
 }
 
+/// The shipped counter with these counts for the two explored nodes.
+fn counts(count: impl Fn(NodeId) -> u64) -> GCounter {
+    let mut counts = GCounter::default();
+    for node in [NodeId(0), NodeId(1)] {
+        let change = counts.update(node, Update::Increment(count(node)));
+        counts.merge(&change.expect("a count starts at 0"));
+    }
+    counts
+}
+
 fn merged_by_sum() -> Bug {
+    let code = Code::on_write(|disk, change| {
+        *disk = counts(|node| disk.count(node) + change.count(node));
+    });
     let model = merging(|own, other| {
         own.0.iter_mut().zip(&other.0).for_each(|(own, other)| *own += other);
     });
     known("counter/merged-by-sum", "C2")
         .title("a merge adds the counts up")
         .source(SHAPIRO)
-        .killed_by([explored(model, "a node knows its own part best")])
+        .killed_by([
+            explored(model, "a node knows its own part best"),
+            Counters::explored(code, Failure::WrongEnd),
+        ])
 }
 
 fn last_writer_wins() -> Bug {
@@ -57,6 +74,14 @@ fn last_writer_wins() -> Bug {
 }
 
 fn shared_name() -> Bug {
+    let code = Code::on_effects(|node, event, effects, _| {
+        for effect in effects {
+            if let (Event::Request(_), Effect::Write { record, .. }) = (event, effect) {
+                let own = record.count(node.id());
+                *record = counts(|name| if name == NodeId(0) { own } else { 0 });
+            }
+        }
+    });
     let model = Mutation::new(|_: &Gossip<_>, state: &State<model::GCounter>, action| {
         let Action::Increment { node: 1 } = action else { return None };
         let mut next = state.clone();
@@ -67,7 +92,10 @@ fn shared_name() -> Bug {
     known("counter/shared-name", "C4")
         .title("two nodes have the same name: 1 and 1 are 1")
         .source("nurl-lang/nurl pull request 169")
-        .killed_by([explored(model, "copies that agree have counted every update once")])
+        .killed_by([
+            explored(model, "copies that agree have counted every update once"),
+            Counters::explored(code, Failure::WrongEnd),
+        ])
 }
 
 fn restarts_empty() -> Bug {
@@ -80,6 +108,14 @@ fn restarts_empty() -> Bug {
 }
 
 fn drops_unknown_nodes() -> Bug {
+    let code = Code::on_effects(|node, event, effects, _| {
+        for effect in effects {
+            if let (Event::Message { .. }, Effect::Write { record, .. }) = (event, effect) {
+                let is_known = |name| node.counter().count(name) > 0;
+                *record = counts(|name| if is_known(name) { record.count(name) } else { 0 });
+            }
+        }
+    });
     let model = merging(|own, other| {
         let known = own.0.iter_mut().zip(&other.0).filter(|(own, _)| **own > 0);
         known.for_each(|(own, other)| *own = (*own).max(*other));
@@ -87,10 +123,18 @@ fn drops_unknown_nodes() -> Bug {
     known("counter/drops-unknown-nodes", "C8")
         .title("a merge drops the counts of nodes that the receiver does not know")
         .source("textbook lost update")
-        .killed_by([explored(model, "the copies agree")])
+        .killed_by([
+            explored(model, "the copies agree"),
+            Counters::explored(code, Failure::WrongEnd),
+        ])
 }
 
 fn forgets_departed() -> Bug {
+    let code = Code::on_sending(|node, copy| {
+        if node.id() == NodeId(0) {
+            *copy = counts(|name| if name == NodeId(0) { copy.count(name) } else { 0 });
+        }
+    });
     let model = Mutation::new(|_: &Gossip<_>, state: &State<model::GCounter>, action| {
         let Action::Gossip { to: 0, .. } = action else { return None };
         let mut next = state.clone();
@@ -101,6 +145,9 @@ fn forgets_departed() -> Bug {
     known("counter/forgets-departed", "C11")
         .title("node 0 drops the count of the last node, which has left")
         .source("pathosDev/actor-ts 955")
-        .killed_by([explored(model, "no node forgets")])
+        .killed_by([
+            explored(model, "no node forgets"),
+            Counters::explored(code, Failure::WrongEnd),
+        ])
         .note("The shipped counters keep the counts of all nodes for ever.")
 }

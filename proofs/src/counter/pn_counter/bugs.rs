@@ -1,10 +1,29 @@
 //! Known bugs of the counter that goes up and down.
 
+use bisim::counter::gossip::{self as code, Counter as _, Replica, Request, Update};
+use bisim::protocol::{Effect, Event};
 use bisim_models::common::Disabled;
 use bisim_models::counter::gossip::{Action, Gossip, PnCounter, State};
 
 use crate::checker::Mutation;
+use crate::cluster::{NodeMutation, Nodes};
+use crate::counter::gossip::GossipNodes;
 use crate::evidence::{Bug, explored, known};
+use crate::refinement::Failure;
+
+/// A decrement writes a lower count of increments, which the merge then loses.
+fn lowering() -> NodeMutation<Replica<code::PnCounter>> {
+    NodeMutation::on_effects(|node: &Replica<code::PnCounter>, event, effects, _| {
+        let Event::Request(Request::Update(Update::Decrement(amount))) = *event else { return };
+        let lower = node.counter().increments().count(node.id()).saturating_sub(amount);
+        for effect in effects {
+            if let Effect::Write { record, .. } = effect {
+                let change = code::PnCounter::default().update(node.id(), Update::Increment(lower));
+                *record = change.expect("a count starts at 0");
+            }
+        }
+    })
+}
 
 pub(super) fn bugs() -> Vec<Bug> {
     let model = Mutation::new(|_: &Gossip<_>, state: &State<PnCounter>, action| {
@@ -19,6 +38,9 @@ pub(super) fn bugs() -> Vec<Bug> {
     let bug = known("counter/lowers-increments", "C7")
         .title("a decrement lowers the count of increments")
         .source("Shapiro et al. 2011, specification 7")
-        .killed_by([explored(model, "no node forgets")]);
+        .killed_by([
+            explored(model, "no node forgets"),
+            Nodes::<GossipNodes<code::PnCounter>>::explored(lowering(), Failure::WrongEnd),
+        ]);
     vec![bug]
 }

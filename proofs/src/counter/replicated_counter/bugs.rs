@@ -7,17 +7,19 @@ use bisim_models::common::Spec as _;
 use bisim_models::counter::replicated_counter::{Action, ReplicatedCounter, Seen, State};
 
 use super::CounterNodes;
+use super::scenarios::{SAME, Values};
 use crate::checker::Mutation;
 use crate::cluster::{
     LateErrors as _, NodeMapping, NodeMutation, Nodes, Role, is_late_error, txn_in,
 };
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
+use crate::sequences::Sequences;
 
 type Code = NodeMutation<<CounterNodes as NodeMapping>::Node>;
 
 pub(super) fn bugs() -> Vec<Bug> {
-    vec![counts_retry_twice(), changed_since(), error_means_unchanged()]
+    vec![counts_retry_twice(), changed_since(), error_means_unchanged(), damage_reads_zero()]
 }
 
 /// The client does not look for its add. It asks again if the store says that the counter has
@@ -94,4 +96,12 @@ fn error_means_unchanged() -> Bug {
         .title("an add that the store applies and answers with an error is reported as not counted")
         .source("etcd-io/etcd 16659")
         .killed_by(CounterNodes::misinforming(code))
+}
+
+fn damage_reads_zero() -> Bug {
+    let lenient = |value: &[u8]| String::from_utf8_lossy(value).parse().unwrap_or(0);
+    known("counter/damage-reads-zero", "own")
+        .title("a client reads a value that is no number as a count of 0")
+        .source("textbook")
+        .killed_by([Sequences::<Values>::mutant(lenient, SAME)])
 }

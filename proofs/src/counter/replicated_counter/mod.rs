@@ -2,12 +2,14 @@
 
 mod bugs;
 mod mapping;
+mod scenarios;
 mod tie;
 
 use crate::cluster::LateErrors as _;
 use crate::counter::simulation::Counting;
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::sequences::Sequences;
 
 pub use mapping::CounterNodes;
 
@@ -15,7 +17,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
 /// The target.
 pub fn target() -> Target {
-    Target {
+    let mut target = Target {
         title: "a counter on a store that counts each add once, however often it is sent",
         papers: &[
             "Birrell, Nelson, Implementing remote procedure calls, 1984",
@@ -28,5 +30,7 @@ pub fn target() -> Target {
         simulation: Some(CounterNodes::simulate::<Counting<CounterNodes>>),
         bugs: bugs::bugs(),
         ..CounterNodes::target("counter")
-    }
+    };
+    target.systems.push(Sequences::<scenarios::Values>::boxed());
+    target
 }

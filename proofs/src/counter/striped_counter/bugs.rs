@@ -5,9 +5,11 @@ use std::sync::atomic::Ordering::{Acquire, Relaxed};
 use bisim_models::common::Disabled;
 use bisim_models::counter::striped::{Action, Look, State, StripedCounter};
 
+use super::mapping::{Production, SUM, stripes};
 use super::{Call, PowersOfTwo, StripedAlgorithm, Stripes};
 use crate::checker::Mutation;
-use crate::evidence::{Bug, explored, known};
+use crate::evidence::{Bug, Mutant, explored, known};
+use crate::sequences::Sequences;
 use crate::threads::{Loom, Runtime, Scenario, Word, interleaved};
 
 use Call::Increment;
@@ -58,7 +60,13 @@ fn claimed_linearizable() -> Bug {
         )
 }
 
+/// The production build with another sum.
+fn summing(sum: fn(&bisim::counter::StripedCounter) -> u64) -> Mutant {
+    Sequences::<Production>::mutant(sum, SUM)
+}
+
 fn missed_stripe() -> Bug {
+    let code = summing(|counter| stripes(counter).into_iter().take(8).fold(0, u64::wrapping_add));
     let model = Mutation::new(|_: &StripedCounter, state, action| match (action, &state.look) {
         (Action::Return, &Look::Reading { read, sum }) => {
             Some(if usize::from(read) + 1 == state.stripes.len() {
@@ -72,10 +80,11 @@ fn missed_stripe() -> Bug {
     known("counter/missed-stripe", "own")
         .title("a look returns before it has read all stripes")
         .source("textbook")
-        .killed_by([explored(model, "each addition before the look is counted")])
+        .killed_by([explored(model, "each addition before the look is counted"), code])
 }
 
 fn stripe_read_twice() -> Bug {
+    let code = summing(|counter| counter.sum().wrapping_add(stripes(counter).pop().unwrap_or(0)));
     let model = Mutation::new(|_: &StripedCounter, state, action| match (action, &state.look) {
         (Action::Read, &Look::Reading { read, sum }) => {
             let Some(value) = state.stripes.get(usize::from(read)) else {
@@ -89,5 +98,5 @@ fn stripe_read_twice() -> Bug {
     known("counter/stripe-read-twice", "own")
         .title("a look reads a stripe twice")
         .source("textbook")
-        .killed_by([explored(model, "no addition is counted twice")])
+        .killed_by([explored(model, "no addition is counted twice"), code])
 }

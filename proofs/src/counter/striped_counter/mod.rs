@@ -8,6 +8,7 @@ use bisim_models::counter::striped::StripedCounter;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::sequences::Sequences;
 use crate::threads::Threads;
 
 pub use mapping::StripedMapping;
@@ -28,7 +29,11 @@ pub fn target() -> Target {
             "impls/src/counter/striped.rs",
             "benches/counter.rs",
         ],
-        systems: vec![Threads::<StripedAlgorithm>::boxed()],
+        systems: vec![
+            Threads::<StripedAlgorithm>::boxed(),
+            Sequences::<mapping::Production>::boxed(),
+            Box::new(mapping::SUMS),
+        ],
         bugs: bugs::bugs(),
         ..Target::of::<StripedCounter>("counter")
     }

@@ -1,9 +1,15 @@
 //! The map from the steps of the shipped striped counter to those of the model.
 
+mod production;
+mod sums;
+
 use bisim_models::counter::striped::{Action, Look, State};
 
 use super::{Call, StripedAlgorithm};
 use crate::threads::{At, Atomic, Mapping, Operation};
+
+pub(super) use production::{Production, SUM, stripes};
+pub(super) use sums::SUMS;
 
 /// The mapping from `impls/src/counter/striped.rs` to `models/src/counter/striped.rs`: the words
 /// are the stripes.

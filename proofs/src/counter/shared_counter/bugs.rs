@@ -1,0 +1,161 @@
+//! The known bugs of counters of one number. Each mutant of the code wraps a shipped counter.
+
+use bisim_models::common::Spec as _;
+use bisim_models::counter::shared::{Action, Call, Reply, SharedCounter, Thread};
+
+use super::mapping::{Calls, REPLY};
+use super::scenarios::{BOUND, Counter, Explored, Kind, Makes, SharedAlgorithm, Shipped, shipped};
+use crate::checker::Mutation;
+use crate::evidence::{Bug, Mutant, explored, known};
+use crate::sequences::Sequences;
+use crate::threads::SampledMutant;
+
+/// Makes a counter of the production build with a bug, given its kind and its bound.
+pub(super) type Wrapper = fn(Kind, u64) -> Box<dyn Counter>;
+
+pub(super) fn bugs() -> Vec<Bug> {
+    vec![check_then_add(), reply_outside_lock(), half_a_word(), sum_wraps(), refusal_resets()]
+}
+
+/// A counter whose calls pass through a function.
+struct Wrapped<F>(Box<dyn Counter>, F);
+
+impl<F: Fn(&dyn Counter, Call) -> Reply + Send + Sync> Counter for Wrapped<F> {
+    fn call(&self, call: Call) -> Reply {
+        (self.1)(&*self.0, call)
+    }
+}
+
+fn wrapped(
+    counter: Box<dyn Counter>,
+    call: impl Fn(&dyn Counter, Call) -> Reply + Send + Sync + 'static,
+) -> Box<dyn Counter> {
+    Box::new(Wrapped(counter, call))
+}
+
+fn scheduled<M: Makes>() -> Mutant {
+    SampledMutant::<SharedAlgorithm, Explored<M>>::failing("divergence")
+}
+
+fn one_at_a_time(wrapper: Wrapper) -> Mutant {
+    Sequences::<Calls>::mutant(wrapper, REPLY)
+}
+
+/// A bounded counter that adds with an unconditional `fetch_add`.
+struct CheckThenAdd;
+
+impl Makes for CheckThenAdd {
+    fn make(kind: Kind) -> Box<dyn Counter> {
+        if kind != Kind::Bounded {
+            return Shipped::make(kind);
+        }
+        Box::new(Unconditional(bisim_shuttle::counter::AtomicCounter::new()))
+    }
+}
+
+struct Unconditional(bisim_shuttle::counter::AtomicCounter);
+
+impl Counter for Unconditional {
+    fn call(&self, call: Call) -> Reply {
+        match (call, self.0.get()) {
+            (Call::Add(amount), count) if count.wrapping_add(amount) <= BOUND => {
+                Ok(self.0.add(amount))
+            }
+            (Call::Subtract(amount), count) if amount <= count => {
+                Ok(self.0.add(amount.wrapping_neg()))
+            }
+            (Call::Get, count) => Ok(count),
+            (_, count) => Err(count),
+        }
+    }
+}
+
+/// The memory holds, for each thread, whether its addition fitted when the call began.
+fn check_then_add() -> Bug {
+    let model =
+        Mutation::remembering(|model: &SharedCounter, state, action, fitted| match *action {
+            Action::Invoke { thread, call: Call::Add(_) } => {
+                let next = model.step(state, action).ok()?;
+                let applied = model.step(&next, &Action::Apply { thread }).ok()?;
+                Some(Ok((next, fitted | u64::from(applied.value != state.value) << thread)))
+            }
+            Action::Apply { thread } if fitted >> thread & 1 == 1 => {
+                let mut next = state.clone();
+                let progress = &mut next.threads[usize::from(thread)];
+                let Thread::Invoked(call @ Call::Add(amount)) = *progress else { return None };
+                next.value += amount;
+                *progress = Thread::Applied(call, Ok(next.value));
+                Some(Ok((next, fitted & !(1 << thread))))
+            }
+            _ => None,
+        });
+    known("counter/check-then-add", "own")
+        .title("a thread compares the count with the bound, and adds in a later step")
+        .source("textbook check-then-act")
+        .killed_by([
+            explored(model, "the count never passes its bound"),
+            scheduled::<CheckThenAdd>(),
+        ])
+}
+
+struct ReplyOutsideLock;
+
+impl Makes for ReplyOutsideLock {
+    fn make(kind: Kind) -> Box<dyn Counter> {
+        wrapped(Shipped::make(kind), move |counter, call| match (counter.call(call), call) {
+            (_, Call::Add(_)) if kind == Kind::Locked => counter.call(Call::Get),
+            (reply, _) => reply,
+        })
+    }
+}
+
+fn reply_outside_lock() -> Bug {
+    known("counter/reply-outside-lock", "own")
+        .title("an addition unlocks, and locks again to read the sum that it returns")
+        .source("textbook atomicity violation")
+        .killed_by([scheduled::<ReplyOutsideLock>()])
+}
+
+fn half_a_word() -> Bug {
+    let code = one_at_a_time(|kind, bound| {
+        wrapped(shipped(kind, bound), |counter, call| match call {
+            Call::Add(amount) => counter.call(Call::Add(amount & u64::from(u32::MAX))),
+            _ => counter.call(call),
+        })
+    });
+    known("counter/half-a-word", "own")
+        .title("an amount is cut to 32 bits")
+        .source("textbook")
+        .killed_by([code])
+}
+
+fn sum_wraps() -> Bug {
+    let code = one_at_a_time(|kind, bound| {
+        wrapped(shipped(kind, bound), move |counter, call| match (call, counter.call(call)) {
+            (Call::Add(amount), Err(count)) if count.wrapping_add(amount) <= bound => {
+                counter.call(Call::Subtract(amount.wrapping_neg()))
+            }
+            (_, reply) => reply,
+        })
+    });
+    known("counter/sum-wraps", "own")
+        .title("a sum wraps around before it is compared with the bound")
+        .source("textbook integer overflow")
+        .killed_by([code])
+}
+
+fn refusal_resets() -> Bug {
+    let code = one_at_a_time(|kind, bound| {
+        wrapped(shipped(kind, bound), move |counter, call| {
+            let reply = counter.call(call);
+            if let (Kind::Actor, Call::Subtract(_), Err(count)) = (kind, call, reply) {
+                _ = counter.call(Call::Subtract(count));
+            }
+            reply
+        })
+    });
+    known("counter/refusal-resets", "own")
+        .title("an update that the actor refuses resets its count to 0")
+        .source("textbook")
+        .killed_by([code])
+}

@@ -1,0 +1,74 @@
+//! The linearization points of the counters: the atomic step at which a call takes effect.
+
+use bisim_models::counter::shared::{Action, Call, Reply};
+
+use crate::counter::shared_counter::scenarios::{BOUND, Kind, SharedAlgorithm};
+use crate::threads::{At, Atomic, Mapping, Operation, same};
+
+/// The bits of an explored read-write lock that count its holders: the writer and the readers.
+const HOLDERS: u32 = 1 << 31 | ((1 << 17) - 1);
+
+/// A call takes effect when it changes the number, when it sees the number that decides its reply,
+/// or when it takes the lock.
+#[derive(Default)]
+pub(in super::super) struct SharedMapping;
+
+type Place<'a> = At<'a, SharedAlgorithm>;
+
+/// Returns the count that a step on the number saw, and whether the call takes effect with it.
+fn on_number(call: Call, operation: Operation) -> Result<(u32, bool), String> {
+    let seen = match operation {
+        Operation::Swap { old, .. } => return Ok((old, true)),
+        Operation::CompareExchange { old, expected, .. } if old == expected => {
+            return Ok((old, true));
+        }
+        Operation::Load { value: seen } | Operation::CompareExchange { old: seen, .. } => seen,
+        _ => return Err("the model has no such step".to_owned()),
+    };
+    let decides = match call {
+        Call::Add(amount) => u64::from(seen).saturating_add(amount) > BOUND,
+        Call::Subtract(amount) => u64::from(seen) < amount,
+        _ => true,
+    };
+    Ok((seen, decides))
+}
+
+/// Returns whether a step takes the lock, whose state is the first word.
+fn locks(kind: Kind, step: &Atomic) -> bool {
+    let (old, new) = match step.operation {
+        _ if step.object != 0 => return false,
+        Operation::Swap { old, new } => (old, new),
+        Operation::CompareExchange { old, expected, new } if old == expected => (old, new),
+        _ => return false,
+    };
+    if kind == Kind::Locked { old == 0 } else { new & HOLDERS > old & HOLDERS }
+}
+
+fn is_locked(at: &Place<'_>) -> bool {
+    matches!(at.scenario.setup, Kind::Locked | Kind::RwLocked)
+}
+
+impl Mapping<SharedAlgorithm> for SharedMapping {
+    fn actions(&mut self, at: &Place<'_>, step: &Atomic) -> Result<Vec<Action>, String> {
+        let applies = if is_locked(at) {
+            locks(at.scenario.setup, step)
+        } else {
+            let (seen, applies) = on_number(at.call()?, step.operation)?;
+            same("it saw", seen.into(), at.state.value)?;
+            applies
+        };
+        Ok(if applies { vec![Action::Apply { thread: at.number() }] } else { Vec::new() })
+    }
+
+    fn agrees(&mut self, at: &Place<'_>, step: &Atomic) -> Result<(), String> {
+        if is_locked(at) { Ok(()) } else { same("the count is", step.word.into(), at.state.value) }
+    }
+
+    fn begins(&mut self, at: &Place<'_>, call: Call) -> Vec<Action> {
+        vec![Action::Invoke { thread: at.number(), call }]
+    }
+
+    fn ends(&mut self, at: &Place<'_>, reply: Reply) -> Vec<Action> {
+        vec![Action::Return { thread: at.number(), reply }]
+    }
+}

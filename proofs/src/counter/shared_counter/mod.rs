@@ -1,0 +1,33 @@
+//! The counters of one number: atomic, bounded, locked, and owned by an actor.
+
+mod bugs;
+mod mapping;
+mod scenarios;
+
+use bisim_models::counter::shared::SharedCounter;
+
+use crate::entry::Entry;
+use crate::evidence::Target;
+use crate::sequences::Sequences;
+use crate::threads::Threads;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
+
+fn target() -> Target {
+    Target {
+        title: "one number that threads share: atomic, bounded, locked or owned by an actor",
+        papers: &["Herlihy & Wing, Linearizability, ACM TOPLAS 12(3), 1990"],
+        files: &[
+            "models/src/counter/shared.rs",
+            "impls/src/counter/README.md",
+            "benches/counter.rs",
+        ],
+        systems: vec![
+            Threads::<scenarios::SharedAlgorithm>::boxed(),
+            Sequences::<mapping::Calls>::boxed(),
+            Box::new(mapping::HISTORIES),
+        ],
+        bugs: bugs::bugs(),
+        ..Target::of::<SharedCounter>("counter")
+    }
+}

@@ -1,0 +1,134 @@
+//! One interface for the shipped counters, in the production build and on shuttle's types.
+
+use std::panic;
+
+use bisim::counter::ActorCounter;
+use bisim_models::counter::shared::{Call, Reply, SharedCounter};
+use serde::{Deserialize, Serialize};
+
+use crate::threads::Setup;
+
+/// The shipped counters of one number.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(in super::super) enum Kind {
+    #[default]
+    Atomic,
+    Bounded,
+    Locked,
+    RwLocked,
+    Actor,
+}
+
+impl Kind {
+    pub(in super::super) const ALL: [Self; 5] =
+        [Self::Atomic, Self::Bounded, Self::Locked, Self::RwLocked, Self::Actor];
+
+    /// Returns whether the count wraps around. The other counters refuse a call, and can subtract.
+    pub(in super::super) fn wraps(self) -> bool {
+        !matches!(self, Self::Bounded | Self::Actor)
+    }
+
+    /// The model of the production build. Only the bounded counter uses the bound.
+    pub(in super::super) fn model(self, threads: u8, bound: u64) -> SharedCounter {
+        let largest = if self == Self::Bounded { bound } else { u64::MAX };
+        SharedCounter::of(threads, largest, self.wraps())
+    }
+}
+
+impl Setup for Kind {
+    fn describe(&self) -> String {
+        format!("{self:?}Counter")
+    }
+}
+
+/// A counter, shipped or with a bug.
+pub(in super::super) trait Counter: Send + Sync {
+    /// Makes a call. A counter without subtraction refuses one, which the model does not allow.
+    fn call(&self, call: Call) -> Reply;
+
+    /// Ends the counter, and returns its count.
+    fn stop(self: Box<Self>) -> u64 {
+        self.call(Call::Get).unwrap_or_else(|count| count)
+    }
+}
+
+/// Implements [`Counter`] for one copy of the library.
+macro_rules! counters {
+    ($copy:ident) => {
+        counters!($copy: AtomicCounter LockedCounter RwLockedCounter);
+
+        impl Counter for $copy::counter::BoundedCounter {
+            fn call(&self, call: Call) -> Reply {
+                match call {
+                    Call::Add(amount) => self.add(amount).map_err(|refused| refused.value),
+                    Call::Subtract(amount) => {
+                        self.subtract(amount).map_err(|refused| refused.value)
+                    }
+                    _ => Ok(self.get()),
+                }
+            }
+        }
+    };
+    ($copy:ident: $($counter:ident)*) => {$(
+        impl Counter for $copy::counter::$counter {
+            fn call(&self, call: Call) -> Reply {
+                match call {
+                    Call::Add(amount) => Ok(self.add(amount)),
+                    Call::Get => Ok(self.get()),
+                    _ => Err(self.get()),
+                }
+            }
+        }
+    )*};
+}
+
+counters!(bisim);
+counters!(bisim_shuttle);
+
+impl Counter for ActorCounter {
+    /// A subtraction is an update. It refuses an odd amount with `None`, and an even one with a
+    /// panic, which the owner must take as a refusal too.
+    fn call(&self, call: Call) -> Reply {
+        let handle = self.handle();
+        let reply = match call {
+            Call::Add(amount) => handle.add(amount),
+            Call::Subtract(amount) => handle.update(move |count| match count.checked_sub(amount) {
+                // This panic does not call the hook, so nothing is printed.
+                None if amount.is_multiple_of(2) => panic::resume_unwind(Box::new(())),
+                difference => difference,
+            }),
+            _ => handle.get().map(Ok),
+        };
+        reply.expect("the owner runs until it is stopped")
+    }
+
+    fn stop(self: Box<Self>) -> u64 {
+        let handle = self.handle();
+        let count = ActorCounter::stop(*self);
+        assert!(handle.add(1).is_err() && handle.get().is_err(), "a stopped owner has replied");
+        count
+    }
+}
+
+/// Makes a counter of one copy of the library, with `$actor` as its actor.
+macro_rules! make {
+    ($copy:ident, $kind:ident, $bound:ident, $actor:expr) => {
+        match $kind {
+            Kind::Atomic => Box::new($copy::counter::AtomicCounter::new()),
+            Kind::Bounded => Box::new($copy::counter::BoundedCounter::new($bound)),
+            Kind::Locked => Box::new($copy::counter::LockedCounter::new()),
+            Kind::RwLocked => Box::new($copy::counter::RwLockedCounter::new()),
+            Kind::Actor => $actor,
+        }
+    };
+}
+
+/// A counter of the production build.
+pub(in super::super) fn shipped(kind: Kind, bound: u64) -> Box<dyn Counter> {
+    make!(bisim, kind, bound, Box::new(ActorCounter::start()))
+}
+
+/// A counter on shuttle's types.
+pub(super) fn explored(kind: Kind, bound: u64) -> Box<dyn Counter> {
+    make!(bisim_shuttle, kind, bound, panic!("the actor does not run under shuttle"))
+}

@@ -1,0 +1,98 @@
+//! The counters as systems under test, and the calls that are sampled on them.
+
+mod counters;
+
+use std::marker::PhantomData;
+
+use bisim_models::counter::shared::{Call, Reply, SharedCounter};
+use proptest::collection::vec;
+use proptest::prelude::Strategy;
+use proptest::sample::select;
+
+use super::mapping::SharedMapping;
+use crate::threads::{Absent, Algorithm, Atomic, Loom, Samples, Scenario, Shuttle, System, Tell};
+
+pub(super) use counters::{Counter, Kind, shipped};
+
+/// The bound of a bounded counter under shuttle.
+pub(super) const BOUND: u64 = 3;
+/// The largest count of the model for the other counters. No scenario reaches it.
+const UNREACHED: usize = 100;
+
+/// Returns the calls that a counter has, with an amount.
+pub(super) fn calls(kind: Kind, amount: u64) -> [Call; 4] {
+    let other = if kind.wraps() { Call::Add(amount) } else { Call::Subtract(amount) };
+    [Call::Get, Call::Add(amount), Call::Add(amount), other]
+}
+
+/// The counters under shuttle. The actor is not among them, because it starts a real thread.
+pub(super) struct SharedAlgorithm;
+
+impl Algorithm for SharedAlgorithm {
+    type Model = SharedCounter;
+    type Setup = Kind;
+    type Call = Call;
+    type Outcome = Reply;
+    type Step = Atomic;
+    type Mapping = SharedMapping;
+    type OnLoom = Absent<Loom>;
+    type OnShuttle = Explored<Shipped>;
+
+    fn constants(scenarios: &[Scenario<Call, Kind>]) -> Vec<(&'static str, usize)> {
+        let threads = scenarios.iter().map(Scenario::threads).max().unwrap_or(1);
+        let wraps = scenarios.iter().all(|scenario| scenario.setup.wraps());
+        vec![("threads", threads), ("largest", if wraps { UNREACHED } else { BOUND as usize })]
+    }
+
+    fn sampled() -> Vec<Samples<Self>> {
+        let kinds = select(vec![Kind::Bounded, Kind::Atomic, Kind::Locked, Kind::RwLocked]);
+        let threads = vec(vec((0..4_usize, 1..=2_u64), 1..=4), 2..=4);
+        let scenarios = (kinds, threads).prop_map(|(setup, threads)| {
+            let call = |&(which, amount): &(usize, u64)| calls(setup, amount)[which];
+            let calls = threads.iter().map(|own| own.iter().map(call).collect()).collect();
+            Scenario { setup, calls }
+        });
+        let what = "atomic, bounded and locked counters, 2 to 4 threads, 1 to 4 calls each";
+        vec![Samples::new(what, scenarios)]
+    }
+}
+
+/// Code that makes counters on shuttle's types: the shipped code, or code with a bug.
+pub(super) trait Makes: Send + Sync + 'static {
+    /// Makes a counter. By default it is the shipped one.
+    fn make(kind: Kind) -> Box<dyn Counter> {
+        counters::explored(kind, BOUND)
+    }
+}
+
+/// The shipped counters.
+pub(super) struct Shipped;
+
+impl Makes for Shipped {}
+
+/// A counter under shuttle. The model checks every reply.
+pub(super) struct Explored<M>(Box<dyn Counter>, PhantomData<M>);
+
+impl<M: Makes> System<SharedAlgorithm> for Explored<M> {
+    type Runtime = Shuttle;
+
+    fn new(scenario: &Scenario<Call, Kind>, _: &Tell<SharedAlgorithm>) -> Self {
+        Self(M::make(scenario.setup), PhantomData)
+    }
+
+    fn call(&self, _thread: usize, call: Call) -> Reply {
+        self.0.call(call)
+    }
+
+    fn end(self, results: &[(Call, Reply)]) -> Result<(), String> {
+        let sum = results.iter().fold(0_u64, |sum, result| match *result {
+            (Call::Add(amount), Ok(_)) => sum.wrapping_add(amount),
+            (Call::Subtract(amount), Ok(_)) => sum.wrapping_sub(amount),
+            _ => sum,
+        });
+        match self.0.stop() {
+            count if count == sum => Ok(()),
+            count => Err(format!("count: {count} in the end, after calls that add up to {sum}")),
+        }
+    }
+}
