@@ -9,6 +9,9 @@
 //! With `requests`, a ball is a request that ends in the bin where it began, as with HAProxy's
 //! `hash-balance-factor`. Then the bound is one for the bin that takes a request.
 //!
+//! Bins may have [weights](BoundedLoad::weighted). A bin of weight `w` out of `W` has `w` times the
+//! points, and is full with `ceil(c m w / W)` balls.
+//!
 //! Constants: the slots of the circle, the bins, the balls, and `c` in percent. Every assignment of
 //! slots to bins and balls is an initial state.
 
@@ -60,8 +63,10 @@ pub struct BoundedLoad {
     slots: u32,
     bins: u8,
     balls: u8,
-    /// The points of each bin.
+    /// The points of a bin for each unit of its weight.
     virtual_nodes: u8,
+    /// The weight of each bin, at least 1.
+    weights: Vec<u8>,
     /// `c` in percent.
     percent: u32,
     /// True if the balls are requests, which stay where they are.
@@ -81,7 +86,19 @@ impl BoundedLoad {
         percent: u32,
         requests: bool,
     ) -> Self {
-        Self { slots, bins, balls, virtual_nodes, percent, requests }
+        Self { slots, bins, balls, virtual_nodes, weights: vec![1; bins.into()], percent, requests }
+    }
+
+    /// The same model with another weight for one bin. In a state, every bin must have as many
+    /// slots as the heaviest one needs.
+    ///
+    /// # Panics
+    /// If there is no such bin, or the weight is 0.
+    #[must_use]
+    pub fn weighted(mut self, bin: u8, weight: u8) -> Self {
+        assert!(weight > 0, "a bin of weight 0 is not there: remove it instead");
+        self.weights[usize::from(bin)] = weight;
+        self
     }
 
     /// The state without bins and balls, for an assignment of slots.
@@ -97,16 +114,32 @@ impl BoundedLoad {
         if bins == 0 { 0 } else { hundredths.div_ceil(100 * bins) }
     }
 
-    /// The capacity in a state.
+    /// The capacity of a bin of weight 1 in a state.
     pub fn capacity_in(&self, state: &State) -> usize {
-        self.capacity(state.balls.len(), state.bins.len())
+        self.capacity(state.balls.len(), self.weight(state.bins))
+    }
+
+    /// `ceil(c m w / W)`: how many of so many balls one of these bins may hold.
+    pub fn capacity_of(&self, bin: u8, bins: SmallSet, balls: usize) -> usize {
+        self.capacity(balls * usize::from(self.weights[usize::from(bin)]), self.weight(bins))
+    }
+
+    /// The capacity of a bin in a state.
+    fn room(&self, state: &State, bin: u8) -> usize {
+        self.capacity_of(bin, state.bins, state.balls.len())
+    }
+
+    /// The sum of the weights of some bins.
+    fn weight(&self, bins: SmallSet) -> usize {
+        bins.iter().map(|bin| usize::from(self.weights[bin])).sum()
     }
 
     /// The bins that are there, in the order in which a ball tries them.
     pub fn tried(&self, state: &State, ball: u8) -> SmallVec<[u8; 8]> {
-        let each = usize::from(self.virtual_nodes);
         let points = state.bins.iter().flat_map(|bin| {
-            let slots = &state.bin_slots[bin * each..][..each];
+            let first = bin * (state.bin_slots.len() / usize::from(self.bins));
+            let own = usize::from(self.weights[bin]) * usize::from(self.virtual_nodes);
+            let slots = &state.bin_slots[first..][..own];
             (0..).zip(slots).map(move |(replica, &slot)| Point { slot, node: bin as u8, replica })
         });
         let mut ring: SmallVec<[Point; 8]> = points.collect();
@@ -124,13 +157,12 @@ impl BoundedLoad {
     /// The placement as bins and balls define it: one ball after the other, each in the first bin
     /// with room. Requests that have a bin keep it.
     pub fn placement(&self, state: &State) -> Placement {
-        let capacity = self.capacity_in(state);
         let stays = |ball| self.requests && state.balls.contains(ball);
         let old = state.placed.iter().enumerate();
         let mut placed: Placement = old.map(|(ball, bin)| bin.filter(|_| stays(ball))).collect();
         for ball in self.in_order(state) {
             if placed[usize::from(ball)].is_none() {
-                let room = |bin: &u8| load(&placed, *bin) < capacity;
+                let room = |bin: &u8| load(&placed, *bin) < self.room(state, *bin);
                 placed[usize::from(ball)] = self.tried(state, ball).into_iter().find(room);
             }
         }
@@ -181,7 +213,8 @@ impl Spec for BoundedLoad {
     }
 
     fn initial(&self) -> Vec<State> {
-        let bins = usize::from(self.bins) * usize::from(self.virtual_nodes);
+        let heaviest = self.weights.iter().max().map_or(1, |weight| usize::from(*weight));
+        let bins = usize::from(self.bins) * heaviest * usize::from(self.virtual_nodes);
         assignments(self.slots, bins + usize::from(self.balls))
             .map(|slots| self.empty(slots[..bins].into(), slots[bins..].into()))
             .collect()

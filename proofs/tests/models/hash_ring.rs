@@ -3,6 +3,7 @@
 use bisim_models::common::{Params, Preset, Spec};
 use bisim_models::hash_ring::bounded_load::BoundedLoad;
 use bisim_models::hash_ring::ring::HashRing;
+use stateright::{Checker as _, Model as _};
 
 use super::counts;
 
@@ -48,6 +49,18 @@ fn bounded_loads_have_one_state_for_each_pair_of_sets() {
         let expected = u64::from(2 * slots).pow(bins + balls);
         let depth = bins + balls + 1;
         assert_eq!(counts(BoundedLoad::NAME, &constants), (expected, depth), "{constants:?}");
+    }
+}
+
+/// Weights are no parameter of the command line, so no preset explores them.
+#[test]
+fn bounded_loads_keep_their_invariants_with_weights() {
+    for (weight, percent) in [(2, 100), (3, 125)] {
+        let model = BoundedLoad::of(2, 2, 1, 3, percent, false).weighted(1, weight);
+        let checker = model.checker().spawn_bfs().join();
+        checker.assert_properties();
+        let slots = 2 * u32::from(weight) + 3;
+        assert_eq!(checker.unique_state_count(), 2_usize.pow(slots + 2 + 3), "weight {weight}");
     }
 }
 

@@ -13,8 +13,8 @@ pub(super) fn of_keys(model: &BoundedLoad) -> Vec<StateProperty<BoundedLoad>> {
             "no bin holds more than ceil(c m / n) balls",
             MIRROKNI,
             |model: &BoundedLoad, state: &State| {
-                let capacity = model.capacity_in(state);
-                state.bins.iter().all(|bin| load(&state.placed, bin as u8) <= capacity)
+                let mut bins = state.bins.iter().map(|bin| bin as u8);
+                bins.all(|bin| load(&state.placed, bin) <= model.room(state, bin))
             },
         ),
         StateProperty::always(
@@ -37,7 +37,7 @@ pub(super) fn of_keys(model: &BoundedLoad) -> Vec<StateProperty<BoundedLoad>> {
         ),
     ];
     // With all balls at one slot, unless their first bin has room for any number of them.
-    let bins = usize::from(model.bins);
+    let bins = model.weights.iter().map(|weight| usize::from(*weight)).sum();
     if (1..=usize::from(model.balls)).any(|balls| model.capacity(balls, bins) < balls) {
         properties.push(StateProperty::sometimes(
             "a ball is forwarded",
@@ -62,7 +62,7 @@ pub(super) fn of_requests() -> Vec<StepProperty<BoundedLoad>> {
             |model: &BoundedLoad, _: &State, action: &Action, next: &State| {
                 let Action::Place(ball) = *action else { return true };
                 let bin = next.placed[usize::from(ball)];
-                bin.is_some_and(|bin| load(&next.placed, bin) <= model.capacity_in(next))
+                bin.is_some_and(|bin| load(&next.placed, bin) <= model.room(next, bin))
             },
         ),
         StepProperty::always(
@@ -78,21 +78,22 @@ pub(super) fn of_requests() -> Vec<StepProperty<BoundedLoad>> {
 
 /// Returns whether all bins that a ball has passed are full.
 fn passes_no_room(model: &BoundedLoad, state: &State, ball: u8) -> bool {
-    let (capacity, bin) = (model.capacity_in(state), state.placed[usize::from(ball)]);
+    let bin = state.placed[usize::from(ball)];
     let mut passed = model.tried(state, ball).into_iter().take_while(|tried| Some(*tried) != bin);
-    passed.all(|bin| load(&state.placed, bin) >= capacity)
+    passed.all(|bin| load(&state.placed, bin) >= model.room(state, bin))
 }
 
 /// Returns whether each ball passes a bin only where balls before it have filled the bin.
 fn passes_for_balls_before(model: &BoundedLoad, state: &State) -> bool {
-    let (capacity, order) = (model.capacity_in(state), model.in_order(state));
+    let order = model.in_order(state);
     let bin_of = |ball: u8| state.placed[usize::from(ball)];
     (0..).zip(&order).all(|(place, &ball)| {
         let tried = model.tried(state, ball).into_iter();
         let mut passed = tried.take_while(|bin| bin_of(ball) != Some(*bin));
         let before = &order[..place];
         passed.all(|bin| {
-            before.iter().filter(|other| bin_of(**other) == Some(bin)).count() >= capacity
+            let filled = before.iter().filter(|other| bin_of(**other) == Some(bin));
+            filled.count() >= model.room(state, bin)
         })
     })
 }

@@ -21,7 +21,7 @@ pub fn target() -> Target {
         title: "a hash ring on which no node holds much more than its share",
         papers: &["Mirrokni, Thorup, Zadimoghaddam, Consistent Hashing with Bounded Loads, 2018"],
         files: &["models/src/hash_ring/bounded_load.rs", "impls/src/hash_ring/bounded.rs"],
-        systems: vec![Sequences::<Bins>::boxed()],
+        systems: vec![Sequences::<Bins>::boxed(), Sequences::<mapping::WeightedBins>::boxed()],
         bugs: bugs::bugs(),
         ..Target::of::<BoundedLoad>("hash_ring")
     }

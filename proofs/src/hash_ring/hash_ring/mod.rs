@@ -30,7 +30,12 @@ pub fn target() -> Target {
             "impls/src/hash_ring/README.md",
             "benches/hash_ring.rs",
         ],
-        systems: vec![Sequences::<Ring>::boxed()],
+        systems: vec![
+            Sequences::<Ring>::boxed(),
+            Sequences::<mapping::Batches>::boxed(),
+            Sequences::<mapping::Jump>::boxed(),
+            Sequences::<mapping::Scores>::boxed(),
+        ],
         bugs: bugs::bugs(),
         deferred: bugs::DEFERRED,
         ..Target::of::<HashRing>("hash_ring")

@@ -6,7 +6,7 @@ use bisim_models::common::Preset;
 use bisim_models::hash_ring::bounded_load::{Action, BoundedLoad, Placement, State, load};
 
 use super::Bins;
-use super::mapping::{BOUND, PLACED};
+use super::mapping::{BOUND, PLACED, WeightedBins};
 use crate::checker::step_with;
 use crate::evidence::{Bug, explored, explored_at, known};
 use crate::sequences::Sequences;
@@ -23,6 +23,9 @@ pub(super) fn bugs() -> Vec<Bug> {
         removal_leaves_hole(),
         first_come_first_placed(),
         new_request_uncounted(),
+        equal_capacities(),
+        keeps_old_weight(),
+        drained_bin_serves(),
     ]
 }
 
@@ -138,4 +141,25 @@ fn new_request_uncounted() -> Bug {
             explored_at(model, ROOM, &[("requests", 1)]),
             Sequences::<Bins>::mutant(Variant::NewRequestUncounted, PLACED),
         ])
+}
+
+fn equal_capacities() -> Bug {
+    known("hash_ring/equal-capacities", "own")
+        .title("all bins get the same share, whatever their weights")
+        .source("textbook")
+        .killed_by([Sequences::<WeightedBins>::mutant(|_, new| new.min(1), BOUND)])
+}
+
+fn keeps_old_weight() -> Bug {
+    known("hash_ring/keeps-old-weight", "own")
+        .title("a member keeps its capacity when it is given another weight")
+        .source("textbook")
+        .killed_by([Sequences::<WeightedBins>::mutant(|old, new| old.unwrap_or(new), PLACED)])
+}
+
+fn drained_bin_serves() -> Bug {
+    known("hash_ring/drained-bin-serves", "own")
+        .title("a member of weight 0 is treated as one of weight 1")
+        .source("textbook")
+        .killed_by([Sequences::<WeightedBins>::mutant(|_, new| new.max(1), PLACED)])
 }

@@ -1,6 +1,7 @@
 //! The known bugs of hash rings.
 
 mod variant;
+mod without_ring;
 
 use bisim::hash_ring::jump_hash;
 use bisim_models::common::{Disabled, Preset, Spec as _};
@@ -18,7 +19,7 @@ pub(super) use variant::mutated;
 type Mutation = crate::checker::Mutation<HashRing>;
 
 pub(super) fn bugs() -> Vec<Bug> {
-    vec![
+    let mut bugs = vec![
         key_modulo_nodes(),
         collision_overwrites(),
         last_come_first(),
@@ -30,7 +31,9 @@ pub(super) fn bugs() -> Vec<Bug> {
         biased_cast(),
         weights_share_numbers(),
         seed_of_the_process(),
-    ]
+    ];
+    bugs.extend(without_ring::bugs());
+    bugs
 }
 
 /// The row of the catalogue that waits for a ring without a list of members.

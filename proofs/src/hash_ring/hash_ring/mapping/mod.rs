@@ -1,6 +1,11 @@
 //! The map from the operations of the shipped ring to the steps of the model, and the checks that
 //! are made after each of them.
 
+mod batches;
+mod jump;
+mod one_key;
+mod rendezvous;
+
 use bisim::hash_ring::{HashRing, RingHash, places};
 use bisim_models::common::{Model, Spec};
 use bisim_models::hash_ring::Point;
@@ -13,6 +18,10 @@ use super::scenarios::{Adapter, HEAVIEST, Members, Operation, sampled_bounds, sa
 use crate::hash_ring::Truncated;
 use crate::report::{brief, to_value};
 use crate::sequences::{Bounds, Failed, Sequential, values};
+
+pub(super) use batches::Batches;
+pub(super) use jump::Jump;
+pub(super) use rendezvous::{Nodes, Owner, Scores};
 
 /// The model allows the changes and answers of the implementation.
 pub(super) const ALLOWED: &str = "the model allows the ring's answer";

@@ -1,6 +1,8 @@
 //! The map from the operations of the shipped bins to the steps of the model, and the checks that
 //! are made after each of them.
 
+mod weighted;
+
 use bisim::hash_ring::{BoundedLoad, BoundedRequests, HashRing, LoadFactor, RingHash, places};
 use bisim_models::common::Spec;
 use bisim_models::hash_ring::bounded_load::{self, Action, Placement, State, load};
@@ -11,6 +13,8 @@ use super::scenarios::BALLS;
 use super::{Variant, scenarios};
 use crate::hash_ring::Truncated;
 use crate::sequences::{Bounds, Failed, Sequential, values};
+
+pub(super) use weighted::WeightedBins;
 
 /// The placement is the model's.
 pub(super) const PLACED: &str = "the placement is the model's";
@@ -117,7 +121,7 @@ impl System {
 
     /// Returns whether the implementation's own figures of loads and capacities are right.
     fn figures(&self, model: &bounded_load::BoundedLoad, state: &State) -> bool {
-        let (balls, bins) = (state.balls.len(), state.bins.len());
+        let balls = state.balls.len();
         state.bins.iter().all(|bin| {
             let (name, held) = (bin_name(bin as u8), load(&state.placed, bin as u8));
             let (load, capacity, balls) = match self {
@@ -128,12 +132,51 @@ impl System {
                 }
                 Self::Mutated(_) => return true,
             };
-            (load, capacity) == (held, model.capacity(balls, bins))
+            (load, capacity) == (held, model.capacity_of(bin as u8, state.bins, balls))
         })
     }
 }
 
 impl Bins {
+    /// No bins and no balls yet. The model has the slots for bins up to this weight.
+    fn up_to(
+        heaviest: u32,
+        bounds: &Bounds,
+        bug: Option<Variant>,
+        only: Option<&'static str>,
+    ) -> Option<Self> {
+        let ranges = [
+            ("bits", 1..=64),
+            ("bins", 1..=9),
+            ("virtual_nodes", 1..=32),
+            ("percent", 100..=1000),
+            ("requests", 0..=1),
+        ];
+        let [bits, bins, virtual_nodes, percent, requests] = values(bounds, ranges)?;
+        let requests = requests == 1;
+        let hash = Truncated::to(bits);
+        let ring = HashRing::with(hash, virtual_nodes);
+        let factor = LoadFactor::new(f64::from(percent) / 100.0).ok()?;
+        let system = match bug {
+            None if requests => System::Requests(Requests {
+                ring: BoundedRequests::new(ring, factor),
+                served: [None; BALLS as usize],
+            }),
+            None => System::Keys(BoundedLoad::new(ring, factor)),
+            Some(variant) => {
+                System::Mutated(Mutated::new(variant, ring, percent as usize, requests))
+            }
+        };
+        let bin_slots = (0..bins as u8).flat_map(|bin| {
+            places(&hash, bin_name(bin).as_bytes(), 0..heaviest * virtual_nodes).collect::<Vec<_>>()
+        });
+        let ball_slots = (0..BALLS).map(|ball| hash.hash(ball_name(ball).as_bytes()));
+        let (bins, points) = (bins as u8, virtual_nodes as u8);
+        let model = bounded_load::BoundedLoad::of(0, bins, points, BALLS, percent, requests);
+        let state = model.empty(bin_slots.collect(), ball_slots.collect());
+        Some(Self { system, bins, requests, model, state, only })
+    }
+
     fn checks(&self, check: &str) -> bool {
         self.only.is_none_or(|only| only == check)
     }
@@ -142,10 +185,10 @@ impl Bins {
     fn compare(&self, new: Option<u8>) -> Result<(), Failed> {
         let balls = 0..self.state.placed.len() as u8;
         let found: Placement = balls.map(|ball| self.system.bin(ball)).collect();
-        let capacity = self.model.capacity_in(&self.state);
         let filled = new.and_then(|ball| self.system.bin(ball));
         for bin in self.state.bins.iter().map(|bin| bin as u8) {
             let load = load(&found, bin);
+            let capacity = self.model.capacity_of(bin, self.state.bins, self.state.balls.len());
             // Requests do not move, so that a bin may be over its capacity until some have ended.
             let is_bounded = !self.requests || filled == Some(bin);
             if self.checks(BOUND) && is_bounded && load > capacity {
@@ -186,36 +229,7 @@ impl Sequential for Bins {
     }
 
     fn begin(bounds: &Bounds, bug: Option<Variant>, only: Option<&'static str>) -> Option<Self> {
-        let ranges = [
-            ("bits", 1..=64),
-            ("bins", 1..=9),
-            ("virtual_nodes", 1..=32),
-            ("percent", 100..=1000),
-            ("requests", 0..=1),
-        ];
-        let [bits, bins, virtual_nodes, percent, requests] = values(bounds, ranges)?;
-        let requests = requests == 1;
-        let hash = Truncated::to(bits);
-        let ring = HashRing::with(hash, virtual_nodes);
-        let factor = LoadFactor::new(f64::from(percent) / 100.0).ok()?;
-        let system = match bug {
-            None if requests => System::Requests(Requests {
-                ring: BoundedRequests::new(ring, factor),
-                served: [None; BALLS as usize],
-            }),
-            None => System::Keys(BoundedLoad::new(ring, factor)),
-            Some(variant) => {
-                System::Mutated(Mutated::new(variant, ring, percent as usize, requests))
-            }
-        };
-        let bin_slots = (0..bins as u8).flat_map(|bin| {
-            places(&hash, bin_name(bin).as_bytes(), 0..virtual_nodes).collect::<Vec<_>>()
-        });
-        let ball_slots = (0..BALLS).map(|ball| hash.hash(ball_name(ball).as_bytes()));
-        let (bins, points) = (bins as u8, virtual_nodes as u8);
-        let model = bounded_load::BoundedLoad::of(0, bins, points, BALLS, percent, requests);
-        let state = model.empty(bin_slots.collect(), ball_slots.collect());
-        Some(Self { system, bins, requests, model, state, only })
+        Self::up_to(1, bounds, bug, only)
     }
 
     fn state(&self) -> &State {

@@ -1,0 +1,63 @@
+//! The known bugs of jump hash and rendezvous hashing. Each mutant wraps the shipped code.
+
+use bisim::hash_ring::{Member, jump_hash};
+
+use crate::evidence::{Bug, known};
+use crate::hash_ring::hash_ring::mapping::{ALLOWED, Jump, Nodes, Owner, Scores};
+use crate::sequences::Sequences;
+
+pub(super) fn bugs() -> [Bug; 4] {
+    [jump_past_the_end(), jump_in_signed_buckets(), unweighted_scores(), scores_by_position()]
+}
+
+fn jump_past_the_end() -> Bug {
+    let code = |key, buckets: u32| {
+        let last = buckets.checked_sub(1)?;
+        Some(jump_hash(key, buckets.saturating_add(1))?.min(last))
+    };
+    known("hash_ring/jump-past-the-end", "own")
+        .title("jump hash runs for one bucket too many, and its result is clamped")
+        .source("textbook off-by-one error")
+        .killed_by([Sequences::<Jump>::mutant(code, ALLOWED)])
+}
+
+fn jump_in_signed_buckets() -> Bug {
+    let code = |key, buckets: u32| jump_hash(key, buckets.min(i32::MAX.cast_unsigned()));
+    known("hash_ring/jump-in-signed-buckets", "own")
+        .title("jump hash counts its buckets in 31 bits")
+        .source("textbook integer overflow")
+        .killed_by([Sequences::<Jump>::mutant(code, ALLOWED)])
+}
+
+/// Finds the owner among the same members under other names or weights.
+fn among(
+    nodes: &Nodes,
+    key: &[u8],
+    other: fn(usize, &Member<String>) -> (String, u32),
+) -> Option<String> {
+    let mut others = nodes.clone();
+    nodes.members().for_each(|member| _ = others.remove(&member.name));
+    let changed: Vec<_> = nodes.members().enumerate().map(|(at, own)| other(at, own)).collect();
+    changed.iter().for_each(|(name, weight)| _ = others.insert(name.clone(), *weight));
+    let owner = others.node(key)?;
+    let position = changed.iter().position(|(name, _)| name == owner)?;
+    nodes.members().nth(position).map(|member| member.name.clone())
+}
+
+fn unweighted_scores() -> Bug {
+    let code: Owner =
+        |nodes, key| among(nodes, key, |_, member| (member.name.clone(), member.weight.min(1)));
+    known("hash_ring/unweighted-scores", "own")
+        .title("in rendezvous hashing the highest draw wins, whatever the weights")
+        .source("Schindelhauer and Schomaker 2005")
+        .killed_by([Sequences::<Scores>::mutant(code, ALLOWED)])
+}
+
+fn scores_by_position() -> Bug {
+    let code: Owner =
+        |nodes, key| among(nodes, key, |at, member| (format!("node {at}"), member.weight));
+    known("hash_ring/scores-by-position", "own")
+        .title("a node draws with its position in the list, so that a removal moves other keys")
+        .source("textbook")
+        .killed_by([Sequences::<Scores>::mutant(code, ALLOWED)])
+}

@@ -1,0 +1,45 @@
+//! The model of the ring as one key sees it.
+//!
+//! Jump hash and rendezvous hashing have no circle. But each key ranks the nodes in an order that
+//! does not depend on the members, and belongs to the first member. That is a ring on which the key
+//! is at slot 0, and the slots of the points are their ranks. The model explores every assignment
+//! of slots, so its rules of minimal movement hold for each key.
+
+use bisim_models::common::Spec as _;
+use bisim_models::hash_ring::ring::{Action, HashRing, State};
+
+use super::ALLOWED;
+use crate::report::{brief, to_value};
+use crate::sequences::Failed;
+
+/// The slot of the key.
+pub(super) const KEY: u64 = 0;
+
+/// A ring with one point for each unit of weight.
+pub(super) struct OneKey {
+    model: HashRing,
+    pub(super) state: State,
+}
+
+impl OneKey {
+    /// A ring without members. `ranks` has the rank of each node at each weight, node by node.
+    pub(super) fn new(heaviest: u8, ranks: Vec<u64>) -> Self {
+        let model = HashRing::of(0, 1, vec![heaviest; ranks.len() / usize::from(heaviest)]);
+        Self { state: model.empty(ranks.into()), model }
+    }
+
+    /// Takes actions, each of which must be enabled in its turn. Returns their classes.
+    pub(super) fn take(
+        &mut self,
+        actions: impl IntoIterator<Item = Action>,
+    ) -> Result<Vec<usize>, Failed> {
+        let step = |action| {
+            self.state = self.model.step(&self.state, &action).map_err(|why| Failed {
+                check: ALLOWED,
+                why: format!("{}: {why}", brief(&to_value(&action))),
+            })?;
+            Ok(HashRing::class_of(&action))
+        };
+        actions.into_iter().map(step).collect()
+    }
+}
