@@ -7,15 +7,15 @@ use std::ops::{Deref, DerefMut};
 use super::expect_taken;
 use super::guard::show;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{self, AtomicU32, UnsafeCell};
+use crate::sync::{self, AtomicWide, UnsafeCell, Wide};
 
 /// The number of times that the next thread in line looks before it gives its core away.
 const SPINS: u32 = sync::production_or_explored(100, 0);
 
 /// A ticket lock that protects nothing by itself.
 ///
-/// A thread that wants the lock draws a number, and waits until that is served. The numbers start
-/// again after 2³²: fewer threads than that may wait at once.
+/// A thread that wants the lock draws a number, and waits until that is served. The numbers have 64
+/// bits, so that none is drawn twice: at one turn in a nanosecond they last for 584 years.
 ///
 /// Source: Mellor-Crummey and Scott, "Algorithms for Scalable Synchronization on Shared-Memory
 /// Multiprocessors", ACM TOCS 9(1), 1991, section 2.2; the idea is in Reed and Kanodia 1979.
@@ -32,15 +32,18 @@ const SPINS: u32 = sync::production_or_explored(100, 0);
 /// `bisim conform ticket-lock --weaken` relaxes each of them in turn.
 #[derive(Debug)]
 pub struct RawTicketLock {
-    next: AtomicU32,
-    serving: AtomicU32,
+    /// The number to be drawn next. It never returns to an earlier value, on which `try_draw`
+    /// relies.
+    next: AtomicWide,
+    /// The number of the owner, or `next` if the lock is free. It is never ahead of `next`.
+    serving: AtomicWide,
 }
 
 impl RawTicketLock {
     sync::constructor! {
         /// A free lock.
         pub fn new() -> Self {
-            Self { next: AtomicU32::new(0), serving: AtomicU32::new(0) }
+            Self { next: AtomicWide::new(0), serving: AtomicWide::new(0) }
         }
     }
 
@@ -58,7 +61,7 @@ impl RawTicketLock {
 
     /// Waits after a look in vain, with so many `ahead` of this thread.
     #[cold]
-    fn pause(ahead: u32, looks: u32) {
+    fn pause(ahead: Wide, looks: u32) {
         if ahead == 1 && (0..SPINS).contains(&looks) {
             // The owner is likely to run, and to be done in a moment.
             sync::spin_loop();
@@ -71,9 +74,14 @@ impl RawTicketLock {
     /// Takes the lock if it is free, and says whether it did.
     #[inline]
     pub fn try_lock(&self) -> bool {
-        // Acquire: pairs with the Release in `unlock`. No thread waits if the number to be drawn
-        // next is the one that is served.
-        let serving = self.serving.load(Acquire);
+        // Acquire: pairs with the Release in `unlock`.
+        self.try_draw(self.serving.load(Acquire))
+    }
+
+    /// Draws a number that was being served any time ago, if it is still the next one. Then no
+    /// thread has drawn since, so it is still being served.
+    #[inline]
+    fn try_draw(&self, serving: Wide) -> bool {
         self.next.compare_exchange(serving, serving.wrapping_add(1), Relaxed, Relaxed).is_ok()
     }
 
@@ -227,7 +235,22 @@ impl<T: ?Sized + fmt::Debug> fmt::Debug for TicketLock<T> {
 mod tests {
     use std::panic::{AssertUnwindSafe, catch_unwind};
 
-    use super::TicketLock;
+    use super::{RawTicketLock, Relaxed, TicketLock};
+
+    #[test]
+    fn an_attempt_that_stalls_for_a_whole_word_of_turns_finds_the_lock_taken() {
+        for turns in [u8::MAX.into(), u16::MAX.into(), u32::MAX] {
+            let lock = RawTicketLock::new();
+            let seen = lock.serving.load(Relaxed);
+            // Other threads take the lock and free it so often, and then one of them keeps it.
+            lock.next.fetch_add(turns.into(), Relaxed);
+            lock.serving.fetch_add(turns.into(), Relaxed);
+            lock.lock();
+            assert!(!lock.try_draw(seen), "two owners after {turns} turns");
+            lock.unlock();
+            assert!(lock.try_lock() && !lock.try_lock());
+        }
+    }
 
     #[test]
     fn a_taken_lock_is_refused_and_a_panic_frees_it() {
