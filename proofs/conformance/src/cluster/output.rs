@@ -10,6 +10,8 @@ use super::{Checked, Cluster, ClusterAction, ClusterState, Network};
 pub struct Output<P: Checked> {
     /// The node.
     pub node: NodeId,
+    /// The timer that fires, if that is the step.
+    pub fired: Option<P::Timer>,
     /// The replies that leave the node, including those that the cluster's state forgets at once.
     pub replies: Vec<P::Reply>,
     /// The steps of the model that the node takes.
@@ -29,6 +31,10 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         let outcome = self.at_site(node, state.sites.get(node.0 as usize)?, &Local::of(action)?)?;
         let replies = outcome.replies.iter().chain(&outcome.forgotten).cloned().collect();
         let (steps, ignored) = (outcome.steps.clone(), outcome.ignored.clone());
-        Some(Output { node, replies, steps, ignored })
+        let fired = match action {
+            ClusterAction::Fire { timer, .. } => Some(timer.clone()),
+            _ => None,
+        };
+        Some(Output { node, fired, replies, steps, ignored })
     }
 }

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use bisim::protocol::{NodeId, Protocol};
 use bisim::store::{LeaseId, Timer};
 
-use super::{Invariants, Micros, Rng, SECOND, Simulated, View, Workload};
+use super::{Invariants, Micros, Observer, Rng, SECOND, Simulated, View, Workload};
 use crate::cluster::{Checked, Role};
 
 /// The timers of clients with leases, and of their store. A lease lives for a second. The clocks of
@@ -76,6 +76,11 @@ pub trait Local: Clone {
         true
     }
 
+    /// See [`Simulated::observer`].
+    fn outputs(&self) -> Option<Box<dyn Observer<Self::Node>>> {
+        None
+    }
+
     /// See [`Workload::judge`].
     ///
     /// # Errors
@@ -122,6 +127,10 @@ impl<L: Local> Simulated for L {
     fn workload(&self, nodes: u32) -> Users<L> {
         let users = (0..nodes.saturating_sub(L::SERVERS)).map(|_| Seat { asked: None, served: 0 });
         Users { cluster: self.clone(), all: users.collect(), turns: 0, answers: Vec::new() }
+    }
+
+    fn observer(&self) -> Option<Box<dyn Observer<L::Node>>> {
+        self.outputs()
     }
 
     fn invariants(&self) -> Watch<L> {

@@ -6,6 +6,7 @@ use proptest::prelude::Rng as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 
 /// A seeded source of random numbers, the same on every machine.
+#[derive(Clone)]
 pub struct Rng(TestRng);
 
 impl Rng {
