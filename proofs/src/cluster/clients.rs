@@ -113,7 +113,7 @@ pub trait Leaseholder: Checked + Protocol<Message = Message, Timer = Timer> {
 }
 
 /// The name of the check of [`replies_hold`].
-pub(super) const REPLIES: &str = "a reply agrees with the model";
+pub(crate) const REPLIES: &str = "a reply agrees with the model";
 
 /// Checks that the model explains each reply of a step.
 pub(crate) fn replies_hold<P: Checked>(

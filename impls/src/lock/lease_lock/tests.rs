@@ -3,10 +3,10 @@
 use alloc::vec;
 use alloc::vec::Vec;
 
-use super::{Client, Ignored, Reply, Request, Timer, Token};
+use super::{Client, Ignored, Outcome, Reply, Request, Timer, Token, fenced, outcome, token_in};
 use crate::protocol::{Effect, Event};
 use crate::store::testing::{Net, STORE, arrives, effects_of};
-use crate::store::{CallId, Error, LeaseId, Message, Operation, Put, Revision};
+use crate::store::{CallId, Error, LeaseId, Message, Operation, Put, Revision, Store};
 
 type Locks = Net<Client>;
 
@@ -139,4 +139,24 @@ fn a_lease_counts_from_the_request_for_its_renewal() {
     let renewed = effects_of(client, arrives(message.clone()));
     assert!(renewed.contains(&Effect::Cancel(Timer::Lease(false))), "{renewed:?}");
     assert!(!renewed.contains(&Effect::Cancel(Timer::Lease(true))), "{renewed:?}");
+}
+
+#[test]
+fn a_fence_keeps_the_order_of_tokens_and_numbers_of_any_length() {
+    let rolling = (1..20).flat_map(|digits| [10_u64.pow(digits) - 1, 10_u64.pow(digits)]);
+    let edges: Vec<_> = rolling.chain([u64::MAX]).collect();
+    let mut store = Store::default();
+    let mut write = |(revision, number)| {
+        let txn = fenced(&"fence".into(), token(revision), number, &[], Vec::new());
+        let response = store.execute(&txn.clone().into(), &mut Vec::new()).unwrap();
+        (outcome(&txn, &response), token_in(&store.get("fence").unwrap().value).unwrap())
+    };
+    let mut earlier = (0, 0);
+    for next in edges.iter().flat_map(|&token| edges.iter().map(move |&number| (token, number))) {
+        let greatest = token(next.0);
+        assert_eq!(write(next), (Outcome::Accepted, greatest), "{next:?}");
+        assert_eq!(write(next), (Outcome::Repeated, greatest), "{next:?}");
+        assert_eq!(write(earlier), (Outcome::Refused, greatest), "{earlier:?}");
+        earlier = next;
+    }
 }

@@ -3,15 +3,18 @@
 use bisim::lock::lease_lock::{Client, Timer};
 use bisim::protocol::{Effect, Event};
 use bisim::store::{
-    By, Direction, Keys, LeaseId, Message, Operation, Relation, Request, Server, Store, Txn,
+    Answer, By, Bytes, Direction, Keys, LeaseId, Message, Operation, Property, Relation, Request,
+    Server, Store, Txn,
 };
 use bisim_models::common::{Preset, Spec as _};
 use bisim_models::lock::lease_lock::{Action, LeaseLock, Message as Sent, State};
 
-use super::scenarios::{NAME, SMALL};
+use super::scenarios::{FENCE, LOST_EARLY, NAME, SMALL};
 use super::{LeaseLockNodes, SimulatedLock};
 use crate::checker::{Mutation, step_with};
-use crate::cluster::{Bounds, LateErrors as _, NodeMutation, Nodes, Role, Scope as _, txn_in};
+use crate::cluster::{
+    Bounds, LateErrors as _, NodeMutation, Nodes, REPLIES, Role, Scope as _, txn_in,
+};
 use crate::evidence::{Bug, Mutant, explored, known};
 use crate::refinement::Edges;
 use crate::refinement::Failure::{self, Disabled, SilentChange};
@@ -34,6 +37,9 @@ pub(super) fn bugs() -> Vec<Bug> {
         ignores_the_end_of_its_lease(),
         renewals_put_off_the_retry(),
         error_means_unchanged(),
+        unpadded_write_number(),
+        keeps_the_old_timer(),
+        loses_on_a_look(),
         known("lock/no-margin-for-drift", "D11")
             .title("a client believes in its lease for its whole time to live, by its own clock")
             .source("etcd-io/etcd pull request 11490")
@@ -245,4 +251,84 @@ fn error_means_unchanged() -> Bug {
         .title("a write that the store applies and answers with an error is reported as refused")
         .source("etcd-io/etcd 16659")
         .killed_by([edges, schedules, simulated::<SimulatedLock>(code, "reported as refused")])
+}
+
+/// The value of a fence, with a write number of at least so many digits.
+fn padded(value: &Bytes, digits: usize) -> Bytes {
+    let text = String::from_utf8_lossy(value);
+    let (token, number) = text.split_once(' ').expect("a fence holds a token and a number");
+    format!("{token} {:0>digits$}", number.trim_start_matches('0')).into()
+}
+
+fn unpad(txn: &mut Txn) {
+    for compare in &mut txn.compare {
+        if let Property::Value(value) = &mut compare.property {
+            *value = padded(value, 1);
+        }
+    }
+    for operation in txn.success.iter_mut().chain(&mut txn.failure) {
+        match operation {
+            Operation::Put(put) if *put.key == *FENCE.as_bytes() => {
+                put.value = padded(&put.value, 1)
+            }
+            Operation::Txn(nested) => unpad(nested),
+            _ => {}
+        }
+    }
+}
+
+fn pad(answer: &mut Answer) {
+    match answer {
+        Answer::Txn { answers, .. } => answers.iter_mut().for_each(pad),
+        Answer::Range { kvs, .. } => {
+            let fences = kvs.iter_mut().filter(|kv| *kv.key == *FENCE.as_bytes());
+            fences.for_each(|kv| kv.value = padded(&kv.value, 20));
+        }
+        _ => {}
+    }
+}
+
+/// The store sees the numbers without their zeros, and the client still knows its own writes.
+fn unpadded_write_number() -> Bug {
+    let sending = Code::on_sending(|_, message| fenced_in(message).into_iter().for_each(unpad));
+    let arrival = |_: &_, _, message: &mut Message| {
+        if let Message::Response { result: Ok(response), .. } = message {
+            pad(&mut response.answer);
+        }
+    };
+    known("lock/unpadded-write-number", "own")
+        .title("the fence compares write numbers as text, in which 10 comes before 9")
+        .source("the format of the value in fenced()")
+        .killed_by([simulated::<SimulatedLock>(Code { arrival, ..sending }, LOST_EARLY)])
+        .note("The model has no write numbers.")
+}
+
+fn keeps_the_old_timer() -> Bug {
+    let code = Code::on_effects(|_, event, effects, _| {
+        if let (Event::Message { .. }, [.., Effect::Cancel(Role::Client(Timer::Lease(_)))]) =
+            (event, &effects[..])
+        {
+            effects.pop();
+        }
+    });
+    known("lock/keeps-the-old-timer", "own")
+        .title("a confirmed renewal does not stop the timer of the one before")
+        .source("the cancellation in Session::answer")
+        .killed_by([simulated::<SimulatedLock>(code, LOST_EARLY)])
+        .note("No clock is in the model.")
+}
+
+fn loses_on_a_look() -> Bug {
+    let code = Code::on_event(|_, event| match event {
+        Event::Fired(Role::Client(Timer::Look)) => {
+            vec![Event::Fired(Role::Client(Timer::Lease(false)))]
+        }
+        other => vec![other],
+    });
+    let [edges, schedules] = nodes(code, 3, Failure::Property(REPLIES));
+    known("lock/loses-on-a-look", "own")
+        .title("a waiting client takes another timer for the end of its lease")
+        .source("the arms of Client::fired")
+        .killed_by([edges, schedules, simulated::<SimulatedLock>(code, LOST_EARLY)])
+        .note("In the model a client may stop at any time.")
 }

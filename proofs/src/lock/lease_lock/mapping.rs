@@ -7,8 +7,8 @@ use bisim::lock::lease_lock::{
 };
 use bisim::protocol::NodeId;
 use bisim::store::{
-    Answer, Executed, KeyValue, LeaseId, Message, Operation, Request, Response, Revision, Server,
-    Store, Txn,
+    Answer, Error, Executed, KeyValue, LeaseId, Message, Operation, Request, Response, Revision,
+    Server, Store, Txn,
 };
 use bisim_models::lock::lease_lock::{self as model, Action, Key, LeaseLock, State};
 
@@ -98,7 +98,7 @@ impl NodeMapping for LeaseLockNodes {
 
     fn observe(
         nodes: &Nodes<Self>,
-        _: &StateOf<Self>,
+        before: &StateOf<Self>,
         output: &Output<Self::Node>,
         after: &StateOf<Self>,
     ) -> Result<(), Mismatch> {
@@ -116,7 +116,12 @@ impl NodeMapping for LeaseLockNodes {
             Role::Client(Reply::Refused(_)) => {
                 holding().is_some() && nodes.scope().reuses_call_ids(after)
             }
-            Role::Client(Reply::Lost | Reply::Released) => holding().is_none(),
+            Role::Client(Reply::Lost) => {
+                let times_out = matches!(output.fired, Some(Role::Client(Timer::Lease(_))));
+                let hears = output.fired.is_none() && has_ended(before, output.node);
+                holding().is_none() && (times_out || hears || nodes.scope().reuses_call_ids(after))
+            }
+            Role::Client(Reply::Released) => holding().is_none(),
             Role::Server(()) => false,
         })
     }
@@ -182,8 +187,26 @@ fn wants<'s>(state: &'s StateOf<LeaseLockNodes>, action: &Action) -> Option<&'s 
 fn has_key(state: &StateOf<LeaseLockNodes>, action: &Action) -> Option<bool> {
     let Action::Accept { token } = *action else { return None };
     // The first revision is 0 in the model, and 1 in the store.
-    let own = |kv: &KeyValue| kv.create_revision == Revision(u64::from(token) + 1);
-    Some(state.server().disk.1.keys().any(own))
+    Some(has_key_of(&state.server().disk.1, Token(Revision(u64::from(token) + 1))))
+}
+
+/// Returns whether the key that has given a holder its token is still in the store.
+pub(super) fn has_key_of(store: &Store, Token(created): Token) -> bool {
+    store.keys().any(|kv| kv.create_revision == created)
+}
+
+/// Returns whether the lease of a client has ended: its key is gone, or the store has answered one
+/// of its calls so. A late copy of a request may have granted the lease again since.
+fn has_ended(state: &StateOf<LeaseLockNodes>, node: NodeId) -> bool {
+    let Some(Some(client)) = state.clients().nth(node.0 as usize) else { return false };
+    let says_so = |envelope: &Envelope<Message>| match envelope.message {
+        Message::Response { id, result: Err(Error::LeaseNotFound) } => {
+            envelope.to == node && client.calls().waits_for(id)
+        }
+        _ => false,
+    };
+    held(client).is_some_and(|token| !has_key_of(&state.server().disk.1, token))
+        || state.network.under_way().iter().any(says_so)
 }
 
 /// The token with which a client believes that it holds the lock.

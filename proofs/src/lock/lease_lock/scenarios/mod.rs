@@ -1,19 +1,25 @@
 //! The clients and stores that are explored, sampled and simulated.
 
+mod observer;
+
 use std::ops::RangeInclusive;
 
 use bisim::lock::lease_lock::{Client, Phase, Reply, Request, Timer, Token, token_in};
 use bisim::protocol::NodeId;
-use bisim::store::{CallId, Calls, LeaseId, Server, Store};
+use bisim::store::{CallId, Calls, LeaseId, Put, Server, Store};
 
 use super::mapping::held;
 use crate::cluster::{Bounds, Leaseholder, Role, client_or_store, store_of};
-use crate::simulation::{Answers, Follows, Local, Micros, Rng, Turn, lease_timer};
+use crate::simulation::{Answers, Follows, Local, Micros, Observer, Rng, Turn, lease_timer};
+
+pub(super) use observer::LOST_EARLY;
 
 /// The name of the lock.
 pub(super) const NAME: &str = "lock";
 /// The key that holds the resource's greatest token.
 pub(super) const FENCE: &str = "fence";
+/// The key that simulated holders write to.
+const RESOURCE: &str = "resource";
 
 /// The cluster that is explored first. It takes seconds.
 pub(super) const SMALL: Bounds = Bounds { max: 3, calls: 3, ..Bounds::SMALL };
@@ -28,6 +34,21 @@ impl Leaseholder for Client {
 #[derive(Clone, Copy)]
 pub struct SimulatedLock {
     clients: u32,
+    /// The number of digits that the call ids of a client outgrow in its first life.
+    digits: u64,
+    /// The number of low bits that are zero in all lease ids.
+    shift: u64,
+}
+
+impl SimulatedLock {
+    /// The id after which a client names its calls, and so numbers its writes. It gains a digit
+    /// within the first few calls, and is far above the ids of the client's earlier lives.
+    fn last_call(&self, NodeId(client): NodeId, life: u64) -> CallId {
+        const MOST_DIGITS: u64 = u64::MAX.ilog10() as u64;
+        let digits = if life == 0 { self.digits } else { self.digits.max(4) + life };
+        let beyond = digits.saturating_sub(MOST_DIGITS) << 32;
+        CallId(10_u64.pow(digits.min(MOST_DIGITS) as u32) + beyond - 3 - u64::from(client % 3))
+    }
 }
 
 impl Local for SimulatedLock {
@@ -36,13 +57,19 @@ impl Local for SimulatedLock {
     const FOLLOWS: Option<Follows<Self::Node>> =
         Some(("a stale token was accepted", |disk, next| fence_of(&disk.1) <= fence_of(&next.1)));
 
-    fn draw(_: &mut Rng, clients: u32) -> Self {
-        Self { clients }
+    fn draw(rng: &mut Rng, clients: u32) -> Self {
+        // The ids draw from a copy, so that they do not change the faults of a seed.
+        let mut rng = rng.clone();
+        Self { clients, digits: rng.within(1..=19), shift: rng.within(0..=40) }
+    }
+
+    fn describe(&self) -> String {
+        format!("call ids near 10^{}, lease ids in steps of 2^{}", self.digits, self.shift)
     }
 
     fn node(&self, id: NodeId, life: u64) -> Self::Node {
         client_or_store(id, self.clients, |store| {
-            Client::new(store, NAME, 1).after(CallId(life << 32))
+            Client::new(store, NAME, 1).after(self.last_call(id, life))
         })
     }
 
@@ -53,10 +80,13 @@ impl Local for SimulatedLock {
     fn request(&self, node: &Self::Node, turn: Turn, rng: &mut Rng) -> Option<Role<Request, ()>> {
         let Role::Client(client) = node else { return None };
         let request = match client.phase() {
-            Phase::Idle => Request::Acquire { lease: LeaseId(turn.number) },
+            Phase::Idle => Request::Acquire { lease: LeaseId(turn.number << self.shift) },
             Phase::Holding(..) if turn.again => return None,
             Phase::Holding(..) if rng.permille(300) => Request::Release,
-            Phase::Holding(..) => Request::Write { fence: FENCE.into(), operations: Vec::new() },
+            Phase::Holding(..) => {
+                let operations = vec![Put::new(&RESOURCE.into(), "").into()];
+                Request::Write { fence: FENCE.into(), operations }
+            }
             Phase::Waiting(_) | Phase::Leaving(_) => return None,
         };
         Some(Role::Client(request))
@@ -65,6 +95,10 @@ impl Local for SimulatedLock {
     fn holds(node: &Self::Node) -> Option<String> {
         let Role::Client(client) = node else { return None };
         held(client).map(|_| "the lock".to_owned())
+    }
+
+    fn outputs(&self) -> Option<Box<dyn Observer<Self::Node>>> {
+        Some(Box::new(observer::Leases::default()))
     }
 
     fn judge(&self, answers: &Answers<Self>, nodes: &[&Self::Node]) -> Result<(), String> {
