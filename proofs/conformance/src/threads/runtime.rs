@@ -153,7 +153,7 @@ impl Runtime for Std {
 
 /// Writes the runtime of an explorer from a copy of the implementation and the explorer's crate.
 macro_rules! explorer {
-    ($(#[$doc:meta])* $runtime:ident, $copy:ident, $explorer:ident) => {
+    ($(#[$doc:meta])* $runtime:ident, $copy:ident, $explorer:ident, $wrap:expr) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, Default)]
         pub struct $runtime;
@@ -164,7 +164,7 @@ macro_rules! explorer {
             type Thread = $explorer::thread::JoinHandle<()>;
 
             fn spawn(body: Body) -> Self::Thread {
-                $explorer::thread::spawn(body)
+                $explorer::thread::spawn($wrap(body))
             }
 
             fn join(thread: Self::Thread) {
@@ -211,12 +211,12 @@ macro_rules! explorer {
 
 explorer! {
     /// loom: all interleavings, and the memory orderings of C11, of small cases.
-    Loom, bisim_loom, loom
+    Loom, bisim_loom, loom, std::convert::identity
 }
 
 explorer! {
     /// shuttle: chosen interleavings of larger cases, sequentially consistent.
-    Shuttle, bisim_shuttle, shuttle
+    Shuttle, bisim_shuttle, shuttle, super::sample::quiet
 }
 
 /// Makes a copy's word and its plain memory usable in a runtime.

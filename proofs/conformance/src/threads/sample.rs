@@ -1,6 +1,8 @@
 //! Chosen interleavings: shuttle, with a scheduler whose choices come from proptest.
 
+use std::any::Any;
 use std::cell::Cell;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -14,8 +16,8 @@ use super::failure::catch;
 use super::recorder::{Record, Shared};
 use super::run::run;
 use super::{
-    Algorithm, EventOf, Failure, Lockstep, Mapping, Observer, Runtime as _, ScenarioOf, Shuttle,
-    System, Taken, Tally, model_of,
+    Algorithm, Body, EventOf, Failure, Lockstep, Mapping, Observer, Runtime as _, ScenarioOf,
+    Shuttle, System, Taken, Tally, model_of,
 };
 use crate::cases::Cases;
 
@@ -24,6 +26,24 @@ use crate::cases::Cases;
 /// that one. A shorter list and smaller numbers are therefore a simpler schedule.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Choices(pub Vec<u8>);
+
+thread_local! {
+    /// The panic of a thread, from when [`quiet`] catches it until the scheduler raises it.
+    static PANIC: Cell<Option<Box<dyn Any + Send>>> = const { Cell::new(None) };
+}
+
+/// Wraps the body of a thread, so that the scheduler raises its panic. shuttle prints a line about
+/// each panic of a thread, and none about a panic of the scheduler.
+pub(super) fn quiet(body: Body) -> impl FnOnce() + Send {
+    move || {
+        // No other thread runs after the panic.
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(body)) {
+            PANIC.set(Some(panic));
+            // shuttle asks the scheduler only if some thread can run.
+            shuttle::thread::spawn(|| {});
+        }
+    }
+}
 
 /// A [`Choices`] being used up.
 struct Chosen {
@@ -50,9 +70,17 @@ impl Scheduler for Chosen {
         is_yielding: bool,
     ) -> Option<TaskId> {
         let tasks: Vec<_> = runnable.iter().map(|task| task.id()).collect();
-        let at = tasks.iter().position(|task| Some(*task) == current).unwrap_or(0);
+        let at = tasks.iter().position(|task| Some(*task) == current);
+        if let Some(panic) = PANIC.take() {
+            // Until the thread has ended, the scheduler runs on its stack.
+            if at.is_none() {
+                resume_unwind(panic);
+            }
+            PANIC.set(Some(panic));
+            return current;
+        }
         // A thread that yields hopes for another one.
-        let at = at + usize::from(is_yielding);
+        let at = at.unwrap_or(0) + usize::from(is_yielding);
         let choice = if tasks.len() > 1 { self.next() } else { 0 };
         Some(tasks[(at + choice) % tasks.len()])
     }
@@ -99,6 +127,8 @@ fn schedule(choices: &Choices, body: Arc<dyn Fn() + Send + Sync>) -> Result<(), 
     let scheduler = Chosen { choices: choices.0.clone().into_iter(), started: false };
     let result = catch(Box::new(move || _ = Runner::new(scheduler, config).run(body)));
     Shuttle::end();
+    // shuttle may have ended the execution before the scheduler could raise the panic.
+    PANIC.set(None);
     result?;
     std::mem::replace(&mut *failed.lock().unwrap_or_else(PoisonError::into_inner), Ok(()))
 }
