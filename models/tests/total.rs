@@ -2,7 +2,7 @@
 //! reason; it is never a panic, for labels come from outside.
 
 use bisim_models::common::{Params, Preset, SmallSet, Spec};
-use bisim_models::{classics, counter, lock, paxos, raft, rpc, scheduler, service};
+use bisim_models::{channel, classics, counter, lock, paxos, raft, rpc, scheduler, service};
 
 fn disabled<S: Spec>(actions: &[S::Action]) {
     let spec = S::new(&Params::preset(S::PARAMETERS, Preset::Standard)).expect("it is a preset");
@@ -184,5 +184,14 @@ fn services_refuse_unknown_nodes() {
         Action::Confirm(0, 99),
         Action::Answer(0, 99),
         Action::Decide(0, Some(SmallSet::EMPTY)),
+    ]);
+}
+
+#[test]
+fn a_select_refuses_unknown_threads_and_channels() {
+    use channel::select::{Action, Select};
+    disabled::<Select>(&[
+        Action::Return { thread: 99 },
+        Action::Upgrade { thread: 0, channel: 99 },
     ]);
 }

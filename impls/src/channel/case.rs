@@ -3,7 +3,7 @@
 use super::shared::{Shared, recv_now, send_now};
 use super::state::State;
 use super::waiter::{Outcome, Ticket};
-use super::{Closed, TryRecvError, TrySendError};
+use super::{Closed, Step, TryRecvError, TrySendError};
 use crate::lock::MutexGuard;
 
 /// The result of joining a queue.
@@ -23,8 +23,9 @@ pub(super) trait Case<R> {
     /// Does it if it is ready.
     fn attempt(&mut self) -> bool;
 
-    /// Joins the queue of waiting calls; or, if the channel is ready, takes place at once.
-    fn join(&mut self, ticket: &Ticket) -> Joined;
+    /// Joins the queue of waiting calls; or, if the channel is ready, takes place at once. The call
+    /// has a deadline if `timed`.
+    fn join(&mut self, ticket: &Ticket, timed: bool) -> Joined;
 
     /// Leaves the queue, if it is there.
     fn leave(&mut self, ticket: &Ticket);
@@ -68,10 +69,11 @@ impl<T, R, F: FnOnce(Result<T, Closed>) -> R> Case<R> for Receive<'_, T, F> {
         self.recv(self.channel.lock())
     }
 
-    fn join(&mut self, ticket: &Ticket) -> Joined {
+    fn join(&mut self, ticket: &Ticket, timed: bool) -> Joined {
         let mut state = self.channel.lock();
         if !state.can_receive(ticket) {
             state.wait_to_receive(ticket.clone());
+            state.note(Step::WaitToReceive { timed });
         } else if ticket.give_up() {
             return Joined::Ready { done: self.recv(state) };
         }
@@ -131,11 +133,12 @@ impl<T, R, F: FnOnce(Result<(), Closed>) -> R> Case<R> for Send<'_, T, F> {
         self.send(self.channel.lock(), value)
     }
 
-    fn join(&mut self, ticket: &Ticket) -> Joined {
+    fn join(&mut self, ticket: &Ticket, timed: bool) -> Joined {
         let Some(value) = self.slot.take() else { return Joined::Waits };
         let mut state = self.channel.lock();
         if !state.can_send(ticket) {
             state.wait_to_send(ticket.clone(), value);
+            state.note(Step::WaitToSend { timed });
         } else if ticket.give_up() {
             return Joined::Ready { done: self.send(state, value) };
         } else {

@@ -160,7 +160,7 @@ impl<'a, R: 'a> Select<'a, R> {
     /// other side went away at that moment.
     fn wait_in_queues(&mut self, deadline: Deadline) -> Option<usize> {
         let call = Ticket::new();
-        let ended = match self.join(&call) {
+        let ended = match self.join(&call, !deadline.is_never()) {
             Some((case, true)) => {
                 self.leave(&call, Some(case));
                 return Some(case);
@@ -179,10 +179,10 @@ impl<'a, R: 'a> Select<'a, R> {
 
     /// Joins the queues of all channels, up to one that is ready. Says which one that is, if there
     /// is one, and whether its case has taken place.
-    pub(super) fn join(&mut self, call: &Ticket) -> Option<(usize, bool)> {
+    pub(super) fn join(&mut self, call: &Ticket, timed: bool) -> Option<(usize, bool)> {
         self.cases.sort_unstable_by_key(|case| case.serial());
         self.cases.iter_mut().enumerate().find_map(|(number, case)| {
-            match case.join(&call.case(number)) {
+            match case.join(&call.case(number), timed) {
                 Joined::Ready { done } => Some((number, done)),
                 Joined::Waits => None,
             }

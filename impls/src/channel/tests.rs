@@ -422,7 +422,7 @@ fn a_select_does_at_once_what_has_become_ready_while_it_joined() {
     let mut select = Select::new().send(&two, &mut slot, |_| 0).recv(&from_two, Result::unwrap);
     select = select.recv(&from_one, |_| 1);
     // The channels were made in this order: the first is waited in, the second is ready.
-    assert_eq!(select.join(&call).map(|(_, done)| done), Some(true));
+    assert_eq!(select.join(&call, false).map(|(_, done)| done), Some(true));
     assert!(from_two.is_empty() && !call.waits() && waiting_receivers(&from_one) == 1);
     assert_eq!(one.try_send(3), Ok(()), "a wait that was given up is passed over");
     drop(select);

@@ -12,7 +12,7 @@
 //!
 //! Left out: time (a deadline may pass whenever its thread waits), sleeping (a thread that is
 //! served may go on; that it is woken is seen in the implementation, under loom), selecting among
-//! channels, the dropping of handles (which closes), and memory orderings.
+//! channels and the dropping of handles (see [`select`](super::select)), and memory orderings.
 
 mod action;
 mod spec;

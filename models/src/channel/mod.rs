@@ -5,3 +5,4 @@ pub mod blocking_queue;
 pub mod channel;
 pub mod fifo;
 pub mod rendezvous;
+pub mod select;

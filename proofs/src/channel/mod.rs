@@ -2,5 +2,6 @@
 
 pub mod channel;
 pub mod rendezvous;
+pub mod select;
 pub mod fifo;
 pub mod blocking_queue;

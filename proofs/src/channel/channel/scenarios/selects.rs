@@ -1,5 +1,6 @@
-//! Selects under loom. They have no model. The results show that no thread hangs, that exactly one
-//! case takes place on either side, and that each value is received, given back or dropped once.
+//! Selects under loom, checked by their results: no thread hangs, exactly one case takes place on
+//! either side, and each value is received, given back or dropped once. The target `select`
+//! compares their steps with a model.
 
 use std::sync::{Arc, Mutex};
 

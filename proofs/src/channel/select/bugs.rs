@@ -1,0 +1,155 @@
+//! The seeded bugs of `select` and of handles.
+
+use std::marker::PhantomData;
+use std::mem;
+
+use bisim_models::channel::select::{Action, Case, Cases, Outcome, Patience, Pc, Select, Side};
+
+use super::scenarios::{ShuttleHandles, Token};
+use super::{Call, Capacities, Handles, Selecting, Users};
+use crate::checker::step_with;
+use crate::evidence::{Bug, Mutant, explored, known};
+use crate::threads::{SampledMutant, Shuttle};
+
+type Mutation = crate::checker::Mutation<Select>;
+
+pub(super) fn bugs() -> Vec<Bug> {
+    vec![met_while_timing_out(), second_case(), first_case_only(), uncounted_drop()]
+}
+
+/// A wrong way to make a call on the shipped channels.
+trait Variant: Send + 'static {
+    fn call(handles: &mut ShuttleHandles, call: Call, value: &Token) -> Outcome;
+}
+
+struct Varied<V>(ShuttleHandles, PhantomData<V>);
+
+impl<V: Variant> Handles for Varied<V> {
+    type Runtime = Shuttle;
+
+    fn of_threads(capacities: Capacities, threads: usize) -> Vec<Self> {
+        let all = ShuttleHandles::of_threads(capacities, threads).into_iter();
+        all.map(|handles| Self(handles, PhantomData)).collect()
+    }
+
+    fn held(&self) -> Cases {
+        self.0.held()
+    }
+
+    fn call(&mut self, call: Call, value: &Token) -> Outcome {
+        V::call(&mut self.0, call, value)
+    }
+}
+
+fn code<V: Variant>() -> Mutant {
+    SampledMutant::<Selecting, Users<Varied<V>>>::failing("divergence")
+}
+
+/// Reports the time-out of a `select` that had to wait, whether it was served or not.
+struct MetWhileTimingOut;
+
+impl Variant for MetWhileTimingOut {
+    fn call(handles: &mut ShuttleHandles, call: Call, value: &Token) -> Outcome {
+        let Call::Select(cases, Patience::Timed) = call else { return handles.call(call, value) };
+        let at_once = handles.call(Call::Select(cases, Patience::Never), value);
+        if at_once == Outcome::Nothing {
+            handles.call(call, value);
+        }
+        at_once
+    }
+}
+
+/// A served thread does not look whether its withdrawal has succeeded.
+fn met_while_timing_out() -> Bug {
+    let model = Mutation::new(|_, state, action| {
+        let Action::GiveUp { thread } = *action else { return None };
+        let Pc::Done(Outcome::Received { .. }) = state.thread(thread).pc else { return None };
+        let mut next = state.clone();
+        next.threads[usize::from(thread)].pc = Pc::Done(Outcome::Nothing);
+        Some(Ok(next))
+    });
+    let model = model.offering(|_, state, _, actions| {
+        let served = (0..).zip(&state.threads).filter(|(_, of)| matches!(of.pc, Pc::Done(_)));
+        actions.extend(served.map(|(thread, _)| Action::GiveUp { thread }));
+    });
+    known("channel/met-while-timing-out", "own")
+        .title("a select that is served while it times out returns the time-out")
+        .source("the result of give_up in Select::wait_in_queues")
+        .killed_by([explored(model, "a call has one outcome"), code::<MetWhileTimingOut>()])
+}
+
+/// Takes another case that is ready, after the first.
+struct SecondCase;
+
+impl Variant for SecondCase {
+    fn call(handles: &mut ShuttleHandles, call: Call, value: &Token) -> Outcome {
+        let outcome = handles.call(call, value);
+        if let (Call::Select(cases, _), Outcome::Sent { channel }) = (call, outcome) {
+            handles.call(Call::Select(cases.without(Case::send(channel)), Patience::Never), value);
+        }
+        outcome
+    }
+}
+
+/// A receiver that is served still waits to send.
+fn second_case() -> Bug {
+    let model = Mutation::new(|model, state, action| match *action {
+        Action::Take { case, .. } if case.side == Side::Send => {
+            step_with(model, state, action, |next| {
+                for (next, before) in next.channels.iter_mut().zip(&state.channels) {
+                    next.senders.clone_from(&before.senders);
+                }
+            })
+        }
+        _ => None,
+    });
+    known("channel/second-case", "own")
+        .title("the other cases of a select can still take place after one has")
+        .source("Go runtime, select.go: selectDone")
+        .killed_by([explored(model, "only a call without an outcome waits"), code::<SecondCase>()])
+}
+
+/// Looks only at the first case of a `select` that does not wait.
+struct FirstCaseOnly;
+
+impl Variant for FirstCaseOnly {
+    fn call(handles: &mut ShuttleHandles, call: Call, value: &Token) -> Outcome {
+        let Call::Select(cases, Patience::Never) = call else { return handles.call(call, value) };
+        handles.call(Call::Select(cases.iter().take(1).collect(), Patience::Never), value)
+    }
+}
+
+fn first_case_only() -> Bug {
+    known("channel/first-case-only", "own")
+        .title("a select takes its default before it has tried every case")
+        .source("Go specification, Select statements: default")
+        .killed_by([code::<FirstCaseOnly>()])
+}
+
+/// Leaks a sender instead of dropping it.
+struct UncountedDrop;
+
+impl Variant for UncountedDrop {
+    fn call(handles: &mut ShuttleHandles, call: Call, value: &Token) -> Outcome {
+        if let Call::Drop(Case { channel, side: Side::Send, .. }) = call {
+            mem::forget(handles.senders[usize::from(channel)].take());
+        }
+        handles.call(call, value)
+    }
+}
+
+fn uncounted_drop() -> Bug {
+    let model = Mutation::new(|model, state, action| {
+        let Action::Drop { thread, .. } = *action else { return None };
+        step_with(model, state, action, |next| {
+            next.threads[usize::from(thread)].pc = Pc::Done(Outcome::Dropped);
+        })
+    });
+    known("channel/uncounted-drop", "own")
+        .title("a dropped handle is still counted, so the last one leaves the channel open")
+        .source("the count in Shared::drop_sender")
+        .killed_by([
+            explored(model, "a channel without a handle is closed"),
+            code::<UncountedDrop>(),
+        ])
+}

@@ -1,0 +1,184 @@
+//! The map from the steps of the shipped channels to those of the model `select`.
+
+use std::collections::BTreeMap;
+
+use bisim_models::channel::select::{Action, Case, Outcome, Pc, Side, State};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::scenarios::{CHANNELS, Call, Selecting};
+use crate::threads::{At, Atomic, ChannelStep, Mapping, Noted, Observed, Operation, Step, same};
+
+/// A step of a thread that uses several channels.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum SelectStep {
+    /// An operation on the lock of a channel, or on the word of a waiting call.
+    Atomic(Atomic),
+    /// A critical section of the channel that the thread has locked.
+    Channel(Noted),
+}
+
+impl Step for SelectStep {
+    fn of(observed: Observed) -> Option<Self> {
+        Some(match observed {
+            Observed::Atomic(atomic) => Self::Atomic(atomic),
+            Observed::Channel(noted) => Self::Channel(noted),
+        })
+    }
+
+    fn title(&self) -> Value {
+        match self {
+            Self::Atomic(atomic) => atomic.title(),
+            Self::Channel(noted) => noted.title(),
+        }
+    }
+
+    fn shown(&self) -> Vec<(String, Value)> {
+        match self {
+            Self::Atomic(atomic) => atomic.shown(),
+            Self::Channel(noted) => noted.shown(),
+        }
+    }
+}
+
+/// The mapping from `impls/src/channel` to `models/src/channel/select.rs`.
+///
+/// The first words of an execution are the locks of the channels, and each later one belongs to a
+/// waiting call. A call is in the model's queues until its word says that the wait has ended. It
+/// stays in the code's queues until its own thread takes it out.
+#[derive(Clone, Debug, Default)]
+pub struct SelectMapping {
+    /// The threads that are in a call.
+    calls: BTreeMap<usize, Progress>,
+}
+
+/// A call, and the steps that it has taken.
+#[derive(Clone, Copy, Debug)]
+struct Progress {
+    call: Call,
+    /// The channel whose lock it has used last.
+    channel: u8,
+    /// The number of critical sections that it has ended.
+    sections: u32,
+}
+
+type Place<'a> = At<'a, Selecting>;
+
+/// The word of a free lock.
+const UNLOCKED: u32 = 0;
+/// The word of a call that has ended its own wait. Other threads end it with greater values.
+const GIVEN_UP: u32 = 2;
+
+impl Progress {
+    /// The count of handles changes in the first critical section of its call. The last receiver
+    /// closes the channel in its second one, and empties the buffer in its third.
+    fn on_lock(&mut self, thread: u8, channel: u8, operation: Operation) -> Option<Action> {
+        self.channel = channel;
+        let Operation::Swap { new: UNLOCKED, .. } = operation else { return None };
+        self.sections += 1;
+        match (self.call, self.sections) {
+            (Call::Drop(handle), 1) => Some(Action::Drop { thread, handle }),
+            (Call::Drop(_), 3) => Some(Action::Discard { thread }),
+            (Call::Upgrade(_), 1) => Some(Action::Upgrade { thread, channel }),
+            _ => None,
+        }
+    }
+
+    /// A thread that serves a call reports its critical section in the same step.
+    fn on_waiter(self, thread: u8, operation: Operation) -> Option<Action> {
+        let Operation::CompareExchange { old, expected, new } = operation else { return None };
+        match self.call {
+            _ if old != expected || new < GIVEN_UP => None,
+            Call::Close(_) | Call::Drop(_) => Some(Action::TurnAway { thread }),
+            _ => (new == GIVEN_UP).then_some(Action::Withdraw { thread }),
+        }
+    }
+
+    fn in_section(self, at: &Place<'_>, step: ChannelStep) -> Option<Action> {
+        use ChannelStep::{
+            Close, Drained, Empty, Expire, Full, Hand, Meet, Put, Reject, Return, Take,
+            WaitToReceive, WaitToSend,
+        };
+        let (thread, channel) = (at.number(), self.channel);
+        let (send, receive) = (Case::send(channel), Case::receive(channel));
+        let is_served = matches!(at.state.thread(thread).pc, Pc::Done(_));
+        match step {
+            Put | Hand | Reject => Some(Action::Take { thread, case: send }),
+            Take | Meet | Drained => Some(Action::Take { thread, case: receive }),
+            Full => Some(Action::Pass { thread, case: send }),
+            Empty => Some(Action::Pass { thread, case: receive }),
+            // A call that was served in one queue may not know it yet when it joins the next.
+            WaitToSend { .. } | WaitToReceive { .. } if is_served => None,
+            WaitToSend { .. } => Some(Action::Join { thread, case: send }),
+            WaitToReceive { .. } => Some(Action::Join { thread, case: receive }),
+            Close => Some(Action::Close { thread, channel }),
+            Expire | Return => None,
+        }
+    }
+}
+
+impl Mapping<Selecting> for SelectMapping {
+    fn begins(&mut self, at: &Place<'_>, call: Call) -> Vec<Action> {
+        let thread = at.number();
+        let Some(call) = call.with(at.state.thread(thread).handles) else { return Vec::new() };
+        self.calls.insert(at.thread, Progress { call, channel: 0, sections: 0 });
+        let begin = |(cases, patience)| Action::Begin { thread, cases, patience };
+        call.selection().map(begin).into_iter().collect()
+    }
+
+    fn actions(&mut self, at: &Place<'_>, step: &SelectStep) -> Result<Vec<Action>, String> {
+        let progress = self.calls.get_mut(&at.thread).ok_or("a step outside of any call")?;
+        let action = match *step {
+            SelectStep::Atomic(Atomic { object, operation, .. }) => match u8::try_from(object) {
+                Ok(channel) if channel < CHANNELS => {
+                    progress.on_lock(at.number(), channel, operation)
+                }
+                _ => progress.on_waiter(at.number(), operation),
+            },
+            SelectStep::Channel(noted) => progress.in_section(at, noted.step),
+        };
+        Ok(action.into_iter().collect())
+    }
+
+    fn agrees(&mut self, at: &Place<'_>, step: &SelectStep) -> Result<(), String> {
+        let SelectStep::Channel(Noted { seen: Some(code), .. }) = step else { return Ok(()) };
+        let channel = self.calls[&at.thread].channel;
+        let model = at.state.channel(channel);
+        same("the buffer holds", code.buffered, model.buffer.len())?;
+        same("the channel is closed:", code.closed, model.closed)?;
+        [Case::send(channel), Case::receive(channel)].into_iter().try_for_each(|case| {
+            let queued = if case.side == Side::Send { code.senders } else { code.receivers };
+            // A close empties the code's queues first, and the model's wait by wait.
+            let least = if code.closed { 0 } else { at.state.queue(case).len() };
+            let calls = self.calls.values().filter_map(|progress| progress.call.selection());
+            let most = calls.filter(|(cases, _)| cases.contains(case)).count();
+            match (least..=most).contains(&queued) {
+                true => Ok(()),
+                false => Err(format!("{queued} calls wait with {case:?}, not {least} to {most}")),
+            }
+        })
+    }
+
+    fn ends(&mut self, at: &Place<'_>, outcome: Option<Outcome>) -> Vec<Action> {
+        let thread = at.number();
+        let Some(Progress { call, sections, .. }) = self.calls.remove(&at.thread) else {
+            return Vec::new();
+        };
+        let last = match call {
+            // No lock is taken when the channel itself is gone.
+            Call::Upgrade(channel) if sections == 0 => Some(Action::Upgrade { thread, channel }),
+            _ => (outcome == Some(Outcome::Nothing)).then_some(Action::GiveUp { thread }),
+        };
+        last.into_iter().chain([Action::Return { thread }]).collect()
+    }
+
+    fn returned(
+        &mut self,
+        at: &Place<'_>,
+        last: Option<&(State, Action)>,
+        code: Option<Outcome>,
+    ) -> Result<(), String> {
+        same("the call returned", code, last.and_then(|(before, _)| before.outcome(at.number())))
+    }
+}

@@ -1,0 +1,31 @@
+//! `select` among channels, with deadlines, closing, and handles that are dropped.
+
+mod bugs;
+mod mapping;
+mod scenarios;
+
+use bisim_models::channel::select::Select;
+
+use crate::entry::Entry;
+use crate::evidence::Target;
+use crate::threads::Threads;
+
+pub use mapping::{SelectMapping, SelectStep};
+pub use scenarios::{Call, Capacities, Handles, Selecting, StdHandles, Users};
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
+
+/// The target.
+pub fn target() -> Target {
+    Target {
+        title: "one of several sends and receives, with deadlines and dropped handles",
+        papers: &[
+            "The Go Programming Language Specification, Select statements",
+            "Vyukov, Go channels on steroids, 2014",
+        ],
+        files: &["models/src/channel/select.rs", "impls/src/channel/select.rs"],
+        systems: vec![Threads::<Selecting>::boxed()],
+        bugs: bugs::bugs(),
+        ..Target::of::<Select>("channel")
+    }
+}
