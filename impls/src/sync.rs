@@ -61,7 +61,7 @@ pub const KIND: Kind = if cfg!(model_loom) {
 };
 
 /// The number of times that a thread looks at a taken lock before it marks the lock and sleeps.
-const LOOKS: u32 = production_or_explored(8, 1);
+const LOOKS: Tuning = Tuning::new(8, 1);
 /// The looks in vain after which a thread still keeps its core.
 const SHORT: u32 = 4;
 
@@ -71,12 +71,12 @@ const SHORT: u32 = 4;
 /// A thread that gives its core away gets it back when the others let it, which may be long after
 /// its deadline. So a thread that has one sleeps instead: then the system wakes it in time.
 pub(crate) fn looks(deadline: Deadline) -> u32 {
-    if deadline.is_never() { LOOKS } else { LOOKS.min(SHORT) }
+    if deadline.is_never() { LOOKS.get() } else { LOOKS.get().min(SHORT) }
 }
 
 /// Pauses after a look in vain, for twice as long after each. Meanwhile the processor that owns the
 /// cache line can work on it undisturbed. After a few looks the owner of the lock probably does not
-/// run, and may have this core. Under an explorer no thread looks so often.
+/// run, and may have this core.
 pub(crate) fn back_off(look: u32) {
     if look < SHORT {
         (0..1_u32 << look).for_each(|_| spin_loop());
@@ -122,6 +122,26 @@ pub(crate) const fn production_or_explored(production: u32, explored: u32) -> u3
     match KIND {
         Kind::Std => production,
         Kind::Loom | Kind::Shuttle => explored,
+    }
+}
+
+/// The bound of a loop that spins. Explorers use a smaller one, except in their runs on the shipped
+/// constants.
+#[derive(Clone, Copy)]
+pub(crate) struct Tuning {
+    production: u32,
+    explored: u32,
+}
+
+impl Tuning {
+    pub(crate) const fn new(production: u32, explored: u32) -> Self {
+        Self { production, explored }
+    }
+
+    /// The bound in this execution. In production it is a constant.
+    #[inline]
+    pub(crate) fn get(self) -> u32 {
+        if world::has_shipped_constants() { self.production } else { self.explored }
     }
 }
 

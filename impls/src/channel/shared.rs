@@ -7,7 +7,7 @@ use super::waiter::{Outcome, Ticket};
 use super::{Note, Step};
 use super::{RecvTimeoutError, SendTimeoutError, TryRecvError, TrySendError};
 use crate::lock::{Mutex, MutexGuard};
-use crate::sync::{self, Deadline};
+use crate::sync::{self, Deadline, Tuning};
 
 /// The state that the handles of a channel share.
 pub(super) struct Shared<T> {
@@ -21,20 +21,20 @@ pub(super) struct Shared<T> {
 
 /// The patience where there is a buffer: the other thread can go on alone for a while, and is much
 /// faster than two that fight for the same memory. Without a buffer it soon waits for this one.
-const PATIENCE: u32 = sync::production_or_explored(10, 0);
+const PATIENCE: Tuning = Tuning::new(10, 0);
 /// The length of such a pause, in turns of a loop: enough for some tens of sends or receives.
 const PAUSE: u32 = 32;
 
 /// The number of times that a call looks at a full or empty buffer again before it joins the queue.
 /// A look changes nothing, so that it is no step of the model.
-const LOOKS: u32 = sync::production_or_explored(8, 0);
+const LOOKS: Tuning = Tuning::new(8, 0);
 /// The pause between two looks, in turns of a loop: enough for another core to take the lock.
 const BETWEEN_LOOKS: u32 = 8;
 
 impl<T> Shared<T> {
     pub(super) fn new(capacity: Option<usize>) -> Self {
         let buffered = capacity.is_none_or(|capacity| capacity > 1);
-        let patience = if buffered { PATIENCE } else { 0 };
+        let patience = if buffered { PATIENCE.get() } else { 0 };
         Self { serial: sync::serial(), state: Mutex::new(State::new(capacity)), patience }
     }
 
@@ -54,7 +54,7 @@ impl<T> Shared<T> {
     /// waiting thread.
     #[inline]
     fn lock_when(&self, is_ready: impl Fn(&State<T>) -> bool) -> MutexGuard<'_, State<T>> {
-        let mut looks = LOOKS;
+        let mut looks = LOOKS.get();
         loop {
             let state = self.lock();
             if is_ready(&state) || looks == 0 || state.is_closed() || state.capacity() == Some(0) {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{self, AtomicU32, Deadline, Waited};
+use crate::sync::{self, AtomicU32, Deadline, Tuning, Waited};
 
 /// The wait has not ended, and the thread is awake.
 const AWAKE: u32 = 0;
@@ -19,7 +19,7 @@ const ENDED: u32 = GIVEN_UP;
 /// The number of times that a thread looks at its word before it lets others run: about as long as
 /// an answer from another core takes. If none comes, the thread that is to answer may need this
 /// core.
-const SPINS: u32 = sync::production_or_explored(12, 0);
+const SPINS: Tuning = Tuning::new(12, 0);
 /// The number of times that a thread lets others run before it sleeps: about as long as it takes to
 /// fall asleep and to be woken. So a wait lasts at most twice as long as with the better choice.
 const YIELDS: u32 = sync::production_or_explored(64, 0);
@@ -107,7 +107,7 @@ impl Ticket {
     /// when the deadline has passed before.
     pub(super) fn sleep(&self, deadline: Deadline) -> Option<(usize, Outcome)> {
         // A thread that lets others run may run again long after its deadline.
-        if self.pause(SPINS, sync::spin_loop) && deadline.is_never() {
+        if self.pause(SPINS.get(), sync::spin_loop) && deadline.is_never() {
             self.let_others_run();
         }
         loop {

@@ -17,7 +17,6 @@ mod semaphore;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 mod tests;
 mod ticket_lock;
-#[cfg(not(any(model_loom, model_shuttle)))]
 mod token_lock;
 mod wait_group;
 
@@ -30,7 +29,6 @@ pub use rw_guard::{RwLockReadGuard, RwLockWriteGuard};
 pub use rw_lock::RwLock;
 pub use semaphore::Semaphore;
 pub use ticket_lock::{RawTicketLock, TicketGuard, TicketLock};
-#[cfg(not(any(model_loom, model_shuttle)))]
 pub use token_lock::{Token, TokenLock};
 pub use wait_group::{WaitGroup, Working};
 

@@ -7,10 +7,10 @@ use std::ops::{Deref, DerefMut};
 use super::expect_taken;
 use super::guard::show;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{self, AtomicWide, UnsafeCell, Wide};
+use crate::sync::{self, AtomicWide, Tuning, UnsafeCell, Wide};
 
 /// The number of times that the next thread in line looks before it gives its core away.
-const SPINS: u32 = sync::production_or_explored(100, 0);
+const SPINS: Tuning = Tuning::new(100, 0);
 
 /// A ticket lock that protects nothing by itself.
 ///
@@ -62,7 +62,7 @@ impl RawTicketLock {
     /// Waits after a look in vain, with so many `ahead` of this thread.
     #[cold]
     fn pause(ahead: Wide, looks: u32) {
-        if ahead == 1 && (0..SPINS).contains(&looks) {
+        if ahead == 1 && looks < SPINS.get() {
             // The owner is likely to run, and to be done in a moment.
             sync::spin_loop();
         } else {

@@ -73,7 +73,7 @@ impl Drop for Token<'_> {
     }
 }
 
-#[cfg(test)]
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
 mod tests {
     use std::panic::{AssertUnwindSafe, catch_unwind};
     use std::sync::atomic::{AtomicU32, Ordering::Relaxed};

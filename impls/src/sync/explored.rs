@@ -32,6 +32,7 @@ pub use cell::UnsafeCell;
 pub use loom::cell::UnsafeCell;
 pub use number::AtomicU64;
 pub use pointer::{AtomicPtr, fence};
+pub(super) use probe::has_shipped_constants;
 pub(crate) use threads::{Thread, has_room, local, set_local, usual_stack, with_room};
 
 /// An explorer's name for a thread.

@@ -113,6 +113,12 @@ pub fn wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waited {
 #[inline]
 pub(crate) fn note(_told: impl FnOnce() -> Note) {}
 
+/// Returns whether loops spin as often as in production, which this is.
+#[inline]
+pub(super) fn has_shipped_constants() -> bool {
+    true
+}
+
 /// A random number below `bound`, for choices that are to be fair, not for secrets.
 pub(crate) fn random_below(bound: usize) -> usize {
     // The upper half of the product, which is spread as evenly as 64 bits allow.

@@ -43,6 +43,8 @@ struct Probe {
     listener: Option<Listener>,
     sites: BTreeSet<Site>,
     weakened: Option<Weakening>,
+    /// True if loops spin as often as in production.
+    shipped_constants: bool,
     threads: Vec<(ThreadId, usize)>,
     /// The number of the next thread that the code starts itself, if those are numbered.
     started: Option<usize>,
@@ -127,6 +129,17 @@ pub fn leave() {
 /// Replaces the ordering at one site, or none, in the executions of this operating system thread.
 pub fn weaken(weakening: Option<Weakening>) {
     probe(|probe| probe.weakened = weakening);
+}
+
+/// Lets loops spin as often as in production, or as seldom as possible, in the executions of this
+/// operating system thread.
+pub fn use_shipped_constants(shipped: bool) {
+    probe(|probe| probe.shipped_constants = shipped);
+}
+
+/// Returns whether loops spin as often as in production.
+pub(super) fn has_shipped_constants() -> bool {
+    probe(|probe| probe.shipped_constants)
 }
 
 /// The sites that were met since the last call, in the order of the source.

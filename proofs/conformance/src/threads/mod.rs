@@ -33,6 +33,7 @@ mod runtime;
 mod sample;
 mod scenario;
 mod sequential;
+mod shipped;
 mod weaken;
 
 pub use algorithm::{
@@ -56,6 +57,7 @@ pub use run::stress;
 pub use runtime::{Body, Loom, Plain, Runtime, Shuttle, Std, TIMEOUT, Watch, Word};
 pub use sample::{Choices, Sampled, sample, sampled};
 pub use scenario::{Scenario, Setup};
+pub use shipped::ShippedConstants;
 pub use weaken::weaken;
 
 /// The events of an algorithm.

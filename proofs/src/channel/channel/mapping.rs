@@ -19,32 +19,41 @@ fn seen(state: &State) -> ChannelSeen {
     }
 }
 
+/// The action that a step of a thread names.
+pub(super) fn action_of(thread: u8, step: ChannelStep) -> Action {
+    match step {
+        ChannelStep::Put => Action::Put { thread },
+        ChannelStep::Hand => Action::Hand { thread },
+        ChannelStep::Full => Action::Full { thread },
+        ChannelStep::Reject => Action::Reject { thread },
+        ChannelStep::WaitToSend { timed } => Action::WaitToSend { thread, timed },
+        ChannelStep::Take => Action::Take { thread },
+        ChannelStep::Meet => Action::Meet { thread },
+        ChannelStep::Empty => Action::Empty { thread },
+        ChannelStep::Drained => Action::Drained { thread },
+        ChannelStep::WaitToReceive { timed } => Action::WaitToReceive { thread, timed },
+        ChannelStep::Close => Action::Close { thread },
+        ChannelStep::Expire => Action::Expire { thread },
+        ChannelStep::Return => Action::Return { thread },
+    }
+}
+
+/// Compares the channel after a step with the model's.
+pub(super) fn agrees(noted: &Noted, state: &State) -> Result<(), String> {
+    noted.seen.map_or(Ok(()), |code| same("the channel is", code, seen(state)))
+}
+
 impl<M: Buffered> Mapping<ChannelAlgorithm<M>> for ChannelMapping {
     fn actions(
         &mut self,
         at: &At<'_, ChannelAlgorithm<M>>,
         noted: &Noted,
     ) -> Result<Vec<Action>, String> {
-        let thread = at.number();
-        Ok(vec![match noted.step {
-            ChannelStep::Put => Action::Put { thread },
-            ChannelStep::Hand => Action::Hand { thread },
-            ChannelStep::Full => Action::Full { thread },
-            ChannelStep::Reject => Action::Reject { thread },
-            ChannelStep::WaitToSend { timed } => Action::WaitToSend { thread, timed },
-            ChannelStep::Take => Action::Take { thread },
-            ChannelStep::Meet => Action::Meet { thread },
-            ChannelStep::Empty => Action::Empty { thread },
-            ChannelStep::Drained => Action::Drained { thread },
-            ChannelStep::WaitToReceive { timed } => Action::WaitToReceive { thread, timed },
-            ChannelStep::Close => Action::Close { thread },
-            ChannelStep::Expire => Action::Expire { thread },
-            ChannelStep::Return => Action::Return { thread },
-        }])
+        Ok(vec![action_of(at.number(), noted.step)])
     }
 
     fn agrees(&mut self, at: &At<'_, ChannelAlgorithm<M>>, noted: &Noted) -> Result<(), String> {
-        noted.seen.map_or(Ok(()), |code| same("the channel is", code, seen(at.state)))
+        agrees(noted, at.state)
     }
 
     fn returned(

@@ -10,7 +10,8 @@ use crate::channel::fifo::ChannelRefinesFifo;
 use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
-use crate::threads::Threads;
+use crate::threads::{ShippedConstants, Threads};
+use scenarios::token_lock::TokenLockAlgorithm;
 
 pub use mapping::ChannelMapping;
 pub use scenarios::{
@@ -29,10 +30,17 @@ pub fn target() -> Target {
             "The Go Memory Model, Channel communication",
             "Vyukov, Go channels on steroids, 2014; Go runtime, chan.go and select.go",
         ],
-        files: &["models/src/channel/channel.rs", "impls/src/channel/mod.rs", "benches/channel.rs"],
+        files: &[
+            "models/src/channel/channel.rs",
+            "impls/src/channel/mod.rs",
+            "impls/src/lock/token_lock.rs",
+            "benches/channel.rs",
+        ],
         systems: vec![
             Threads::<ChannelAlgorithm<Channel>>::boxed(),
             Threads::<SelectAlgorithm>::boxed(),
+            Threads::<TokenLockAlgorithm>::boxed(),
+            ShippedConstants::<ChannelAlgorithm<Channel>>::boxed(),
             Edges::<ChannelRefinesFifo>::boxed(),
         ],
         bugs: bugs::bugs(),

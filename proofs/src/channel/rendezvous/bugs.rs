@@ -3,8 +3,11 @@
 use bisim_models::channel::channel::{Action, Pc};
 use bisim_models::channel::rendezvous::Rendezvous;
 
+use crate::channel::channel::bugs::{CapacityOffByOne, Varied};
+use crate::channel::channel::{Call, ChannelAlgorithm, Values, on};
 use crate::checker::{Mutation, step_with};
 use crate::evidence::{Bug, explored, known};
+use crate::threads::interleaved;
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![send_returns_early()]
@@ -19,8 +22,15 @@ fn send_returns_early() -> Bug {
             next.buffer.push(state.value_of(thread));
         })
     });
+    let code =
+        interleaved::<ChannelAlgorithm<Rendezvous>, Values<Varied<CapacityOffByOne>>>(|| {
+            on(0, [&[Call::Send], &[Call::Recv]])
+        });
     known("channel/send-returns-early", "own")
         .title("a send leaves its value in a slot, and returns before a receive takes it")
         .source("Go memory model, Channel communication")
-        .killed_by([explored(model, "a send completes only with its receive")])
+        .killed_by([
+            explored(model, "a send completes only with its receive"),
+            code.failing("values"),
+        ])
 }

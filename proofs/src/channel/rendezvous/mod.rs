@@ -8,7 +8,7 @@ use bisim_models::channel::rendezvous::Rendezvous;
 use crate::channel::channel::ChannelAlgorithm;
 use crate::entry::Entry;
 use crate::evidence::Target;
-use crate::threads::Threads;
+use crate::threads::{ShippedConstants, Threads};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
@@ -22,7 +22,10 @@ pub fn target() -> Target {
             "impls/src/channel/mod.rs",
             "benches/channel.rs",
         ],
-        systems: vec![Threads::<ChannelAlgorithm<Rendezvous>>::boxed()],
+        systems: vec![
+            Threads::<ChannelAlgorithm<Rendezvous>>::boxed(),
+            ShippedConstants::<ChannelAlgorithm<Rendezvous>>::boxed(),
+        ],
         bugs: bugs::bugs(),
         ..Target::of::<Rendezvous>("channel")
     }

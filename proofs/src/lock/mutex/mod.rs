@@ -9,7 +9,7 @@ use bisim_models::lock::mutex::Mutex;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
-use crate::threads::Threads;
+use crate::threads::{ShippedConstants, Threads};
 
 pub use mapping::MutexMapping;
 pub use scenarios::{MutexAlgorithm, rounds};
@@ -30,7 +30,10 @@ pub fn target() -> Target {
             "impls/src/lock/mutex.rs",
             "benches/lock.rs",
         ],
-        systems: vec![Threads::<MutexAlgorithm>::boxed()],
+        systems: vec![
+            Threads::<MutexAlgorithm>::boxed(),
+            ShippedConstants::<MutexAlgorithm>::boxed(),
+        ],
         bugs: bugs::bugs(),
         ..Target::of::<Mutex>("lock")
     }

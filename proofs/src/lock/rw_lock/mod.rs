@@ -9,7 +9,7 @@ use bisim_models::lock::rw_lock::RwLock;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
-use crate::threads::Threads;
+use crate::threads::{ShippedConstants, Threads};
 
 pub use mapping::RwLockMapping;
 pub use scenarios::{Call, RwLockAlgorithm};
@@ -26,7 +26,10 @@ pub fn target() -> Target {
             "Bos, Rust Atomics and Locks, 2023, chapter 9",
         ],
         files: &["models/src/lock/rw_lock/mod.rs", "impls/src/lock/rw_lock.rs", "benches/lock.rs"],
-        systems: vec![Threads::<RwLockAlgorithm>::boxed()],
+        systems: vec![
+            Threads::<RwLockAlgorithm>::boxed(),
+            ShippedConstants::<RwLockAlgorithm>::boxed(),
+        ],
         bugs: bugs::bugs(),
         ..Target::of::<RwLock>("lock")
     }

@@ -68,7 +68,10 @@ impl Algorithm for RwLockAlgorithm {
         let pairs = Group::new("pairs", pairs(Self::CALLS));
         let trios = Group::new("trios", trios(&waiting)).compared(Compared::Steps);
         if quick {
-            return vec![pairs.bounded(2), trios.bounded(1)];
+            // The last writer that gives up wakes a reader only after two preemptions.
+            let gives_up = vec![Scenario::new([&[Read], &[TimedLock], &[Read]])];
+            let gives_up = Group::new("a writer gives up", gives_up).compared(Compared::Steps);
+            return vec![pairs.bounded(2), trios.bounded(1), gives_up.bounded(2)];
         }
         vec![pairs.bounded(4), trios.bounded(2)]
     }

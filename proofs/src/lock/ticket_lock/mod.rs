@@ -8,7 +8,7 @@ use bisim_models::lock::ticket_lock::TicketLock;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
-use crate::threads::Threads;
+use crate::threads::{ShippedConstants, Threads};
 
 pub use mapping::TicketLockMapping;
 pub use scenarios::TicketLockAlgorithm;
@@ -27,7 +27,10 @@ pub fn target() -> Target {
             "impls/src/lock/ticket_lock.rs",
             "benches/lock.rs",
         ],
-        systems: vec![Threads::<TicketLockAlgorithm>::boxed()],
+        systems: vec![
+            Threads::<TicketLockAlgorithm>::boxed(),
+            ShippedConstants::<TicketLockAlgorithm>::boxed(),
+        ],
         bugs: bugs::bugs(),
         ..Target::of::<TicketLock>("lock")
     }

@@ -1,5 +1,6 @@
 //! The shipped wait group as a system under test, and the scenarios that are run on it.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -64,6 +65,13 @@ pub trait Waits: Default + Send + Sync + 'static {
     /// Ends a piece of work.
     fn done(&self);
 
+    /// Makes `work` a piece of work of a thread.
+    fn during(group: &Arc<Self>, _thread: usize, work: impl FnOnce()) {
+        group.add();
+        work();
+        group.done();
+    }
+
     /// Waits until no thread works.
     fn wait(&self);
 
@@ -80,6 +88,20 @@ macro_rules! waits {
 
             fn done(&self) {
                 self.done();
+            }
+
+            /// The threads take turns with the three ways to add work.
+            fn during(group: &Arc<Self>, thread: usize, work: impl FnOnce()) {
+                let guard = match thread % 3 {
+                    0 => None,
+                    1 => Some(group.enter()),
+                    _ => Some(group.enter_owned()),
+                };
+                if guard.is_none() {
+                    Self::add(group, 1);
+                }
+                work();
+                guard.map_or_else(|| Self::done(group), drop);
             }
 
             fn wait(&self) {
@@ -101,7 +123,7 @@ const PLACES: usize = 64;
 /// A wait group, and work that each worker leaves in plain memory: after a wait it must be seen.
 #[derive(Debug)]
 pub struct Working<R: Runtime, G> {
-    group: G,
+    group: Arc<G>,
     work: [R::Plain; PLACES],
     /// The number of pieces that have begun and ended, which no explorer sees.
     begun: AtomicU32,
@@ -113,17 +135,17 @@ impl<R: Runtime, G: Waits> System<WaitGroupAlgorithm> for Working<R, G> {
 
     fn new(_: &Scenario<Call>, _: &Tell<WaitGroupAlgorithm>) -> Self {
         let work = std::array::from_fn(|_| R::Plain::default());
-        Self { group: G::default(), work, begun: AtomicU32::new(0), ended: AtomicU32::new(0) }
+        Self { group: Arc::default(), work, begun: AtomicU32::new(0), ended: AtomicU32::new(0) }
     }
 
-    fn call(&self, _thread: usize, call: Call) -> bool {
+    fn call(&self, thread: usize, call: Call) -> bool {
         if call == Work {
-            self.group.add();
-            let place = self.begun.fetch_add(1, Relaxed) as usize % PLACES;
-            self.work[place].set(1);
-            // In one step with the first one of `done`: an explorer switches before it.
-            self.ended.fetch_add(1, Relaxed);
-            self.group.done();
+            G::during(&self.group, thread, || {
+                let place = self.begun.fetch_add(1, Relaxed) as usize % PLACES;
+                self.work[place].set(1);
+                // In one step with the first one of `done`: an explorer switches before it.
+                self.ended.fetch_add(1, Relaxed);
+            });
             return true;
         }
         // On real threads more may end before the sum is read, but not fewer.

@@ -5,7 +5,7 @@ use std::mem;
 use bisim_models::channel::channel::{Action, Outcome, Pc};
 
 use super::super::{Adapter as _, Call, LoomChannel, Tracked, on};
-use super::variant::LoomWord;
+use super::variant::{LoomWord, Unannounced};
 use super::{Mutation, NO_LOST_WAKE_UP, Variant, after_call, code};
 use crate::checker::step_with;
 use crate::evidence::{Bug, explored, known};
@@ -32,12 +32,23 @@ fn closed_for_some(turned_away: Pc) -> Mutation {
     })
 }
 
+/// Wakes no thread after a close.
+struct SilentClose;
+
+impl Unannounced for SilentClose {
+    const SILENT: Call = Close;
+}
+
 pub(super) fn close_forgets_senders() -> Bug {
     let model = closed_for_some(Pc::Ended);
     known("channel/close-forgets-senders", "H4")
         .title("the receiver closes, and the waiting senders are not woken")
         .source("EasyTier PR 1483 (tachyonix)")
-        .killed_by([explored(model.clone(), NO_LOST_WAKE_UP), explored(model, NO_THREAD_WAITS)])
+        .killed_by([
+            explored(model.clone(), NO_LOST_WAKE_UP),
+            explored(model, NO_THREAD_WAITS),
+            code::<SilentClose>(|| on(1, [&[Send, Send], &[Close]])).failing("lost wake-up"),
+        ])
 }
 
 pub(super) fn close_forgets_receivers() -> Bug {
@@ -45,7 +56,11 @@ pub(super) fn close_forgets_receivers() -> Bug {
     known("channel/close-forgets-receivers", "H5")
         .title("the sender closes, and the waiting receivers are not woken")
         .source("tokio-rs/loom 213")
-        .killed_by([explored(model.clone(), NO_LOST_WAKE_UP), explored(model, NO_THREAD_WAITS)])
+        .killed_by([
+            explored(model.clone(), NO_LOST_WAKE_UP),
+            explored(model, NO_THREAD_WAITS),
+            code::<SilentClose>(|| on(1, [&[Recv], &[Close]])).failing("lost wake-up"),
+        ])
 }
 
 /// Closes by dropping the last handle, which is leaked.

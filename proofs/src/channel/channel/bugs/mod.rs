@@ -2,6 +2,7 @@
 
 mod absent;
 mod close;
+mod token_lock;
 mod variant;
 
 use std::sync::atomic::Ordering::{Acquire, Release};
@@ -16,7 +17,7 @@ use crate::threads::{CodeMutant, Scenario, Word as _, interleaved, relaxed};
 
 use Call::{Recv, Send, TryRecv, TrySend};
 pub(super) use absent::DEFERRED;
-use variant::LoomWord;
+use variant::{LoomWord, Unannounced};
 pub use variant::{Unchanged, Variant, Varied};
 
 type Mutation = crate::checker::Mutation<Channel>;
@@ -35,6 +36,8 @@ pub fn bugs() -> Vec<Bug> {
         last_come_first_served(),
         room_unannounced(),
         relaxed_end(),
+        token_lock::eager_token(),
+        token_lock::room_for_two_tokens(),
     ]
 }
 
@@ -153,6 +156,14 @@ fn last_come_first_served() -> Bug {
         .killed_by([
             explored(model, "the longest waiting thread is served first").from(Preset::Standard)
         ])
+        .note("No call of the shipped channel can change the order of its waiting threads.")
+}
+
+/// Wakes no thread after a receive.
+struct RoomUnannounced;
+
+impl Unannounced for RoomUnannounced {
+    const SILENT: Call = Recv;
 }
 
 fn room_unannounced() -> Bug {
@@ -168,7 +179,12 @@ fn room_unannounced() -> Bug {
     known("channel/room-unannounced", "own")
         .title("a receive makes room, and no waiting sender moves up")
         .source("Go runtime, chan.go: recv takes from sendq")
-        .killed_by([explored(model, NO_LOST_WAKE_UP)])
+        .killed_by([
+            explored(model, NO_LOST_WAKE_UP),
+            code::<RoomUnannounced>(|| on(1, [&[Send, Send], &[Recv]]))
+                .within(2)
+                .failing("lost wake-up"),
+        ])
 }
 
 fn relaxed_end() -> Bug {

@@ -2,7 +2,9 @@
 //! it. The shipped code has no switch for bugs.
 
 use std::marker::PhantomData;
+use std::sync::atomic::Ordering::{Acquire, Release};
 
+use bisim_loom::channel::{TryRecvError, TrySendError};
 use bisim_models::channel::channel::Outcome;
 
 use crate::channel::channel::{Adapter, Call, LoomChannel, Tracked};
@@ -34,6 +36,40 @@ pub trait Variant: Send + Sync + 'static {
 pub struct Unchanged;
 
 impl Variant for Unchanged {}
+
+/// A way to use the channel in which threads poll it, and sleep on an eventcount in between. Each
+/// call advances the eventcount and wakes them, except the calls of one kind.
+pub(super) trait Unannounced: Send + Sync + 'static {
+    /// The calls that wake no thread.
+    const SILENT: Call;
+}
+
+impl<U: Unannounced> Variant for U {
+    fn call(channel: &LoomChannel, word: &LoomWord, call: Call, mut value: Tracked) -> Outcome {
+        let outcome = loop {
+            let events = word.fetch_add(0, Acquire);
+            match call {
+                Call::Send => match channel.sender.try_send(value) {
+                    Ok(()) => break Outcome::Sent,
+                    Err(TrySendError::Closed(_)) => break Outcome::Rejected,
+                    Err(TrySendError::Full(back)) => value = back,
+                },
+                Call::Recv => match channel.receiver.try_recv() {
+                    Ok(value) => break value.received(),
+                    Err(TryRecvError::Closed) => break Outcome::Drained,
+                    Err(TryRecvError::Empty) => {}
+                },
+                _ => break channel.call(call, value),
+            }
+            word.wait(events, false);
+        };
+        if call != U::SILENT {
+            word.fetch_add(1, Release);
+            word.wake_all();
+        }
+        outcome
+    }
+}
 
 /// The shipped channel, used in the way of a variant.
 pub struct Varied<V: Variant> {

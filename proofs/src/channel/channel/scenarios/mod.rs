@@ -1,6 +1,7 @@
 //! The shipped channels as systems under test, and the scenarios that are run on them.
 
 mod selects;
+pub(super) mod token_lock;
 mod values;
 
 use std::marker::PhantomData;

@@ -1,0 +1,148 @@
+//! The lock that is a channel with room for one token, compared with the model of that channel.
+
+use bisim_models::channel::channel::{Action, Channel, Outcome, Pc, State, outcome};
+use bisim_models::lock::mutex::Call;
+use proptest::collection::vec;
+use proptest::prelude::Strategy;
+use proptest::sample::select;
+
+use super::super::mapping::{action_of, agrees};
+use crate::exclusion::excluded;
+use crate::threads::{
+    Algorithm, At, Compared, Group, Loom, Mapping, Noted, Plain, Runtime, Samples, Scenario,
+    Shuttle, System, TIMEOUT, Tell, pairs, same,
+};
+
+use Call::{Lock, TimedLock, TryLock};
+
+/// `TokenLock`, compared with the channel of capacity 1. A call sends a token, and receives one if
+/// it has the lock.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::channel) struct TokenLockAlgorithm;
+
+impl Algorithm for TokenLockAlgorithm {
+    type Model = Channel;
+    type Setup = ();
+    type Call = Call;
+    /// True if the lock was taken (and is free again).
+    type Outcome = bool;
+    type Step = Noted;
+    type Mapping = TokenLockMapping;
+    type OnLoom = Guarded<bisim_loom::lock::TokenLock>;
+    type OnShuttle = Guarded<bisim_shuttle::lock::TokenLock>;
+
+    const NAME: &'static str = "token lock";
+    const CALLS: &'static [Call] = &Call::ALL;
+    const SOURCE: &'static str = "lock/token_lock.rs";
+
+    fn constants(scenarios: &[Scenario<Call>]) -> Vec<(&'static str, usize)> {
+        let threads = scenarios.iter().map(Scenario::threads).max().unwrap_or(1);
+        let rounds = scenarios.iter().map(Scenario::rounds).max().unwrap_or(1);
+        vec![("threads", threads), ("rounds", 2 * rounds), ("capacity", 1)]
+    }
+
+    fn groups(quick: bool) -> Vec<Group<Self>> {
+        let pairs = Group::new("pairs on a token lock", pairs(Self::CALLS));
+        vec![pairs.bounded(if quick { 1 } else { 3 }).compared(Compared::Steps)]
+    }
+
+    fn sampled() -> Vec<Samples<Self>> {
+        let calls = vec(vec(select(Self::CALLS), 1..=2), 2..=4);
+        let scenarios = calls.prop_map(|calls| Scenario { setup: (), calls });
+        vec![Samples::new("a token lock, 2 to 4 threads, 1 or 2 calls each", scenarios)]
+    }
+}
+
+/// The mapping of the channel, in which the holder of the lock is the sender of the token.
+#[derive(Clone, Copy, Debug, Default)]
+pub(in crate::channel) struct TokenLockMapping;
+
+type Place<'a> = At<'a, TokenLockAlgorithm>;
+
+fn holds(state: &State, thread: u8) -> bool {
+    state.buffer.iter().any(|token| token / State::MOST_ROUNDS == thread)
+}
+
+impl Mapping<TokenLockAlgorithm> for TokenLockMapping {
+    fn actions(&mut self, at: &Place<'_>, noted: &Noted) -> Result<Vec<Action>, String> {
+        let (action, call) = (action_of(at.number(), noted.step), at.call()?);
+        let fits = match action {
+            Action::Put { .. } | Action::Expire { .. } | Action::Return { .. } => true,
+            Action::Full { .. } => call == TryLock,
+            Action::WaitToSend { timed, .. } => call == if timed { TimedLock } else { Lock },
+            Action::Take { thread } => holds(at.state, thread),
+            _ => false,
+        };
+        fits.then(|| vec![action]).ok_or_else(|| "a lock has no such step here".to_owned())
+    }
+
+    fn agrees(&mut self, at: &Place<'_>, noted: &Noted) -> Result<(), String> {
+        agrees(noted, at.state)
+    }
+
+    fn returned(
+        &mut self,
+        at: &Place<'_>,
+        last: Option<&(State, Action)>,
+        taken: bool,
+    ) -> Result<(), String> {
+        same("the thread is", Pc::Idle, at.state.threads[at.thread].pc)?;
+        let model = match last.and_then(|(before, action)| outcome(before, action)) {
+            Some(Outcome::Received(_)) => true,
+            Some(Outcome::Full) => false,
+            other => return Err(format!("the call ends, in the model with {other:?}")),
+        };
+        same("the lock was taken:", taken, model)
+    }
+}
+
+/// A lock whose holder has a token.
+pub(in crate::channel) trait Tokens: Default + Send + Sync + 'static {
+    /// The runtime that its threads and its memory are of.
+    type Runtime: Runtime;
+
+    /// Takes the lock in the way of a call. Returns the token, which frees it.
+    fn take(&self, call: Call) -> Option<impl Sized>;
+}
+
+macro_rules! shipped {
+    ($($copy:ident $runtime:ident)*) => {$(
+        impl Tokens for $copy::lock::TokenLock {
+            type Runtime = $runtime;
+
+            fn take(&self, call: Call) -> Option<impl Sized> {
+                match call {
+                    Lock => Some(self.wait()),
+                    TryLock => self.acquire(),
+                    TimedLock => self.wait_for(TIMEOUT),
+                }
+            }
+        }
+    )*};
+}
+
+shipped!(bisim_loom Loom bisim_shuttle Shuttle);
+
+/// A count in plain memory, which each holder of the lock raises by one.
+pub(in crate::channel) struct Guarded<L: Tokens> {
+    lock: L,
+    count: <L::Runtime as Runtime>::Plain,
+}
+
+impl<L: Tokens> System<TokenLockAlgorithm> for Guarded<L> {
+    type Runtime = L::Runtime;
+
+    fn new(_: &Scenario<Call>, _: &Tell<TokenLockAlgorithm>) -> Self {
+        Self { lock: L::default(), count: Default::default() }
+    }
+
+    fn call(&self, _thread: usize, call: Call) -> bool {
+        let Some(_token) = self.lock.take(call) else { return false };
+        self.count.set(self.count.get() + 1);
+        true
+    }
+
+    fn end(self, results: &[(Call, bool)]) -> Result<(), String> {
+        excluded(self.count.get(), results.iter().map(|(_, taken)| *taken))
+    }
+}
