@@ -1,6 +1,8 @@
 //! The harness of everything that threads do: each of its checks can fail, and says what it saw.
 
+mod allowed;
 mod bounds;
+mod edges;
 mod real;
 mod replays;
 mod wrong;
