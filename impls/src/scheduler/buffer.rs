@@ -23,12 +23,15 @@ impl<P: Pointer> Buffer<P> {
     pub(super) fn new(capacity: usize) -> Box<Self> {
         // Checked: a power of two that wraps to 0 would leave no slot for `slot` to find.
         let capacity = capacity.max(1).checked_next_power_of_two();
+        let mut slots = Vec::new();
+        let capacity = capacity.filter(|capacity| slots.try_reserve_exact(*capacity).is_ok());
         let capacity = capacity.expect("no memory has so many slots");
-        let slots = (0..capacity).map(|_| AtomicPtr::new(ptr::null_mut()));
-        Box::new(Self { slots: slots.collect(), older: ptr::null_mut() })
+        slots.resize_with(capacity, || AtomicPtr::new(ptr::null_mut()));
+        Box::new(Self { slots: slots.into_boxed_slice(), older: ptr::null_mut() })
     }
 
     /// A buffer of twice the size with the tasks of `older` between two places. It keeps `older`.
+    /// Without memory it aborts: a panic would unwind a `join` whose job is still in the deque.
     ///
     /// # Safety
     /// `older` came from a box, is alive, and has not been given to another buffer.

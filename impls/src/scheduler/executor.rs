@@ -92,6 +92,9 @@ pub enum Shutdown {
 /// the environment variable `RUST_MIN_STACK` says otherwise.
 ///
 /// These limits remain:
+/// - The stack of a thread that is no worker has an unknown size. Such a thread runs tasks if the
+///   executor has no workers or is shut down. It needs 64 KiB of free stack at its outermost call,
+///   and continues on a new stack after 32 KiB.
 /// - The body of a [`scope`](Self::scope) always runs on the stack of its caller. A recursion
 ///   through bodies alone can overflow it.
 /// - Each new stack belongs to a new thread. To start one takes some tens of microseconds, and the
@@ -127,9 +130,10 @@ impl Executor {
     /// # Panics
     /// As [`new`](Self::new), and when the system has no stack of this size.
     pub fn with_stack_size(workers: usize, stack_size: usize) -> Self {
+        let mut threads = Vec::new();
+        threads.try_reserve_exact(workers).expect("no system has so many threads");
         let (pool, deques) = Pool::new(workers, stack_size);
-        let threads = Mutex::new(Vec::with_capacity(workers));
-        let executor = Self { pool: Arc::new(pool), threads };
+        let executor = Self { pool: Arc::new(pool), threads: Mutex::new(threads) };
         for (number, (tasks, subtasks)) in deques.enumerate() {
             let worker = Worker::new(Arc::clone(&executor.pool), number, tasks, subtasks);
             let name = format!("worker {number}");
@@ -242,10 +246,11 @@ impl Executor {
     /// task runs, all workers are there for its subtasks.
     ///
     /// In a worker of this executor it does not wait, for it would wait for itself; nor does it,
-    /// without workers, in a task that a shutdown runs.
+    /// without workers, in a task that a shutdown runs. The destructors of a worker's thread-local
+    /// values count as part of that worker.
     pub fn shutdown(&self, how: Shutdown) {
         self.pool.shut_down(how);
-        if Worker::current(Arc::as_ptr(&self.pool)).is_some() {
+        if self.pool.is_runner() {
             return;
         }
         if self.workers() == 0 {

@@ -103,27 +103,36 @@ impl JobRef {
 }
 
 /// A job of its own memory, which runs once and frees itself.
+///
+/// The task and the report of its end are two closures. A reference in an argument must stay valid
+/// until that function returns, so no function that receives the task may also report its end.
 #[repr(C)]
-pub(super) struct HeapJob<F> {
+pub(super) struct HeapJob<F, E> {
     header: Header,
     task: F,
+    ended: E,
 }
 
-impl<F: FnOnce(&Sleepers) + Send> HeapJob<F> {
-    /// A job for this task, which must not unwind.
+impl<F, E> HeapJob<F, E>
+where
+    F: FnOnce() + Send,
+    E: FnOnce(thread::Result<()>, &Sleepers) + Send + 'static,
+{
+    /// A job that runs `task`, and then passes its outcome to `ended`, which must not unwind.
     ///
     /// # Safety
-    /// The borrows of the task must stay alive until it has run.
-    pub(super) unsafe fn boxed(task: F, host: Option<Host>) -> JobRef {
-        let job = Box::new(Self { header: Header::new(Self::act, host), task });
+    /// The borrows of the task must stay alive until `ended` is called.
+    pub(super) unsafe fn boxed(task: F, ended: E, host: Option<Host>) -> JobRef {
+        let job = Box::new(Self { header: Header::new(Self::act, host), task, ended });
         // SAFETY: it begins with its header, stays alive until `act`, and can be sent.
         unsafe { JobRef::new(Box::into_raw(job)) }
     }
 
     unsafe fn act(this: NonNull<Header>, sleepers: &Sleepers) {
         // SAFETY: the header is the first field of a box that `boxed` has given away.
-        let job = unsafe { Box::from_raw(this.cast::<Self>().as_ptr()) };
-        (job.task)(sleepers);
+        let Self { task, ended, .. } = *unsafe { Box::from_raw(this.cast::<Self>().as_ptr()) };
+        let outcome = catch_unwind(AssertUnwindSafe(task));
+        ended(outcome, sleepers);
     }
 }
 
@@ -166,7 +175,9 @@ impl<F: FnOnce() -> R + Send, R: Send> StackJob<F, R> {
 
     /// The result, for the owner that has found the latch set.
     pub(super) fn into_result(self) -> thread::Result<R> {
-        self.result.into_inner().expect("a job writes its result before it sets its latch")
+        // SAFETY: this function owns the job. loom checks this access, but not `into_inner`.
+        let result = self.result.with_mut(|slot| unsafe { (*slot).take() });
+        result.expect("a job writes its result before it sets its latch")
     }
 
     unsafe fn act(this: NonNull<Header>, sleepers: &Sleepers) {

@@ -22,8 +22,9 @@ pub(super) struct Pool {
     pub(super) sleepers: Sleepers,
     /// For each worker, the host of the job that it runs: at first the worker itself.
     hosts: Box<[AtomicU64]>,
-    /// Without workers, the threads that run the remaining tasks at the shutdown.
-    last: Mutex<Vec<ThreadId>>,
+    /// The threads that a shutdown must not wait in: the workers, also after their last job, or
+    /// without workers the threads that run the remaining tasks at the shutdown.
+    runners: Mutex<Vec<ThreadId>>,
     /// The size of the stacks, in bytes.
     pub(super) stack: usize,
 }
@@ -38,7 +39,7 @@ impl Pool {
             subtasks,
             sleepers: Sleepers::new(workers),
             hosts: (1..=workers as u64).map(AtomicU64::new).collect(),
-            last: Mutex::new(Vec::new()),
+            runners: Mutex::new(Vec::new()),
             stack,
         };
         (pool, own_tasks.into_iter().zip(own_subtasks))
@@ -110,20 +111,24 @@ impl Pool {
             || self.subtasks.injector.has_subtask(host)
     }
 
-    /// Runs or gives up the tasks that no thread has begun, in this thread. If one of these tasks
-    /// calls this again, the call below goes on with the rest: another task might wait for this
-    /// one.
+    /// Counts this thread among those that run the pool's jobs.
+    pub(super) fn add_runner(&self) {
+        self.runners.lock().push(thread_id());
+    }
+
+    /// Returns whether this thread is a worker, or is inside [`run_all`](Self::run_all).
+    pub(super) fn is_runner(&self) -> bool {
+        self.runners.lock().contains(&thread_id())
+    }
+
+    /// Runs or gives up the tasks that no thread has begun, in this thread. None of these tasks may
+    /// call this again: another task might wait for that one.
     pub(super) fn run_all(&self) {
-        let this = thread_id();
-        let mut last = self.last.lock();
-        if last.contains(&this) {
-            return;
-        }
-        last.push(this);
-        drop(last);
+        self.add_runner();
         while let Some(job) = self.tasks.injector.pop() {
             job.run(&self.sleepers);
         }
-        self.last.lock().retain(|thread| *thread != this);
+        let this = thread_id();
+        self.runners.lock().retain(|thread| *thread != this);
     }
 }

@@ -86,15 +86,15 @@ impl<'scope, 'env> Scope<'scope, 'env> {
     {
         self.shared.pending.fetch_add(1, Relaxed);
         let (host, member) = (self.host, Member(Arc::as_ptr(&self.shared)));
-        let job = move |sleepers: &Sleepers| {
-            if let Err(payload) = catch_unwind(AssertUnwindSafe(task)) {
+        let ended = move |outcome: Result<(), Payload>, sleepers: &Sleepers| {
+            if let Err(payload) = outcome {
                 member.shared().panicked(payload);
             }
             member.leave(sleepers, host);
         };
         // SAFETY: the borrows of the task outlive `'scope`, and `run` returns only when every task
-        // has left and dropped its borrows.
-        let job = unsafe { HeapJob::boxed(job, host) };
+        // has left, which it does in `ended`.
+        let job = unsafe { HeapJob::boxed(task, ended, host) };
         if let Err(refused) = self.pool.submit(job) {
             sync::with_room(self.pool.stack, || refused.run(&self.pool.sleepers));
         }

@@ -132,12 +132,14 @@ impl TaskQueue {
     /// As [`new`](Self::new), and when the system has no stack of this size.
     pub fn with_stack_size(executors: usize, capacity: usize, stack_size: usize) -> Self {
         assert!(executors > 0, "a queue of tasks needs an executor");
+        let mut threads = Vec::new();
+        threads.try_reserve_exact(executors).expect("no system has so many threads");
         let (sender, receiver) = channel::bounded(capacity);
         let queue = Self {
             sender,
             receiver,
-            executors: Mutex::new(Vec::with_capacity(executors)),
-            names: Arc::new(Mutex::new(Vec::with_capacity(executors))),
+            executors: Mutex::new(threads),
+            names: Arc::new(Mutex::new(Vec::new())),
         };
         for number in 0..executors {
             let (receiver, names) = (queue.receiver.clone(), Arc::clone(&queue.names));

@@ -63,6 +63,7 @@ impl Worker {
 
     /// Runs jobs until the pool is over.
     pub(super) fn run(self) {
+        self.pool.add_runner();
         sync::set_local(ptr::from_ref(&self).cast());
         while self.pool.sleepers.begin_work() {
             let ending = self.work();

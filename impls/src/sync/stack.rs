@@ -11,8 +11,8 @@ use super::{LOCAL, NAME, local, thread_id};
 /// The smallest stack of a thread, in bytes.
 const LEAST: usize = 64 << 10;
 /// The room for closures on the stack of a thread that this crate has not started: the size of that
-/// stack is unknown.
-const OUTSIDE: usize = 256 << 10;
+/// stack is unknown, so the thread counts as having the smallest one left.
+const OUTSIDE: usize = LEAST / 2;
 
 thread_local! {
     /// The address at which half of the stack is used; 0 if the size of the stack is unknown.

@@ -92,3 +92,20 @@ fn a_task_on_another_stack_can_shut_the_executor_down() {
     assert!(waits.join().expect("it returns"));
     assert_eq!(last.join().expect("it returns"), MANY);
 }
+
+#[test]
+fn a_recursion_is_as_deep_from_a_thread_with_a_small_stack() {
+    for size in [64 << 10, 128 << 10] {
+        let body = || {
+            let (idle, ended) = (Executor::new(0), Executor::new(1));
+            ended.shutdown(Shutdown::Drain);
+            for executor in [&idle, &ended] {
+                assert_eq!((join(executor, MANY), run(executor, MANY)), (MANY, MANY));
+                executor.scope(|scope| spawn(scope, MANY));
+            }
+            assert_eq!(chain(&idle).join().expect("it returns"), MANY);
+        };
+        let thread = std::thread::Builder::new().stack_size(size).spawn(body);
+        thread.expect("there is a thread").join().expect("it returns");
+    }
+}

@@ -156,3 +156,10 @@ fn a_sleeper_misses_nothing() {
 fn a_deque_of_more_slots_than_there_can_be_is_refused() {
     drop(Deque::<Box<u32>>::new(usize::MAX));
 }
+
+#[test]
+#[cfg(target_pointer_width = "64")]
+#[should_panic(expected = "no memory has so many slots")]
+fn a_deque_of_more_slots_than_memory_is_refused() {
+    drop(Deque::<Box<u32>>::new(1 << 58));
+}

@@ -295,3 +295,25 @@ fn schedulers_can_be_used_where_a_panic_is_caught() {
     safe::<(Executor, Handle<Cell<u32>>, TaskQueue, Submitted<Cell<u32>>)>();
     safe::<(Deque<Box<u32>>, Stealer<Box<u32>>, Sleep, &Scope<'_, '_>)>();
 }
+
+#[test]
+#[cfg(target_pointer_width = "64")]
+#[should_panic(expected = "no system has so many threads")]
+fn more_workers_than_memory_are_refused() {
+    drop(Executor::new(1 << 55));
+}
+
+/// The borrowed value is freed while the worker may still be in the job. Only an interpreter that
+/// knows the aliasing rules, such as Miri, sees a reference that outlives the release of the scope.
+#[test]
+fn the_borrows_of_a_task_end_before_its_scope() {
+    let executor = Executor::new(1);
+    for round in 0..100 {
+        let mut value = Box::new(round);
+        let borrowed = &mut *value;
+        executor.scope(|scope| scope.spawn(move || *borrowed += 1));
+        let borrowed = &mut *value;
+        executor.join(|| (), move || *borrowed += 1);
+        assert_eq!(*value, round + 2);
+    }
+}

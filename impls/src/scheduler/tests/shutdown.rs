@@ -1,11 +1,12 @@
 //! How an executor ends.
 
+use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 
 use super::PanicsWhenDropped;
 use crate::channel;
-use crate::scheduler::{Executor, JoinError, Shutdown, SubmitError};
+use crate::scheduler::{Executor, JoinError, Shutdown, SubmitError, TaskQueue};
 
 #[test]
 fn a_drain_runs_what_was_spawned() {
@@ -198,4 +199,69 @@ fn without_workers_a_task_that_shuts_down_leaves_the_others_to_who_runs_it() {
     let waits = executor.spawn(move || ends.join().is_ok()).expect("it is open");
     executor.shutdown(Shutdown::Drain);
     assert!(waits.is_finished() && waits.join().expect("it returns"));
+}
+
+/// Calls a closure when it is dropped.
+struct OnDrop(Option<Box<dyn FnOnce()>>);
+
+impl Drop for OnDrop {
+    fn drop(&mut self) {
+        self.0.take().into_iter().for_each(|last| last());
+    }
+}
+
+/// Calls a closure from the destructor of a thread-local value of this thread.
+fn at_thread_exit(last: impl FnOnce() + 'static) {
+    thread_local! {
+        static LAST: Cell<OnDrop> = const { Cell::new(OnDrop(None)) };
+    }
+    LAST.set(OnDrop(Some(Box::new(last))));
+}
+
+/// A task that shuts down the pool that it receives, and leaves it to a thread-local value.
+fn last_owner<P>(
+    pools: channel::Receiver<Arc<P>>,
+    shut_down: fn(&P, Shutdown),
+    dropped: channel::Sender<bool>,
+) -> impl FnOnce() + Send
+where
+    P: Send + Sync + 'static,
+{
+    move || {
+        let pool = pools.recv().expect("the test sends it");
+        shut_down(&pool, Shutdown::Drain);
+        at_thread_exit(move || {
+            let was_last = Arc::into_inner(pool).is_some();
+            dropped.send(was_last).expect("the test waits");
+        });
+    }
+}
+
+#[test]
+fn the_last_owner_may_be_a_thread_local_of_a_worker() {
+    for workers in 1..3 {
+        let (dropped, was_last) = channel::bounded(2);
+        let (executor, (sender, pools)) = (Executor::new(workers), channel::bounded(1));
+        drop(executor.spawn(last_owner(pools, Executor::shutdown, dropped.clone())));
+        assert!(sender.send(Arc::new(executor)).is_ok());
+        let (queue, (sender, pools)) = (TaskQueue::new(workers, 1), channel::bounded(1));
+        drop(queue.submit(last_owner(pools, TaskQueue::shutdown, dropped)));
+        assert!(sender.send(Arc::new(queue)).is_ok());
+        assert_eq!(was_last.iter().collect::<Vec<_>>(), [true, true]);
+    }
+}
+
+#[test]
+fn a_thread_local_of_a_worker_may_shut_down_while_another_thread_does() {
+    let executor = Arc::new(Executor::new(1));
+    let (theirs, calls) = (Arc::clone(&executor), Arc::new(AtomicUsize::new(0)));
+    let counted = Arc::clone(&calls);
+    executor.run(|| {
+        at_thread_exit(move || {
+            theirs.shutdown(Shutdown::Drain);
+            counted.fetch_add(1, SeqCst);
+        });
+    });
+    executor.shutdown(Shutdown::Drain);
+    assert_eq!(calls.load(SeqCst), 1);
 }

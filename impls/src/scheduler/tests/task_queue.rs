@@ -123,3 +123,10 @@ fn the_reason_of_a_failed_task_goes_where_errors_go() {
     let JoinError::Panicked(panic) = *error else { panic!("the task panics") };
     assert_eq!(panic.into_inner().downcast_ref::<String>().map(String::as_str), Some("alas"));
 }
+
+#[test]
+#[cfg(target_pointer_width = "64")]
+#[should_panic(expected = "no system has so many threads")]
+fn more_executors_than_memory_are_refused() {
+    drop(TaskQueue::new(1 << 55, 1));
+}
