@@ -232,5 +232,5 @@ macro_rules! sources {
 pub const SOURCES: &[(&str, &str)] = sources! {
     "channel/waiter.rs" "counter/bounded.rs" "lock/eventcount.rs" "lock/raw_mutex.rs"
     "lock/raw_rw_lock.rs" "lock/semaphore.rs" "lock/ticket_lock.rs" "lock/wait_group.rs"
-    "scheduler/deque.rs" "scheduler/sleep.rs"
+    "scheduler/deque.rs" "scheduler/latch.rs" "scheduler/scope.rs" "scheduler/sleep.rs"
 };

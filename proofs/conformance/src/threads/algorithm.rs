@@ -48,6 +48,8 @@ pub trait Algorithm: Sized + Send + Sync + 'static {
     /// True if a scenario decides which steps of the model are possible ([`begins`](Self::begins)).
     /// Then each scenario has to cover its own; otherwise a group covers the model together.
     const SCRIPTED: bool = false;
+    /// The bound on the choices of a sampled schedule. After the last one no thread is preempted.
+    const CHOICES: usize = 200;
 
     /// The constants of the model for these scenarios. The others are those of the standard preset.
     fn constants(scenarios: &[ScenarioOf<Self>]) -> Vec<(&'static str, usize)> {

@@ -156,7 +156,7 @@ pub fn sampled<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapping<A>>(
     interrupt: &AtomicBool,
 ) -> Sampled<A> {
     // Half of the choices let the running thread go on.
-    let choices = vec(prop_oneof![Just(0_u8), 0_u8..4], 0..200).prop_map(Choices);
+    let choices = vec(prop_oneof![Just(0_u8), 0_u8..4], 0..A::CHOICES).prop_map(Choices);
     let run = |scenario: &ScenarioOf<A>, choices: &Choices| {
         let model = model_of::<A>(std::slice::from_ref(scenario));
         let model = model.expect("a sampled scenario has a model");
