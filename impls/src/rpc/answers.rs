@@ -1,7 +1,6 @@
 //! The server's table of answers, and the safe forgetting of them.
 
-use alloc::collections::BTreeMap;
-use alloc::vec::Vec;
+use alloc::collections::{BTreeMap, VecDeque};
 
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
@@ -24,13 +23,24 @@ struct Of<O> {
     /// The first call that the client may still wait for.
     first: CallId,
     /// The outputs by call, in order.
-    outputs: Vec<(CallId, O)>,
+    outputs: VecDeque<(CallId, O)>,
 }
 
 impl<O> Of<O> {
     /// The place of a call among the outputs, or the place where it belongs.
     fn place(&self, id: CallId) -> Result<usize, usize> {
         self.outputs.binary_search_by_key(&id, |(id, _)| *id)
+    }
+
+    /// Drops the outputs before `first`, without a visit to the others, and frees their memory.
+    fn forget_acknowledged(&mut self) {
+        let (Ok(acknowledged) | Err(acknowledged)) = self.place(self.first);
+        self.outputs.drain(..acknowledged);
+        // The factor of two between the bounds keeps the cost of copies constant for each call.
+        let needed = self.outputs.len() + 1;
+        if self.outputs.capacity() / 4 > needed {
+            self.outputs.shrink_to(2 * needed);
+        }
     }
 }
 
@@ -64,10 +74,10 @@ impl<O> Answers<O> {
     /// Remembers the output of a call. The client waits for no call before the number `first`, nor
     /// for those of its earlier epochs: their outputs are forgotten.
     pub fn remember(&mut self, client: NodeId, id: CallId, first: u64, output: O) {
-        let nothing = || Of { first: CallId::default(), outputs: Vec::new() };
+        let nothing = || Of { first: CallId::default(), outputs: VecDeque::new() };
         let of = self.0.entry(client).or_insert_with(nothing);
         of.first = of.first.max(CallId { number: first, ..id });
-        of.outputs.retain(|(other, _)| *other >= of.first);
+        of.forget_acknowledged();
         if let Err(at) = of.place(id) {
             of.outputs.insert(at, (id, output));
         }
@@ -81,5 +91,20 @@ impl<O> Answers<O> {
     /// The calls that are remembered, in order.
     pub fn calls(&self) -> impl Iterator<Item = (NodeId, CallId)> {
         self.0.iter().flat_map(|(client, of)| of.outputs.iter().map(|(id, _)| (*client, *id)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Answers, CallId, NodeId};
+
+    #[test]
+    fn forgotten_answers_free_their_memory() {
+        let mut answers = Answers::default();
+        let id = |number| CallId { number, ..CallId::default() };
+        (2..1_000).for_each(|number| answers.remember(NodeId(0), id(number), 1, ()));
+        answers.remember(NodeId(0), id(1_000), 999, ());
+        assert!(answers.calls().map(|(_, id)| id.number).eq([999, 1_000]));
+        assert!(answers.0[&NodeId(0)].outputs.capacity() < 16);
     }
 }

@@ -99,6 +99,22 @@ impl<M: StateMachine> Client<M> {
         id.epoch == self.epoch && self.calls.contains_key(&id.number)
     }
 
+    /// Gives up a call, and returns whether the client waited for it. The client stops repeating
+    /// the call, and replies [`Reply::Unknown`]: the server may have executed it, or may still do
+    /// so.
+    ///
+    /// The server keeps the answers to all calls from the oldest one that the client waits for. The
+    /// next call lets it forget those that this call has held back. The client records no
+    /// [`ClientStep`] for giving up.
+    pub fn give_up<O: Out<Client<M>>>(&mut self, id: CallId, out: &mut O) -> bool {
+        let waits = self.waits_for(id);
+        if waits {
+            self.end(id, out);
+            out.reply(None, Reply::Unknown { id });
+        }
+        waits
+    }
+
     fn end<O: Out<Client<M>>>(&mut self, id: CallId, out: &mut O) {
         self.calls.remove(&id.number);
         if self.calls.is_empty() {

@@ -85,7 +85,8 @@ pub enum Reply<O> {
         /// The output.
         output: O,
     },
-    /// The server has crashed. It may have carried the command out before that, or not.
+    /// The server has crashed, or the caller has [given up](super::Client::give_up). The command
+    /// may have taken effect, or not. A call that is given up may also take effect later.
     Unknown {
         /// The call.
         id: CallId,

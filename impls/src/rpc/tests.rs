@@ -2,9 +2,9 @@
 
 use alloc::vec::Vec;
 
-use super::{Client, Epoch, Ignored, Message, Reply, Retry, Semantics, Server, State};
+use super::{CallId, Client, Epoch, Ignored, Message, Reply, Retry, Semantics, Server, State};
 use crate::protocol::testing::Cluster;
-use crate::protocol::{Event, NodeId};
+use crate::protocol::{Effect, Effects, Event, NodeId};
 use crate::state_machine::Counter;
 
 /// Some clients, and their server beside them.
@@ -149,4 +149,56 @@ fn calls_do_not_put_off_the_repetition_of_those_before() {
     let mut network = Network::new(Semantics::ExactlyOnce, 1);
     (1..=3).for_each(|add| network.call(0, add));
     assert_eq!(network.clients.sites[0].arms, [Retry]);
+}
+
+impl Network {
+    /// Gives up a call of the first client. Returns whether it waited for it, and the effects.
+    fn give_up(&mut self, id: CallId) -> (bool, Vec<Effect<Client<Counter>>>) {
+        let mut effects = Effects::<Client<Counter>>::new();
+        let waited = self.clients.sites[0].node.give_up(id, &mut effects);
+        (waited, effects.into_parts().0)
+    }
+
+    fn remembered(&self) -> usize {
+        self.server.sites[0].node.state().answers.calls().count()
+    }
+}
+
+#[test]
+fn a_server_forgets_the_answers_behind_a_call_that_is_given_up() {
+    const CALLS: usize = 40_000;
+    for semantics in [Semantics::AtMostOnce, Semantics::ExactlyOnce] {
+        let mut network = Network::new(semantics, 1);
+        network.call(0, 0);
+        network.deliver();
+        network.call(0, 1 << 32);
+        let (lost, id) = (network.clients.take().remove(0), network.clients.sites[0].node.last());
+        for _ in 1..CALLS {
+            network.call(0, 1);
+            network.deliver();
+        }
+        assert_eq!(network.remembered(), CALLS - 1);
+        let unknown = Effect::Reply { reply: Reply::Unknown { id }, after: None };
+        assert_eq!(network.give_up(id), (true, [Effect::Cancel(Retry), unknown].into()));
+        network.call(0, 1);
+        network.deliver();
+        assert_eq!(network.remembered(), 1);
+        network.server.hear(0, 0, lost.message);
+        assert_eq!(network.sum(), CALLS as u64, "the late copy is not executed");
+    }
+}
+
+#[test]
+fn giving_up_ends_one_call_once() {
+    let mut network = Network::new(Semantics::ExactlyOnce, 1);
+    network.call(0, 1);
+    let id = network.clients.sites[0].node.last();
+    network.call(0, 10);
+    assert_eq!(network.give_up(CallId { epoch: Epoch(0), ..id }), (false, Vec::new()));
+    let unknown = Effect::Reply { reply: Reply::Unknown { id }, after: None };
+    assert_eq!(network.give_up(id), (true, [unknown].into()), "the other call is still repeated");
+    assert_eq!(network.give_up(id), (false, Vec::new()));
+    network.deliver();
+    assert_eq!((network.sum(), network.outputs()), (11, [Some(11)].into()));
+    assert_eq!(network.clients.ignored, [Ignored::NotWaiting]);
 }

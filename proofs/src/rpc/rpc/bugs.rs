@@ -1,16 +1,18 @@
 //! The known bugs of remote procedure calls.
 
-use bisim::protocol::Protocol as _;
-use bisim::rpc::{CallId, Epoch, Known, Message, Record, Server};
+use bisim::protocol::{Effect, Event, Protocol as _, Taken};
+use bisim::rpc::{Answers, CallId, ClientStep, Epoch, Known, Message, Record, Reply, Server};
 use bisim::state_machine::Counter;
 use bisim_models::common::SortedSet;
 use bisim_models::rpc::rpc::{self as model, Action, Rpc, Semantics, State};
 
 use super::mapping::{Node, RpcNodes};
+use super::scenarios::SimulatedCallers;
 use crate::checker::{Mutation, step_with};
 use crate::cluster::{NodeMutation, Nodes, Role};
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
+use crate::simulation::{Local, simulated};
 
 type Code = NodeMutation<Node>;
 type Rpcs = Nodes<RpcNodes>;
@@ -29,6 +31,7 @@ pub(super) fn bugs() -> Vec<Bug> {
         forgotten_too_early(),
         answer_before_effect(),
         effect_without_record(),
+        never_acknowledged(),
     ]
 }
 
@@ -70,10 +73,11 @@ fn table_lost() -> Bug {
         }
         _ => None,
     });
+    let code = Code::on_recovery(|disks| disks.1.answers = Answers::default());
     known("rpc/table-lost", "P2")
         .title("a server that promises exactly-once forgets in a crash what it has executed")
         .source(RIFL)
-        .killed_by([explored(model, ONCE)])
+        .killed_by([explored(model, ONCE), Rpcs::explored(code, Failure::Disabled)])
 }
 
 fn name_used_again() -> Bug {
@@ -127,10 +131,22 @@ fn timeout_is_failure() -> Bug {
     let model = model.offering(|_, state, _, actions| {
         actions.extend(waiting(state).map(|id| Action::GiveUp { id, epoch: state.epoch }));
     });
+    let code = Code::on_effects(|node, event, effects, steps| {
+        if let (Role::Client(client), Event::Fired(_)) = (node, event)
+            && let Some((number, _, bound)) = client.waiting().next()
+        {
+            let id = CallId { epoch: client.epoch(), number };
+            effects.push(Effect::Reply { reply: Role::Client(Reply::Unknown { id }), after: None });
+            steps.push(Taken { step: Role::Client(ClientStep::GiveUp(id, bound)), after: None });
+        }
+    });
     known("rpc/timeout-is-failure", "P6")
         .title("a client that has waited in vain reports that the call has failed")
         .source("nebulastream/nebulastream 1817")
-        .killed_by([explored(model, "only a crash of the server leaves a call without an answer")])
+        .killed_by([
+            explored(model, "only a crash of the server leaves a call without an answer"),
+            Rpcs::explored(code, Failure::Disabled),
+        ])
 }
 
 fn forgotten_too_early() -> Bug {
@@ -169,6 +185,18 @@ fn effect_without_record() -> Bug {
         .title("the server crashes between the effect of a call and the record of it")
         .source("apache/doris pull request 749")
         .killed_by([explored(model, ONCE), Rpcs::explored(code, Failure::WrongEnd)])
+}
+
+fn never_acknowledged() -> Bug {
+    let code = NodeMutation::<<SimulatedCallers as Local>::Node>::on_sending(|_, message| {
+        if let Message::Call { first, .. } = message {
+            *first = 1;
+        }
+    });
+    known("rpc/never-acknowledged", "own")
+        .title("a client's acknowledgment never advances, and the server keeps every answer")
+        .source(RIFL)
+        .killed_by([simulated::<SimulatedCallers>(code, "keeps too many answers")])
 }
 
 /// The calls that wait for an answer, oldest first.

@@ -24,7 +24,7 @@ pub fn target() -> Target {
             "Lee et al., Implementing Linearizability at Large Scale and Low Latency, 2015",
         ],
         files: &["models/src/rpc/rpc.rs", "impls/src/rpc/README.md"],
-        simulation: Some(shipped::<SimulatedRpc>),
+        simulation: Some(shipped::<scenarios::SimulatedCallers>),
         bugs: bugs::bugs(),
         ..Nodes::<RpcNodes>::target("rpc")
     }

@@ -1,5 +1,7 @@
 //! The clients and servers that are explored, sampled and simulated.
 
+mod giving_up;
+
 use std::collections::BTreeMap;
 
 use bisim::protocol::NodeId;
@@ -9,6 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Role, scope};
 use crate::simulation::{Answers, Local, Rng, Turn};
+
+pub(super) use giving_up::SimulatedCallers;
 
 /// The promises of a server, in the order of the model's.
 pub(super) const PROMISES: [Semantics; 3] =
