@@ -3,7 +3,9 @@
 use bisim::consensus::{Consensus as _, Managed as _};
 use bisim::protocol::{Effect, Event};
 use bisim::replica;
-use bisim::service::{Entry, Machine as _, Member, MultiPaxos, Raft, Reply, Request, Step, Zab};
+use bisim::service::{
+    Body, Entry, Machine as _, Member, MultiPaxos, Raft, Reply, Request, Step, Zab,
+};
 use bisim::state_machine::{Applied, Command};
 
 use super::service::{Service, Table};
@@ -34,6 +36,37 @@ pub fn read_at_deposed_leader() -> Mutant {
         }
     });
     simulated::<Service<_>>(bug, "not linearizable")
+}
+
+/// A voter grants every pre-vote, also while it hears its leader.
+pub(crate) fn pre_vote_beside_leader() -> Mutant {
+    let bug = NodeMutation::<Member<MultiPaxos, Table>>::on_effects(|member, event, effects, _| {
+        if let Event::Message { from, message } = event
+            && message.body == Body::PreVote(member.configuration().number)
+            && member.core().is_some_and(|core| core.leader().is_some())
+        {
+            let mut message = message.clone();
+            (message.incarnation, message.index) = (0, 0);
+            message.body = Body::PreVoteGranted(member.configuration().number);
+            effects.push(Effect::Send { to: *from, message, after: None });
+        }
+    });
+    simulated::<Service<_>>(bug, "beside a live leader")
+}
+
+/// A leader takes the status of any member for that of each node that a change adds.
+pub(crate) fn stop_before_catching_up() -> Mutant {
+    let bug = Bug::on_event(|member, event| match &event {
+        Event::Message { message, .. } if matches!(message.body, Body::Status(_)) => {
+            let is_new = |id: &_| !member.configuration().members.contains(*id);
+            let new = member.contacts().map(|(id, _)| id).filter(is_new);
+            let new = new.filter(|_| member.core().is_some_and(Raft::leads));
+            let statuses = new.map(|from| Event::Message { from, message: message.clone() });
+            statuses.chain([event.clone()]).collect()
+        }
+        _ => vec![event],
+    });
+    simulated::<Service<_>>(bug, "outage")
 }
 
 /// A leader executes and answers the command after a stop entry. The next configuration starts

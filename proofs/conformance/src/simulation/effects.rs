@@ -21,6 +21,8 @@ impl<S: Simulated> World<S> {
         let line = (self.lines > 0).then(|| (to_value(&event), received(id, &event)));
         self.note(node, Some(&event));
         let observed = self.observer.is_some().then(|| event.clone());
+        let before = self.observer.as_mut().zip(scene(&self.hosts, node, Some(&event)));
+        let before = before.map_or(Ok(()), |(observer, scene)| observer.arriving(&scene));
         let (effects, steps) = self.hosts[node].react(event, self.mutation.as_ref());
         self.hash = told.map_or(0, |told| fingerprint(&(told, &steps, effects.len())));
         if let Some((event, received)) = line {
@@ -40,7 +42,7 @@ impl<S: Simulated> World<S> {
         });
         effects.into_iter().try_for_each(|effect| self.carry_out(node, effect))?;
         self.look(node)?;
-        observed.or_else(|why| self.violates(why))
+        before.and(observed).or_else(|why| self.violates(why))
     }
 
     /// Ends the run with the observer's violation if that is wanted, or else drops the observer.

@@ -10,6 +10,14 @@ use crate::cluster::Scene;
 /// [`Invariants`](super::Invariants) see one node's state at a time. An observer also sees events,
 /// effects, and the other nodes and disks. Each method returns the violation as its error.
 pub trait Observer<P: Protocol> {
+    /// Checks a node right before it handles the scene's event.
+    ///
+    /// # Errors
+    /// The violated property.
+    fn arriving(&mut self, _scene: &Scene<'_, P>) -> Result<(), String> {
+        Ok(())
+    }
+
     /// Checks a node right after it has handled the scene's event, before any effect happens.
     ///
     /// # Errors

@@ -14,7 +14,9 @@ use crate::cluster::Schedules;
 use crate::evidence::{Bug, Mutant, explored, known};
 use crate::refinement::Failure::{self, Disabled, Property};
 use crate::service::sampled::{Code, Members, Node, ORDER, each, stop};
-use crate::simulation::services::command_after_stop;
+use crate::simulation::services::{
+    command_after_stop, pre_vote_beside_leader, stop_before_catching_up,
+};
 
 const STOP: &str = "Lamport, Malkhi, Zhou, Reconfiguring a State Machine, 2010";
 const SMART: &str = "Lorch et al., The SMART way to migrate replicated stateful services, 2006";
@@ -32,6 +34,16 @@ pub(super) fn bugs() -> Vec<Bug> {
         hears_stopped_core(),
         votes_before_storing(),
         announces_early(),
+        known("service/stop-before-catching-up", "own")
+            .title("a change takes effect while its new voters are down or far behind")
+            .source("Ongaro, dissertation, 4.2.1")
+            .killed_by([stop_before_catching_up()])
+            .note("The model is safe with any members. The cluster stops serving."),
+        known("service/disruptive-server", "own")
+            .title("a voter grants a pre-vote while it hears a leader")
+            .source("Ongaro, dissertation, 4.2.3 and 9.6")
+            .killed_by([pre_vote_beside_leader()])
+            .note("The model has no pre-votes. One cut link causes election after election."),
         known("service/change-before-own-commit", "T20")
             .title("a server is added or removed before a commit in the leader's term")
             .source("raft-dev 2015; atomix/copycat 23; Vanlightly/raft-tlaplus: IncludeThesisBug")

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use bisim::consensus::Term;
+use bisim::consensus::{Size, Term};
 use bisim::protocol::NodeId;
 use bisim::service::{Configuration, Entry, Membership, RequestId};
 
+use super::{damage, restarts};
 use crate::simulation::summary::count_of;
 
 /// The checks write the ledger, and the operator reads the configurations in it.
@@ -63,8 +64,17 @@ impl Ledger {
         self.configurations.iter().filter(move |it| it.1.number >= first).map(|it| &it.1.members)
     }
 
-    fn reach(&mut self, situation: &'static str, holds: bool) {
+    /// Returns the size of the entries after one index and up to another.
+    pub(super) fn bytes(&self, after: u64, last: u64) -> usize {
+        self.log.iter().take(last as usize).skip(after as usize).map(Size::size).sum()
+    }
+
+    pub(super) fn reach(&mut self, situation: &'static str, holds: bool) {
         self.reached.extend(holds.then_some(situation));
+    }
+
+    pub(super) fn has_reached(&self, situation: &str) -> bool {
+        self.reached.contains(situation)
     }
 
     /// Checks an entry that a member applies as a decision of this configuration.
@@ -154,9 +164,15 @@ impl Ledger {
         self.installed += 1;
     }
 
-    pub(super) fn counts(&self) -> Vec<(&'static str, u64)> {
+    /// Returns the counts of a run, with that of a situation which only some cores can reach.
+    pub(super) fn counts(&self, of_core: Option<&'static str>) -> Vec<(&'static str, u64)> {
         let situations =
             [ALL_REPLACED, LEADER_REMOVED, RETURNS, OUTLIVES_LEADER, OTHER_DONOR, OTHER_ORDER];
+        let situations = situations
+            .into_iter()
+            .chain(damage::SITUATIONS)
+            .chain([restarts::ACROSS])
+            .chain(of_core);
         let mut counts = vec![
             ("commands decided", self.last_index()),
             ("changes of members", self.latest().number.saturating_sub(1)),

@@ -3,9 +3,14 @@
 //!
 //! `shipped::<Service<Member<Raft, Table>>>` runs it. A [`Driver`] may stand around each member.
 
+mod changes;
+mod damage;
+mod elections;
+mod inbox;
 mod ledger;
 mod observer;
 mod operator;
+mod restarts;
 mod situations;
 mod table;
 mod users;
@@ -160,7 +165,7 @@ impl<D: Driver> Simulated for Service<D> {
     }
 
     fn invariants(&self) -> Checks {
-        Checks::new(self.ledger.clone(), self.shuffles)
+        Checks::new(self.ledger.clone(), self.settings, self.shuffles)
     }
 
     fn observer(&self) -> Option<Box<dyn Observer<D>>> {

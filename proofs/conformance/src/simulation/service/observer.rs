@@ -1,16 +1,22 @@
 //! The checks of a simulated service after each event, and at the end.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::hash::Hash;
 
 use bisim::consensus::{Consensus as _, Managed as _};
-use bisim::protocol::{Effect, Taken};
-use bisim::service::{Body, Configuration, Core, Ignored, Member, Reply, Role, Step};
+use bisim::protocol::{Effect, Event, NodeId, Taken};
+use bisim::service::{
+    Body, Configuration, Core, Ignored, Member, Raft, Reply, Role, Settings, Step,
+};
 
+use super::changes::Changes;
+use super::elections::Elections;
+use super::inbox::Inbox;
 use super::ledger::{SharedLedger, Transfer};
+use super::restarts::Restarts;
 use super::situations::stored;
-use super::{Driver, Table};
+use super::{Driver, Table, damage};
 use crate::checker::fingerprint;
 use crate::cluster::Scene;
 use crate::simulation::{Invariants, Observer, Sketch, View};
@@ -18,18 +24,63 @@ use crate::simulation::{Invariants, Observer, Sketch, View};
 /// The names of the reasons to ignore a message that blame its sender.
 const ACCUSATIONS: [&str; 4] = ["Impossible", "Malformed", "NotAPeer", "Damaged"];
 
+/// The situation in which a member must refuse a pre-vote.
+const ASKED_IN_VAIN: &str = "a voter that hears a leader is asked for a pre-vote";
+
 /// All members apply one log and reach equal states. No read is stale, a term has one leader, and
-/// no member stops or finds fault with a peer.
+/// no member stops or finds fault with a peer. No member causes a needless election, hands the
+/// cluster to voters that are not ready, or overlooks damage.
 pub struct Checks {
     ledger: SharedLedger,
+    /// The greatest limits that a member has.
+    settings: Settings,
+    lives: BTreeMap<NodeId, Life>,
+    /// The number of events of all members.
+    events: usize,
     shuffles: bool,
     /// The fingerprints of the reasons that are known to blame nobody.
     harmless: BTreeSet<u64>,
 }
 
+/// The checks of one member since its restart.
+#[derive(Default)]
+struct Life {
+    inbox: Inbox,
+    restarts: Restarts,
+    /// The configuration to which `elections` and `changes` belong.
+    configuration: u64,
+    elections: Elections,
+    changes: Changes,
+}
+
 impl Checks {
-    pub(super) fn new(ledger: SharedLedger, shuffles: bool) -> Self {
-        Self { ledger, shuffles, harmless: BTreeSet::new() }
+    pub(super) fn new(ledger: SharedLedger, settings: Settings, shuffles: bool) -> Self {
+        let (lives, harmless) = Default::default();
+        Self { ledger, settings, lives, events: 0, shuffles, harmless }
+    }
+
+    fn check_life<D: Driver>(
+        &mut self,
+        scene: &Scene<'_, D>,
+        effects: &[Effect<D>],
+    ) -> Result<(), String> {
+        let (life, mut ledger) =
+            (self.lives.entry(scene.id).or_default(), self.ledger.borrow_mut());
+        match scene.event {
+            Some(Event::Recover(_)) => *life = Life::default(),
+            Some(event) => life.inbox.note(event),
+            None => {}
+        }
+        let number = scene.node.member().configuration().number;
+        if std::mem::replace(&mut life.configuration, number) != number {
+            (life.elections, life.changes) = Default::default();
+        }
+        if scene.message().is_some_and(|(_, message)| message.body == Body::PreVote(number)) {
+            ledger.reach(ASKED_IN_VAIN, life.elections.hears_leader(scene.id));
+        }
+        life.elections.check(scene, effects, &life.inbox)?;
+        life.changes.check(scene, effects, &life.inbox, (&ledger, &self.settings))?;
+        life.restarts.check(scene, effects, &mut ledger)
     }
 
     fn blames_peer(&mut self, why: &(impl Debug + Hash)) -> bool {
@@ -107,6 +158,12 @@ impl Checks {
 }
 
 impl<D: Driver> Observer<D> for Checks {
+    fn arriving(&mut self, scene: &Scene<'_, D>) -> Result<(), String> {
+        self.events += 1;
+        damage::check(scene, self.events, &mut self.ledger.borrow_mut())
+            .map_err(|why| format!("{}: {why}", scene.id))
+    }
+
     fn stepped(&mut self, scene: &Scene<'_, D>, steps: &[Taken<D::Step>]) -> Result<(), String> {
         if let Some(Body::Confirm(_, term, _)) = scene.message().map(|(_, message)| &message.body)
             && scene.node.member().core().is_some_and(|core| core.promised() > *term)
@@ -121,7 +178,10 @@ impl<D: Driver> Observer<D> for Checks {
     }
 
     fn handled(&mut self, scene: &Scene<'_, D>, effects: &[Effect<D>]) -> Result<(), String> {
-        self.check_effects(scene, effects).map_err(|why| format!("{}: {why}", scene.id))
+        let checked = self.check_effects(scene, effects);
+        checked
+            .and_then(|()| self.check_life(scene, effects))
+            .map_err(|why| format!("{}: {why}", scene.id))
     }
 
     fn sent(&self, node: &D, disk: &D::Durable, message: &D::Message) -> Result<(), String> {
@@ -188,6 +248,7 @@ impl<D: Driver> Invariants<D> for Checks {
     }
 
     fn counts(&self) -> Vec<(&'static str, u64)> {
-        self.ledger.borrow().counts()
+        // Raft has a pre-vote of its own.
+        self.ledger.borrow().counts((D::Core::NAME != Raft::NAME).then_some(ASKED_IN_VAIN))
     }
 }
