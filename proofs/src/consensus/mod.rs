@@ -10,7 +10,7 @@ pub(crate) mod snapshots;
 mod timers;
 
 use bisim::consensus::{Consensus, Log, LogIndex, Term};
-use bisim::protocol::{NodeId, Protocol};
+use bisim::protocol::{Effects, Event, NodeId, Protocol, Taken};
 use bisim::replica::Replica;
 use bisim::state_machine::{LoggedOf, Snapshot};
 
@@ -107,6 +107,13 @@ impl<C: Core<Command = LoggedOf<M>>, M: Snapshot> Host<C> for Replica<C, M> {
     fn core(&self) -> &C {
         Self::core(self)
     }
+}
+
+/// Returns a node as it would be after an event.
+pub(crate) fn after<P: Protocol>(node: &P, event: &Event<P>) -> P {
+    let mut next = node.clone();
+    next.handle(event.clone(), &mut Effects::<P, Vec<Taken<P::Step>>>::new());
+    next
 }
 
 /// Checks that a node does not take the message of a correct peer for that of a faulty one.

@@ -1,12 +1,14 @@
 //! Known bugs of Multi-Paxos.
 
-use bisim::paxos::multi_paxos::{Durable, Entries, Message};
+use bisim::paxos::multi_paxos::{Durable, Entries, Message, Role, Suffix, Timer};
+use bisim::protocol::{Event, NodeId};
 use bisim_models::common::Spec as _;
 use bisim_models::paxos::multi_paxos::{Action, Message as Sent, MultiPaxos, State};
 
 use super::{FaultyMultiPaxos, SimulatedMultiPaxos};
 use crate::checker::Mutation;
 use crate::cluster::{NodeMapping, NodeMutation, Nodes};
+use crate::consensus::after;
 use crate::evidence::{Bug, explored_at, known};
 use crate::refinement::Failure;
 use crate::simulation::{Simulated, simulated};
@@ -76,10 +78,26 @@ fn small_quorum() -> Bug {
         let small = MultiPaxos { quorums: [1, model.quorums[1]], ..model.clone() };
         matches!(action, Action::Phase2a { .. }).then(|| small.step(state, action))
     });
+    // A candidate counts one promise that nobody has given.
+    let code = Code::on_event(|node, event| {
+        let next = after(node, &event);
+        let campaigns = event == Event::Fired(Timer::Election);
+        let server = next.server().filter(|it| campaigns && it.role() == Role::Candidate);
+        let promise = server.map(|server| {
+            let votes =
+                Suffix { after: server.decided(), snapshot: None, entries: Entries::default() };
+            let from = NodeId(u32::from(node.id() == NodeId(0)));
+            Event::Message { from, message: Message::Promise(server.promised(), Box::new(votes)) }
+        });
+        std::iter::once(event).chain(promise).collect()
+    });
     known("paxos/small-quorum", "X16")
         .title("a quorum of one phase is too small to meet every quorum of the other")
         .source("Lamport, Fast Paxos, 2006; Howard, Malkhi, Spiegelman 2016")
-        .killed_by([explored_at(model, "agreement", &[("values", 2)])])
+        .killed_by([
+            explored_at(model, "agreement", &[("values", 2)]),
+            Nodes::<FaultyMultiPaxos>::sampled(code, Failure::Disabled),
+        ])
         .note("There are no fast ballots; the rule for their quorums is the same.")
 }
 

@@ -1,8 +1,8 @@
 //! Known bugs of reads.
 
 use bisim::consensus::Term;
-use bisim::protocol::{Effect, Event};
-use bisim::service::{Body, Refusal, Reply, Request};
+use bisim::protocol::{Effect, Event, Taken};
+use bisim::service::{Body, Refusal, Reply, Request, Role, Step};
 use bisim_models::common::{SmallSet, Spec as _};
 use bisim_models::service::read_index::{Action, ReadIndex, State};
 
@@ -10,7 +10,7 @@ use crate::checker::{Mutation, step_with};
 use crate::cluster::Schedules;
 use crate::evidence::{Bug, Mutant, explored, explored_at, known};
 use crate::refinement::Failure::{self, Disabled, Property};
-use crate::service::sampled::{Code, Members, STALE, each};
+use crate::service::sampled::{Code, Members, Node, STALE, each};
 use crate::simulation::services::read_at_deposed_leader;
 
 type Model = Mutation<ReadIndex>;
@@ -196,9 +196,57 @@ fn confirms_across_stop() -> Bug {
 
 fn learner_confirms() -> Bug {
     let model = confirming(|model, state, n, leader| !model.voters(state, leader).contains(n));
+    let code = Code { events: as_a_voter, effects: asks_learners, ..Code::NONE };
     known("service/learner-confirms", "T33")
         .title("a server without a vote counts in a majority")
         .source("etcd-io/etcd 21178")
-        .killed_by([explored_at(model, FRESH, &[("nodes", 4), ("max_stops", 0)])])
-        .note("The code has no such mutant: a learner runs no core, and no core knows of it.")
+        .killed_by([
+            explored_at(model, FRESH, &[("nodes", 4), ("max_stops", 0)]),
+            sampled(code, Disabled),
+        ])
+}
+
+/// A leader also asks its learners to confirm a round, and they do.
+fn asks_learners(
+    node: &Node,
+    event: &Event<Node>,
+    effects: &mut Vec<Effect<Node>>,
+    _: &mut Vec<Taken<Step<()>>>,
+) {
+    let members = &node.configuration().members;
+    let round = effects.iter().find_map(|effect| match effect {
+        Effect::Send { message, after, .. } => {
+            each!(message, it => matches!(it.body, Body::Confirm(..)))
+                .then(|| (message.clone(), *after))
+        }
+        _ => None,
+    });
+    if let Some((message, after)) = round {
+        let learners = members.iter().map(|(id, _)| id).filter(|id| !members.is_voter(*id));
+        effects.extend(learners.map(|to| Effect::Send { to, message: message.clone(), after }));
+    }
+    if let Event::Message { from, message } = event
+        && node.role() == Role::Learner
+    {
+        let mut message = message.clone();
+        each!(&mut message, it => match it.body {
+            Body::Confirm(.., round) => {
+                (it.incarnation, it.index, it.body) = (0, 0, Body::Confirmed(round));
+            }
+            _ => return,
+        });
+        effects.push(Effect::Send { to: *from, message, after: None });
+    }
+}
+
+/// A leader counts a learner's confirmation as that of another voter.
+fn as_a_voter(node: &Node, mut event: Event<Node>) -> Vec<Event<Node>> {
+    let (me, members) = (each!(node, it => it.id()), &node.configuration().members);
+    if let Event::Message { from, message } = &mut event
+        && each!(message, it => matches!(it.body, Body::Confirmed(_)))
+        && !members.is_voter(*from)
+    {
+        *from = members.voters().find(|id| *id != me).unwrap_or(*from);
+    }
+    vec![event]
 }

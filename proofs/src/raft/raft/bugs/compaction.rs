@@ -90,10 +90,23 @@ pub(super) fn installs_below_applied() -> Bug {
             next.server_mut(i).volatile.commit_index = snapshot.len() as u16;
         })
     });
+    let code = Code::on_event(|node: &RaftNode, event| {
+        let (Some(request), Some(server)) = (last_chunk(&event), node.core().server()) else {
+            return vec![event];
+        };
+        let is_below = request.last_included_index < server.commit_index();
+        match is_below && request.term == server.current_term() {
+            true => with_log(server, server.log().clone(), event),
+            false => vec![event],
+        }
+    });
     known("raft/installs-below-applied", "T26")
         .title("a snapshot is installed below the applied index")
         .source("eBay/NuRaft PR 407; RedisLabs/raft 49")
-        .killed_by([model(&bug, "commitIndex never decreases", COMPACTED)])
+        .killed_by([
+            model(&bug, "commitIndex never decreases", COMPACTED),
+            schedules(code, WrongEnd),
+        ])
 }
 
 /// The disk has the old log, which ends before the snapshot.

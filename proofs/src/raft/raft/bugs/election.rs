@@ -9,10 +9,11 @@ use super::{
     Code, ELECTION, ELECTIONS, Effects, Mutation, NodeEvent, ONE_POLL, edges, model, receiving,
     schedules,
 };
+use crate::consensus::after;
 use crate::evidence::{Bug, known};
-use crate::raft::raft::RaftNode;
 use crate::raft::raft::scenarios::{BACKTRACKING, FIGURE_2, POLLS, TERMS_BEGIN_BY_PROMISES};
-use crate::refinement::Failure::{Disabled as DisabledStep, Missing, Property};
+use crate::raft::raft::{RaftNode, SMALL};
+use crate::refinement::Failure::{Disabled as DisabledStep, Missing, Property, WrongEnd};
 
 /// A candidate that learns of the leader of its term becomes a follower.
 pub(super) fn cleared_vote() -> Bug {
@@ -24,10 +25,23 @@ pub(super) fn cleared_vote() -> Bug {
             }
         })
     });
+    let code = Code::on_effects(|node, event, effects, _| {
+        let Event::Message { message: Message::RequestVote(request), .. } = event else { return };
+        let has_stepped_down = node.core().server().is_some_and(|server| {
+            (server.role(), server.current_term()) == (Role::Follower, request.term)
+                && server.voted_for() == Some(node.core().id())
+                && server.leader().is_some()
+        });
+        for effect in effects.iter_mut().filter(|_| has_stepped_down) {
+            if let Effect::Send { message: Message::RequestVoteResponse(response), .. } = effect {
+                response.vote_granted = true;
+            }
+        }
+    });
     known("raft/cleared-vote", "T3")
         .title("a candidate that steps down in its term forgets its vote")
         .source("microsoft/CCF PR 8094")
-        .killed_by([model(&bug, "OneVoteInATerm", ELECTION)])
+        .killed_by([model(&bug, "OneVoteInATerm", ELECTION), schedules(code, WrongEnd)])
 }
 
 pub(super) fn stale_vote() -> Bug {
@@ -42,10 +56,19 @@ pub(super) fn stale_vote() -> Bug {
             candidate.votes_granted = candidate.votes_granted.with(voter.into());
         })
     });
+    let code = Code::on_arrival(|node, _, message| {
+        if let Message::RequestVoteResponse(response) = message
+            && let Some(server) = node.core().server()
+            && server.role() == Role::Candidate
+            && response.vote_granted
+        {
+            response.term = response.term.max(server.current_term());
+        }
+    });
     known("raft/stale-vote", "T5")
         .title("a vote of an earlier term is counted")
         .source("andreev-io/little-raft 44")
-        .killed_by([model(&bug, "ElectionSafety", ELECTIONS)])
+        .killed_by([model(&bug, "ElectionSafety", ELECTIONS), schedules(code, DisabledStep)])
 }
 
 /// `BecomeLeader(i)`, as if all servers had voted for `i`.
@@ -117,10 +140,25 @@ pub(super) fn half_is_a_quorum() -> Bug {
         let half = 2 * state.server(i).volatile.votes_granted.len() >= state.servers.len();
         half.then(|| leader_regardless(raft, state, i))
     });
+    let code = Code::on_event(one_vote_more);
     known("raft/half-is-a-quorum", "T10")
         .title("half of the servers elect a leader")
         .source("Ongaro & Ousterhout 2014, 5.2")
-        .killed_by([model(&bug, "ElectionSafety", ELECTION)])
+        .killed_by([model(&bug, "ElectionSafety", ELECTION), edges(code, SMALL, DisabledStep)])
+}
+
+/// A candidate that has the votes of half of the servers after the event gets one more.
+fn one_vote_more(node: &RaftNode, event: NodeEvent) -> Vec<NodeEvent> {
+    let next = after(node, &event);
+    let candidate = next.core().server().filter(|server| server.role() == Role::Candidate);
+    let vote = candidate.and_then(|server| {
+        let members = next.core().config().members.ids().iter().zip(server.peers());
+        let missing: Vec<_> = members.filter(|(_, peer)| peer.vote() != Some(true)).collect();
+        let (from, _) = missing.first().filter(|_| 2 * missing.len() == server.peers().len())?;
+        let response = RequestVoteResponse { term: server.current_term(), vote_granted: true };
+        Some(Event::Message { from: **from, message: Message::RequestVoteResponse(response) })
+    });
+    std::iter::once(event).chain(vote).collect()
 }
 
 /// In the model the leader adopts the term, in the code it ignores the response.

@@ -6,6 +6,7 @@
 //! every bug of the model from `Init`: `bisim check raft --scope all --mutants`.
 
 mod compaction;
+mod control;
 mod driver;
 mod election;
 mod replication;

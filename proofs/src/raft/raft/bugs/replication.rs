@@ -1,12 +1,14 @@
 //! Bugs of the replicated log.
 
+use bisim::consensus::quorum;
 use bisim::protocol::Event;
-use bisim::raft::{AppendEntries, AppendResult, Entries, LogIndex, Message, Role, Server};
+use bisim::raft::{AppendEntries, AppendResult, Entries, LogIndex, Message, Role, Server, Timer};
 use bisim_models::common::Spec as _;
 use bisim_models::raft::{
     Action, Constants, Entry, Message as ModelMessage, Raft, State, last_index,
 };
 
+use super::control::controlled;
 use super::{
     Code, ENTRIES, FIGURE_8_C, FIGURE_8_C_LOGS, HARDENED, HEARTBEATS, Mutation, NodeEvent,
     RE_ELECTED, Step, edges, model, schedules, with_log,
@@ -26,14 +28,31 @@ pub(super) fn commits_old_term() -> Bug {
         own.server_mut(i).durable.log = log.iter().map(|entry| Entry { term, ..*entry }).collect();
         step_with(raft, &own, action, |next| next.server_mut(i).durable.log = log.clone())
     });
+    let code = Code::on_sending(announces_by_counting);
     known("raft/commits-old-term", "T9")
         .title("entries of earlier terms are committed by counting (Figure 8)")
         .source("logcabin/logcabin 44; canonical/raft 220; microsoft/CCF PR 4485")
         .killed_by([
             model(&bug, "LeaderCompleteness", FIGURE_8_C),
             model(&bug, "StateMachineSafety", FIGURE_8_C),
+            controlled(schedules(code, WrongEnd)),
         ])
-        .note("Starts in Figure 8 (c), some forty steps from the initial state.")
+        .note("The model starts in Figure 8 (c), some forty steps from the initial state.")
+}
+
+/// A leader tells its followers that all is committed which a majority stores. That differs from
+/// its own commit index only where `advance_commit_index` has refused an entry for its term.
+fn announces_by_counting(node: &RaftNode, message: &mut Message<Add>) {
+    if let Message::AppendEntries(request) | Message::CommitIndex(request) = message
+        && let Some(server) = node.core().server().filter(|server| server.role() == Role::Leader)
+    {
+        let members = node.core().config().members.ids().iter().zip(server.peers());
+        let is_own = |id: &_| *id == node.core().id();
+        let stored =
+            members.map(|(id, peer)| if is_own(id) { server.synced() } else { peer.match_index() });
+        let counted = quorum::stored_by_majority(stored).unwrap_or_default();
+        request.leader_commit = request.leader_commit.max(counted);
+    }
 }
 
 /// The message that a step sends.
@@ -231,11 +250,23 @@ pub(super) fn own_length() -> Bug {
         ])
 }
 
-/// The rule as published in 2014, where the model promises more.
+/// The rule as published in 2014, where the model promises more. In the code, a follower forgets
+/// its commit index before a request that holds a smaller one.
 pub(super) fn goes_backwards() -> Bug {
     let bug = Mutation::new(|raft: &Raft, state, action| {
         let constants = Constants { hardened: false, ..raft.constants.clone() };
         Some(Raft { constants }.step(state, action))
+    });
+    let code = Code::on_event(|node, event| {
+        let is_old = |server: &&Server<Add>| {
+            accepted(server, &event).is_some_and(|(request, last_new)| {
+                request.leader_commit.min(last_new) < server.commit_index()
+            })
+        };
+        match node.core().server().filter(is_old) {
+            Some(server) => with_log(server, server.log().clone(), event),
+            None => vec![event],
+        }
     });
     known("raft/goes-backwards", "T30")
         .title("matchIndex and commitIndex go backwards on old messages")
@@ -243,9 +274,11 @@ pub(super) fn goes_backwards() -> Bug {
         .killed_by([
             model(&bug, "commitIndex never decreases", HARDENED),
             model(&bug, "matchIndex never decreases", HARDENED),
+            schedules(code, WrongEnd),
         ])
 }
 
+/// In the code, the server cuts its log as soon as it campaigns.
 pub(super) fn leader_truncates() -> Bug {
     let bug = Mutation::new(|raft: &Raft, state: &State, action| {
         let Action::BecomeLeader { i } = *action else { return None };
@@ -254,8 +287,15 @@ pub(super) fn leader_truncates() -> Bug {
         candidate.durable.log = candidate.durable.log.first(candidate.volatile.commit_index.into());
         Some(raft.step(&truncated, action))
     });
+    let code = Code::on_event(|node, event| {
+        let campaigns = event == Event::Fired(Timer::Election);
+        let Some(server) = node.core().server().filter(|_| campaigns) else { return vec![event] };
+        let mut log = server.log().clone();
+        log.cut_after(server.commit_index());
+        if log == *server.log() { vec![event] } else { with_log(server, log, event) }
+    });
     known("raft/leader-truncates", "T36")
         .title("a new leader cuts its log back to the entries that it knows to be committed")
         .source("textbook; Ongaro & Ousterhout 2014, 5.3: leaders only append")
-        .killed_by([model(&bug, "LeaderAppendOnly", RE_ELECTED)])
+        .killed_by([model(&bug, "LeaderAppendOnly", RE_ELECTED), schedules(code, WrongEnd)])
 }

@@ -1,19 +1,19 @@
 //! Bugs of servers that vote.
 
 use bisim::protocol::{Effect, Event};
-use bisim::raft::{HardState, Message, RequestVoteResponse};
+use bisim::raft::{Durable, HardState, Message, RequestVoteResponse, Role, Server};
 use bisim_models::common::Spec as _;
 use bisim_models::raft::{
     Action, Index, Log, Message as ModelMessage, Raft, ServerId, State, last_index, last_term,
 };
 
 use super::{
-    Code, ELECTION, FIGURE_2_PAPER, FIGURE_8_E, Mutation, Step, TWO_ELECTIONS, edges, model,
-    schedules,
+    Code, ELECTION, FIGURE_2_PAPER, FIGURE_8_E, Mutation, NodeEvent, Step, TWO_ELECTIONS, edges,
+    model, schedules,
 };
 use crate::checker::step_with;
 use crate::evidence::{Bug, known};
-use crate::raft::raft::SMALL;
+use crate::raft::raft::{Add, RaftNode, SMALL};
 use crate::refinement::Failure::{Disabled, WrongEnd};
 
 /// The model whose servers lose more than their memory at a restart.
@@ -82,20 +82,34 @@ fn with_log_check(
 
 pub(super) fn no_log_check() -> Bug {
     let bug = Mutation::new(|raft, state, action| with_log_check(raft, state, action, |_, _| true));
+    let code = Code::on_arrival(|node, _, message| passes_log_check(node, message, |_| true));
     known("raft/no-log-check", "T7")
         .title("a vote is given without a look at the logs")
         .source("Ongaro & Ousterhout 2014, 5.4.1")
-        .killed_by([model(&bug, "LeaderCompleteness", FIGURE_8_E)])
+        .killed_by([model(&bug, "LeaderCompleteness", FIGURE_8_E), schedules(code, Disabled)])
+}
+
+/// Lets a candidate whose log is behind pass the voter's check, if it `passes` another. That one is
+/// told whether the candidate's log is at least as long.
+fn passes_log_check(node: &RaftNode, message: &mut Message<Add>, passes: fn(bool) -> bool) {
+    if let Message::RequestVote(request) = message
+        && let Some(log) = node.core().server().map(Server::log)
+        && (request.last_log_term, request.last_log_index) < (log.last_term(), log.last_index())
+        && passes(request.last_log_index >= log.last_index())
+    {
+        (request.last_log_term, request.last_log_index) = (log.last_term(), log.last_index());
+    }
 }
 
 pub(super) fn longest_log() -> Bug {
     let bug = Mutation::new(|raft, state, action| {
         with_log_check(raft, state, action, |log, length| length >= last_index(log))
     });
+    let code = Code::on_arrival(|node, _, message| passes_log_check(node, message, |long| long));
     known("raft/longest-log", "T8")
         .title("the longer log counts as the more up-to-date one, even if its last term is older")
         .source("Ongaro & Ousterhout 2014, 5.4.1")
-        .killed_by([model(&bug, "LeaderCompleteness", FIGURE_8_E)])
+        .killed_by([model(&bug, "LeaderCompleteness", FIGURE_8_E), schedules(code, Disabled)])
         .note("Needs three servers and term 4: two leaders with an entry each, and a third.")
 }
 
@@ -112,10 +126,33 @@ pub(super) fn two_terms() -> Bug {
         (voter.current_term, voter.voted_for) = (mterm, None);
         step_with(raft, &judged, action, |next| next.server_mut(i).durable = own.clone())
     });
+    let code = Code {
+        events: |node, event| match left_by(node, &event) {
+            Some(own) => vec![event, Event::Recover(own)],
+            None => vec![event],
+        },
+        effects: |node, event, effects, _| {
+            for effect in effects.iter_mut().filter(|_| left_by(node, event).is_some()) {
+                if let Effect::Write { record, .. } = effect {
+                    record.hard = None;
+                }
+            }
+        },
+        ..Code::NONE
+    };
     known("raft/two-terms", "T31")
         .title("a request is judged in its own term while the voter stays in another")
         .source("vesoft-inc/nebula 685, 2405")
-        .killed_by([model(&bug, "OneVoteInATerm", ELECTION)])
+        .killed_by([model(&bug, "OneVoteInATerm", ELECTION), edges(code, SMALL, WrongEnd)])
+}
+
+/// Returns the state of a follower, if the event is a request for its vote in a later term.
+fn left_by(node: &RaftNode, event: &NodeEvent) -> Option<Durable<Add>> {
+    let Event::Message { message: Message::RequestVote(request), .. } = event else { return None };
+    let server = node.core().server()?;
+    let hard = HardState { current_term: server.current_term(), voted_for: server.voted_for() };
+    (server.role() == Role::Follower && request.term > hard.current_term)
+        .then(|| Durable { hard, log: server.log().clone() })
 }
 
 pub(super) fn votes_in_the_past() -> Bug {

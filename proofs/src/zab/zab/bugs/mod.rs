@@ -4,7 +4,7 @@ mod disk;
 mod history;
 
 use bisim::protocol::{Effect, Event};
-use bisim::zab::{Link, Message};
+use bisim::zab::{Link, Message, Zxid};
 use bisim_models::common::SmallSet;
 use bisim_models::zab::{Action, Message as Sent, Role, State, Txn, Zab};
 
@@ -98,7 +98,8 @@ fn proposes_too_late() -> Bug {
         .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::WrongEnd)])
 }
 
-/// The leader takes its other steps as if it had proposed every request.
+/// The leader takes its other steps as if it had proposed every request. The code has no such
+/// mutant: its leader proposes a request in the event in which it gets it.
 fn commits_before_proposing() -> Bug {
     let model = Mutation::new(|model: &Zab, state: &State, action| {
         let (i, _) = action.servers();
@@ -133,11 +134,23 @@ fn proposal_twice() -> Bug {
             }
         })
     });
+    let code = Code::on_event(|_, event| {
+        let Event::Message { from, message: Message::NewLeader(new) } = &event else {
+            return vec![event];
+        };
+        let last = new.entries.last().filter(|last| last.term == new.epoch);
+        let again =
+            last.zip(new.after.counter.forward(new.entries.len())).map(|(last, counter)| {
+                let message =
+                    Message::Propose(Zxid { epoch: new.epoch, counter }, last.clone().into());
+                Event::Message { from: *from, message }
+            });
+        std::iter::once(event).chain(again).collect()
+    });
     known("zab/proposal-twice", "Z2")
         .title("a follower adds a transaction again that it has got with the history")
         .source(ISSUES)
-        .killed_by([explored_at(model, ILLEGAL, LATE)])
-        .note("The shipped leader proposes a transaction in the event in which it gets it.")
+        .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::Disabled)])
 }
 
 fn commits_what_was_acknowledged() -> Bug {
@@ -174,10 +187,18 @@ fn proposal_in_between() -> Bug {
             }
         })
     });
+    let code = Code::on_sending(|node, message| {
+        if let Message::NewLeader(new) = message
+            && let Some(server) = node.server().filter(|server| server.is_established())
+        {
+            let committed = server.committed().0.saturating_sub(new.after.counter.0);
+            new.entries = new.entries.iter().take(committed as usize).cloned().collect();
+        }
+    });
     known("zab/proposal-in-between", "Z12")
         .title("a follower misses what is proposed between its history and its first proposal")
         .source("ZOOKEEPER-4785")
-        .killed_by([explored_at(model, ILLEGAL, LATE)])
+        .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::WrongEnd)])
 }
 
 fn compares_zxid_alone() -> Bug {
@@ -230,6 +251,7 @@ fn counts_epoch_twice() -> Bug {
         .killed_by([Zabs::sampled(code, Failure::WrongEnd)])
 }
 
+/// In the code, a leader that gives up does not break its links.
 fn old_leader_is_heard() -> Bug {
     let model = Mutation::new(|model: &Zab, state: &State, action| match *action {
         Action::Timeout { .. } => step_with(model, state, action, |next| {
@@ -237,9 +259,17 @@ fn old_leader_is_heard() -> Bug {
         }),
         _ => None,
     });
+    let code = Code::on_effects(|node, _, effects, _| {
+        if node.server().is_some_and(|server| server.role() == bisim::zab::Role::Leading) {
+            effects.retain(|effect| !matches!(effect, Effect::Disconnect(_)));
+        }
+    });
     known("zab/old-leader-is-heard", "Z16")
         .title("messages of an earlier leader still arrive")
         .source(PAPER)
-        .killed_by([explored_at(model, ILLEGAL, TWO_LEADERS)])
+        .killed_by([
+            explored_at(model, ILLEGAL, TWO_LEADERS),
+            Zabs::sampled(code, Failure::WrongEnd),
+        ])
         .note("A link that breaks loses what is under way: the algorithm relies on it.")
 }
