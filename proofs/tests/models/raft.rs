@@ -1,5 +1,6 @@
 //! The model of Raft: the states that it reaches, and the properties of its extensions.
 
+use bisim_models::common::Kind;
 use bisim_proofs::checker::{NO_DEADLOCK, Options, PropertyVerdict, Verdict};
 use bisim_proofs::evidence::{BugOptions, CheckReport, Evidence};
 
@@ -48,7 +49,23 @@ fn a_scenario_lies_within_the_bounds() {
 #[ignore = "long: .ci/run runs it"]
 fn long_the_extensions_are_safe() {
     let base = [("max_term", 2), ("max_log", 2), ("max_msgs", 2)];
-    let extensions = [("max_entries", 2), ("step_down", 1), ("free_next", 1), ("hardened", 1)];
+    let extensions = [
+        ("max_entries", 2),
+        ("step_down", 1),
+        ("free_next", 1),
+        ("hardened", 1),
+        ("sync", 1),
+        ("snapshots", 1),
+    ];
+    let flags = target("raft").model.parameters.iter().filter(|it| matches!(it.kind, Kind::Flag));
+    for flag in flags.filter(|flag| flag.name != "history") {
+        assert!(extensions.contains(&(flag.name, 1)), "{} is left out", flag.name);
+    }
+    let actions_of = |(name, _): &(&str, u32)| match *name {
+        "snapshots" => 2,
+        "step_down" | "free_next" | "sync" => 1,
+        _ => 0,
+    };
     for on in extensions.iter().map(std::slice::from_ref).chain([extensions.as_slice()]) {
         let report = run(&[base.as_slice(), on].concat());
         assert_eq!(report.verdict, Verdict::Holds, "{on:?} {:?}", report.properties);
@@ -57,11 +74,7 @@ fn long_the_extensions_are_safe() {
         let backwards = |name: &str| report.properties.iter().any(|p| p.info.name == name);
         assert_eq!(backwards("commitIndex never decreases"), hardened);
         assert_eq!(backwards("commitIndex decreases"), !hardened);
-        assert_eq!(
-            report.outcome.actions.len(),
-            10 + on.iter().filter(|(n, _)| n.contains('_')).count()
-                - usize::from(on.contains(&("max_entries", 2)))
-        );
+        assert_eq!(report.outcome.actions.len(), 10 + on.iter().map(actions_of).sum::<usize>());
     }
 }
 
@@ -79,13 +92,13 @@ fn every_property_is_needed() {
     }
 }
 
-/// The shortest traces of two bugs are those of the literature.
+/// The shortest trace is no longer than that of the literature.
 #[test]
-fn a_vote_that_is_cleared_takes_eight_steps() {
+fn a_vote_that_is_forgotten_takes_at_most_eight_steps() {
     let raft = target("raft");
-    let bug = raft.bugs.iter().find(|bug| bug.row == "T1").expect("the bug is known");
+    let bug = raft.bugs.iter().find(|bug| bug.slug == "raft/forgotten-vote").expect("it is known");
     let trace = bug.mutants[0].run(bug.slug, &BugOptions::default()).trace.expect("it is killed");
-    assert!(trace.len() <= 8, "T1 takes {} steps", trace.len());
+    assert!(trace.len() <= 8, "it takes {} steps", trace.len());
 }
 
 /// Row T9: the trace is that of Figure 8. (c) S1 replicates its old entry to S2 and commits it by

@@ -109,17 +109,20 @@ type Raft = Replica<raft::Node<LoggedOf<Blobs>>, Blobs>;
 type Zab = Replica<zab::Node<LoggedOf<Blobs>>, Blobs>;
 type MultiPaxos = Replica<multi_paxos::Node<LoggedOf<Blobs>>, Blobs>;
 
-fn passes(core: &str, scenario: fn(u64) -> Outcome) -> bool {
-    let outcome = catch_unwind(|| scenario(0));
-    println!("{core}: {outcome:?}");
-    matches!(outcome, Ok(Ok(())))
+/// Returns the error of a scenario, or the message of its failed assertion.
+fn failure(scenario: fn(u64) -> Outcome) -> Option<String> {
+    catch_unwind(|| scenario(0)).map_or_else(
+        |panic| Some(panic.downcast::<String>().map_or_else(|_| "a panic".to_owned(), |why| *why)),
+        Result::err,
+    )
 }
 
-/// A test for each scenario, with the cores that fail it. `docs/consensus.md` lists the same.
+/// A test for each scenario, with the cores that fail it and the reason. `docs/consensus.md` lists
+/// the same cores.
 macro_rules! needs_member {
-    ($($name:ident: [$($failing:ident)*])*) => {$(
+    ($($name:ident: [$($($failing:ident)+ => $why:literal)?])*) => {$(
         mod $name {
-            use super::{MultiPaxos, Raft, Zab, faults::$name, passes};
+            use super::{MultiPaxos, Raft, Zab, failure, faults::$name};
 
             #[test]
             #[ignore = "long: .ci/run runs it"]
@@ -129,9 +132,15 @@ macro_rules! needs_member {
                     ("Zab", $name::<Zab>),
                     ("MultiPaxos", $name::<MultiPaxos>),
                 ];
-                let failing = cores.into_iter().filter(|(core, run)| !passes(core, *run));
-                let expected: &[&str] = &[$(stringify!($failing)),*];
-                assert_eq!(Vec::from_iter(failing.map(|(core, _)| core)), expected);
+                let listed: &[(&[&str], &str)] = &[$((&[$(stringify!($failing)),+], $why))?];
+                for (core, scenario) in cores {
+                    let expected = listed.iter().find(|(failing, _)| failing.contains(&core));
+                    match (failure(scenario), expected) {
+                        (None, None) => {}
+                        (Some(found), Some((_, why))) if found.contains(why) => {}
+                        (found, _) => panic!("{core} fails with {found:?}, not with {expected:?}"),
+                    }
+                }
             }
         }
     )*};
@@ -139,12 +148,12 @@ macro_rules! needs_member {
 
 needs_member! {
     leader_dies_with_a_follower_behind: []
-    all_restart: [MultiPaxos]
+    all_restart: [MultiPaxos => "a minute has passed without an answer"]
     catching_up_under_large_writes: []
     catching_up_under_small_writes: []
-    follower_hears_nothing: [MultiPaxos]
-    snapshots_of_300_mb: [Raft Zab MultiPaxos]
-    many_clients_read_one_value: [Raft Zab MultiPaxos]
+    follower_hears_nothing: [MultiPaxos => "there was an election"]
+    snapshots_of_300_mb: [Raft Zab MultiPaxos => "µs without an answer"]
+    many_clients_read_one_value: [Raft Zab MultiPaxos => "without equal indices"]
     one_key_is_written_over_and_over: []
     snapshots_in_different_orders: []
     follower_restarts_in_an_idle_cluster: []
