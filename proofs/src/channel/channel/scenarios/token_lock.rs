@@ -41,9 +41,9 @@ impl Algorithm for TokenLockAlgorithm {
         vec![("threads", threads), ("rounds", 2 * rounds), ("capacity", 1)]
     }
 
-    fn groups(quick: bool) -> Vec<Group<Self>> {
+    fn groups(_quick: bool) -> Vec<Group<Self>> {
         let pairs = Group::new("pairs on a token lock", pairs(Self::CALLS));
-        vec![pairs.bounded(if quick { 1 } else { 3 }).compared(Compared::Steps)]
+        vec![pairs.bounded(1).compared(Compared::Steps)]
     }
 
     fn sampled() -> Vec<Samples<Self>> {
