@@ -8,5 +8,6 @@ pub mod lease_queue;
 pub mod resource_allocator;
 
 mod tasks;
+mod varied;
 
 pub use tasks::{Call, Joined, Outcome, Pool, Runs, TaskStep, Tasks};

@@ -125,7 +125,7 @@ pub(super) fn lanes<C: Clone>(scenario: &crate::threads::Scenario<C, Pool>) -> V
 }
 
 /// The work of a task. It returns false if the task was given up.
-type Work = Box<dyn FnOnce() -> bool + Send>;
+pub(super) type Work = Box<dyn FnOnce() -> bool + Send>;
 
 /// A pool of threads that runs tasks.
 pub trait Runs: Send + Sync + 'static {

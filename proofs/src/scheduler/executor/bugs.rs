@@ -1,13 +1,27 @@
 //! The known bugs of executors.
 
 use bisim_models::scheduler::executor::{Action, Executor, Shutdown, Status, Worker};
+use bisim_shuttle::scheduler::{Executor as Shipped, Handle, JoinError};
 
+use super::ExecutorAlgorithm;
 use crate::evidence::{Bug, explored, known};
+use crate::scheduler::varied::{AlwaysCancels, Variant, diverging};
+use crate::threads::{Runtime as _, Shuttle};
 
 type Mutation = crate::checker::Mutation<Executor>;
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![before_its_dependency(), shutdown_drops(), panic_ends_worker()]
+}
+
+/// In a worker, takes a task that is not over for done.
+struct DoesNotWait;
+
+impl Variant<Shipped> for DoesNotWait {
+    fn join(handle: Handle<bool>) -> Result<bool, JoinError> {
+        // The first thread is the only client.
+        if Shuttle::thread() == Some(0) || handle.is_finished() { handle.join() } else { Ok(true) }
+    }
 }
 
 fn before_its_dependency() -> Bug {
@@ -21,7 +35,10 @@ fn before_its_dependency() -> Bug {
     known("scheduler/before-its-dependency", "W12")
         .title("a task runs before a task that it joins has completed")
         .source("literature")
-        .killed_by([explored(model, "a task runs after those it joins")])
+        .killed_by([
+            explored(model, "a task runs after those it joins"),
+            diverging::<ExecutorAlgorithm, Shipped, DoesNotWait>(),
+        ])
 }
 
 fn shutdown_drops() -> Bug {
@@ -38,7 +55,10 @@ fn shutdown_drops() -> Bug {
     known("scheduler/shutdown-drops", "W16")
         .title("shutdown drops the tasks that wait to begin")
         .source("literature")
-        .killed_by([explored(model, "shutdown loses nothing")])
+        .killed_by([
+            explored(model, "shutdown loses nothing"),
+            diverging::<ExecutorAlgorithm, Shipped, AlwaysCancels>(),
+        ])
 }
 
 fn panic_ends_worker() -> Bug {

@@ -1,14 +1,14 @@
-//! Known bugs of distributed queues: each in the model and, where it changes a transaction alone,
-//! also in the clients.
+//! Known bugs of distributed queues, in the model and in the nodes.
 
-use bisim::store::{Keys, Message, Operation, Put, Relation, Txn};
+use bisim::protocol::Effect;
+use bisim::store::{Answer, Keys, Message, Operation, Put, Relation, Response, Txn};
 use bisim_models::common::{Disabled, Spec as _};
 use bisim_models::scheduler::lease_queue::{Action, LeaseQueue, Message as Sent, Task};
 
 use super::mapping::{Asked, LeaseQueueNodes, asked};
-use super::scenarios::{QueueNode, SimulatedQueue};
+use super::scenarios::{ATTEMPTS, QueueNode, SimulatedQueue};
 use crate::checker::step_with;
-use crate::cluster::{LateErrors as _, NodeMutation, Nodes, txn_in};
+use crate::cluster::{LateErrors as _, NodeMutation, Nodes, Role, txn_in};
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
 use crate::simulation::simulated;
@@ -72,10 +72,17 @@ fn claimed_for_ever() -> Bug {
     let model = Mutation::new(|_, _, action| {
         matches!(action, Action::Expire(_)).then_some(Err(Disabled("the claim has no lease")))
     });
+    // A lease without a timer is as good as none.
+    let code = Code::on_effects(|_, _, effects, _| {
+        effects.retain(|effect| !matches!(effect, Effect::Arm(Role::Server(_))));
+    });
     known("scheduler/claimed-for-ever", "own")
         .title("a claim has no lease, and stays when its worker vanishes")
         .source("schmittjoh/JMSJobQueueBundle 258")
-        .killed_by([explored(model, "every task is done or dead at last")])
+        .killed_by([
+            explored(model, "every task is done or dead at last"),
+            Queues::explored(code, Failure::Missing),
+        ])
 }
 
 fn removed_when_claimed() -> Bug {
@@ -118,10 +125,22 @@ fn attempts_without_limit() -> Bug {
         let unlimited = || LeaseQueue { max_attempts: u8::MAX, ..model.clone() };
         matches!(action, Action::Claim { .. }).then(|| unlimited().step(state, action))
     });
+    // To a worker that looks for a task, each has an attempt left.
+    let code = Code::on_arrival(|_, _, message| {
+        if let Message::Response { result: Ok(Response { answer, .. }), .. } = message
+            && let Answer::Txn { answers, .. } = answer
+            && let [Answer::Range { .. }, Answer::Range { kvs: tasks, .. }] = &mut answers[..]
+        {
+            tasks.iter_mut().for_each(|task| task.version = task.version.min(ATTEMPTS.into()));
+        }
+    });
     known("scheduler/attempts-without-limit", "own")
         .title("only failures that a worker reports count, so that a task can crash all workers")
         .source("nazarli-shabnam/clevis 130")
-        .killed_by([explored(model, "no task has too many attempts")])
+        .killed_by([
+            explored(model, "no task has too many attempts"),
+            Queues::sampled(code, Failure::Disabled),
+        ])
 }
 
 /// The transaction in a message, with its purpose.

@@ -1,9 +1,13 @@
 //! The known bugs of workers that go to sleep.
 
+mod variant;
+
+use bisim_loom::sync::Ordering::Relaxed;
 use bisim_models::common::Disabled;
 use bisim_models::scheduler::sleep_protocol::{Action, Caller, SleepProtocol, State, Worker};
 
 use crate::evidence::{Bug, explored, known};
+use variant::{Variant, Words, code};
 
 type Mutation = crate::checker::Mutation<SleepProtocol>;
 
@@ -26,6 +30,17 @@ fn at(state: &State, worker: u8) -> Option<Worker> {
     state.workers.get(usize::from(worker)).copied()
 }
 
+/// Notifies no worker while one still searches.
+struct TrustedSearcher;
+
+impl Variant for TrustedSearcher {
+    fn notify(words: &Words) {
+        if words.searching.fetch_add(0, Relaxed) == 0 {
+            words.sleep.notify_one();
+        }
+    }
+}
+
 /// `Look` that is content with a worker which has not yet gone to sleep.
 fn trusted_searcher() -> Bug {
     let model = Mutation::new(|_, state, action| {
@@ -41,7 +56,22 @@ fn trusted_searcher() -> Bug {
     known("scheduler/trusted-searcher", "W7")
         .title("the producer leaves the task to a worker that has looked for the last time")
         .source("tokio-rs/tokio 1768, PR 1788; PR 4383")
-        .killed_by([explored(model, NO_LOST_WAKE_UP)])
+        .killed_by([explored(model, NO_LOST_WAKE_UP), code::<TrustedSearcher>()])
+}
+
+/// Sleeps on the latest event, not on the one of its announcement.
+struct UncheckedSleep;
+
+impl Variant for UncheckedSleep {
+    fn rest(words: &Words) {
+        words.sleep.announce();
+        if !words.has_task() {
+            let latest = words.sleep.announce();
+            words.sleep.retire();
+            words.sleep.sleep(latest);
+        }
+        words.sleep.retire();
+    }
 }
 
 /// `Sleep` without comparing.
@@ -54,7 +84,7 @@ fn unchecked_sleep() -> Bug {
     known("scheduler/unchecked-sleep", "W8")
         .title("a worker falls asleep although a task has come since it looked")
         .source("hew-lang/hew 2830")
-        .killed_by([explored(model, NO_LOST_WAKE_UP)])
+        .killed_by([explored(model, NO_LOST_WAKE_UP), code::<UncheckedSleep>()])
 }
 
 /// A push beside a busy worker, which no other worker sees until that worker has taken the task.
@@ -112,6 +142,21 @@ fn private_inbox() -> Bug {
         .killed_by([explored(hidden(Caller::Looking), NO_TASK_WAITS)])
 }
 
+/// Is not counted between its announcement and its sleep.
+struct UncountedSleeper;
+
+impl Variant for UncountedSleeper {
+    fn rest(words: &Words) {
+        let epoch = words.sleep.announce();
+        words.sleep.retire();
+        if !words.has_task() {
+            words.sleep.announce();
+            words.sleep.sleep(epoch);
+            words.sleep.retire();
+        }
+    }
+}
+
 /// `Announce` that does not count, `Sleep` that does. The memory has a bit for each worker that is
 /// counted.
 fn uncounted_sleeper() -> Bug {
@@ -133,7 +178,7 @@ fn uncounted_sleeper() -> Bug {
     known("scheduler/uncounted-sleeper", "W10")
         .title("a worker that is about to sleep is counted only when it sleeps")
         .source("kvark/choir 7")
-        .killed_by([explored(model, NO_LOST_WAKE_UP)])
+        .killed_by([explored(model, NO_LOST_WAKE_UP), code::<UncountedSleeper>()])
 }
 
 fn lifo_slot() -> Bug {
@@ -141,6 +186,16 @@ fn lifo_slot() -> Bug {
         .title("a task in a busy worker's slot cannot be stolen, and no worker is woken for it")
         .source("tokio-rs/tokio PR 8069 and 8071")
         .killed_by([explored(hidden(Caller::Idle), NO_TASK_WAITS)])
+}
+
+/// Sleeps right after its announcement.
+struct NoSecondLook;
+
+impl Variant for NoSecondLook {
+    fn rest(words: &Words) {
+        words.sleep.sleep(words.sleep.announce());
+        words.sleep.retire();
+    }
 }
 
 /// `Recheck` that does not look.
@@ -153,7 +208,7 @@ fn no_second_look() -> Bug {
     known("scheduler/no-second-look", "own")
         .title("a worker does not look again after it has announced that it is idle")
         .source("Dekker: each must look after it has written")
-        .killed_by([explored(model, NO_LOST_WAKE_UP)])
+        .killed_by([explored(model, NO_LOST_WAKE_UP), code::<NoSecondLook>()])
 }
 
 /// `Recheck` that finds nothing, and lets the worker search again.

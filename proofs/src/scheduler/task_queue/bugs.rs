@@ -1,8 +1,11 @@
 //! The known bugs of queues of tasks.
 
 use bisim_models::scheduler::task_queue::{Action, Executor, TaskQueue};
+use bisim_shuttle::scheduler::{JoinError, Submitted, TaskQueue as Shipped};
 
+use super::QueueAlgorithm;
 use crate::evidence::{Bug, explored, known};
+use crate::scheduler::varied::{AlwaysCancels, Variant, diverging};
 
 type Mutation = crate::checker::Mutation<TaskQueue>;
 
@@ -29,6 +32,15 @@ fn taken_twice() -> Bug {
         .killed_by([explored(model, "each task runs at most once")])
 }
 
+/// Loses the outcome of a panic. The handle then finds its channel closed, as after a cancellation.
+struct LosesPanic;
+
+impl Variant<Shipped> for LosesPanic {
+    fn join(handle: Submitted<bool>) -> Result<bool, JoinError> {
+        handle.join().map_err(|_| JoinError::Cancelled)
+    }
+}
+
 fn panic_without_outcome() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Panic(e) = action else { return None };
@@ -43,7 +55,10 @@ fn panic_without_outcome() -> Bug {
     known("scheduler/panic-without-outcome", "own")
         .title("a panic leaves no outcome: the handle of the task waits for ever")
         .source("textbook")
-        .killed_by([explored(model, "every task has an outcome")])
+        .killed_by([
+            explored(model, "every task has an outcome"),
+            diverging::<QueueAlgorithm, Shipped, LosesPanic>(),
+        ])
 }
 
 fn closed_before_empty() -> Bug {
@@ -60,5 +75,8 @@ fn closed_before_empty() -> Bug {
     known("scheduler/closed-before-empty", "own")
         .title("executors end as soon as the queue is closed, and drop the tasks in it")
         .source("row W16 of the bug catalogue, in the queue")
-        .killed_by([explored(model, "shutdown loses nothing")])
+        .killed_by([
+            explored(model, "shutdown loses nothing"),
+            diverging::<QueueAlgorithm, Shipped, AlwaysCancels>(),
+        ])
 }

@@ -101,6 +101,13 @@ fn stale_buffer() -> Bug {
         .killed_by([explored(model, ONCE).from(Preset::Standard)])
 }
 
+/// Takes the last task as it takes the others.
+struct LastWithoutRace;
+
+impl Variant for LastWithoutRace {
+    const RACES_FOR_LAST: bool = false;
+}
+
 /// `TakeLoadTop` that takes the last task as it takes the others.
 fn last_without_race() -> Bug {
     let model = Mutation::new(|_, state, action| {
@@ -114,7 +121,17 @@ fn last_without_race() -> Bug {
     known("scheduler/last-without-race", "W3")
         .title("the owner takes the last task without a compare-and-exchange")
         .source("Chase & Lev 2005")
-        .killed_by([explored(model, ONCE)])
+        .killed_by([
+            explored(model, ONCE),
+            code::<LastWithoutRace>(|| Scenario::new([&[Push, Take], &[Steal]])),
+        ])
+}
+
+/// Steals two tasks if it sees two.
+struct StealHalf;
+
+impl Variant for StealHalf {
+    const STEALS_ONE: bool = false;
 }
 
 /// `StealRaiseTop` by two, if the thief has seen two tasks or more.
@@ -141,7 +158,10 @@ fn steal_half() -> Bug {
     known("scheduler/steal-half", "W4")
         .title("a thief takes two tasks with one exchange, and the owner has taken the second")
         .source("crossbeam-rs/crossbeam PR 148, review")
-        .killed_by([explored(model, ONCE)])
+        .killed_by([
+            explored(model, ONCE),
+            code::<StealHalf>(|| Scenario::new([&[Push, Push, Take], &[Steal]])),
+        ])
 }
 
 /// Reads the slot after it has raised `top`.
@@ -176,6 +196,13 @@ fn read_after_race() -> Bug {
         .killed_by([explored(model, ONCE), code::<ReadAfterRace>(three_tasks)])
 }
 
+/// Begins again at place 0 when it is empty.
+struct ResetOnEmpty;
+
+impl Variant for ResetOnEmpty {
+    const KEEPS_PLACES: bool = false;
+}
+
 /// `RestoreBottom` to the beginning.
 fn reset_on_empty() -> Bug {
     let model = Mutation::new(|_, state, action| {
@@ -185,5 +212,8 @@ fn reset_on_empty() -> Bug {
     known("scheduler/reset-on-empty", "W6")
         .title("an empty deque begins again at place 0, and nothing tells the rounds apart")
         .source("MPLLang/mpl PR 214; Arora, Blumofe & Plaxton 1998: the tag")
-        .killed_by([explored(model, ONCE)])
+        .killed_by([
+            explored(model, ONCE),
+            code::<ResetOnEmpty>(|| Scenario::new([&[Push, Take, Push], &[Steal]])),
+        ])
 }

@@ -14,6 +14,12 @@ pub trait Variant: Send + Sync + 'static {
     const FENCE: bool = true;
     /// True if `steal` reads the slot before it raises `top`.
     const READS_FIRST: bool = true;
+    /// True if `take` raises `top` for the last task.
+    const RACES_FOR_LAST: bool = true;
+    /// True if `steal` takes one task, however many it sees.
+    const STEALS_ONE: bool = true;
+    /// True if the places go on counting when the deque is empty.
+    const KEEPS_PLACES: bool = true;
 }
 
 /// The right order.
@@ -29,6 +35,8 @@ pub struct SmallDeque<V> {
     slots: [<Loom as Runtime>::Word; 2],
     /// The number of tasks that were pushed, which no explorer sees.
     pushed: AtomicU32,
+    /// The second task of a thief that has stolen two, or 0. No explorer sees it.
+    kept: AtomicU32,
     variant: PhantomData<V>,
 }
 
@@ -56,25 +64,42 @@ impl<V: Variant> SmallDeque<V> {
         }
         let top = self.top.load(Relaxed);
         let left = bottom.wrapping_sub(top) as i32;
-        if left > 0 {
+        if left > 0 || left == 0 && !V::RACES_FOR_LAST {
             return Some(self.slot(bottom).load(Relaxed));
         }
         let won = left == 0 && self.raise(top);
-        self.bottom.store(bottom.wrapping_add(1), Relaxed);
+        if V::KEEPS_PLACES {
+            self.bottom.store(bottom.wrapping_add(1), Relaxed);
+        } else {
+            self.bottom.store(0, Relaxed);
+            self.top.swap(0, SeqCst);
+        }
         won.then(|| self.slot(bottom).load(Relaxed))
     }
 
     fn steal(&self) -> Option<u32> {
         let top = self.top.load(Acquire);
         Loom::fence(SeqCst);
-        if self.bottom.load(Acquire).wrapping_sub(top) as i32 <= 0 {
+        let seen = self.bottom.load(Acquire).wrapping_sub(top) as i32;
+        if seen <= 0 {
             return None;
+        }
+        if seen > 1 && !V::STEALS_ONE {
+            return self.steal_two(top);
         }
         if !V::READS_FIRST {
             return self.raise(top).then(|| self.slot(top).load(Relaxed));
         }
         let task = self.slot(top).load(Relaxed);
         self.raise(top).then_some(task)
+    }
+
+    /// Takes two tasks with one exchange. Returns the first, and keeps the second.
+    fn steal_two(&self, top: u32) -> Option<u32> {
+        let [first, second] = [top, top + 1].map(|place| self.slot(place).load(Relaxed));
+        self.top.compare_exchange(top, top + 2, SeqCst, Relaxed).ok()?;
+        self.kept.store(second, Relaxed);
+        Some(first)
     }
 
     fn raise(&self, top: u32) -> bool {
@@ -88,7 +113,14 @@ impl<V: Variant> System<DequeAlgorithm> for SmallDeque<V> {
     fn new(_: &Scenario<Call>, _: &Tell<DequeAlgorithm>) -> Self {
         let word = || Word::new(0);
         let (top, bottom, slots) = (word(), word(), [word(), word()]);
-        Self { top, bottom, slots, pushed: AtomicU32::new(0), variant: PhantomData }
+        Self {
+            top,
+            bottom,
+            slots,
+            pushed: AtomicU32::new(0),
+            kept: AtomicU32::new(0),
+            variant: PhantomData,
+        }
     }
 
     fn call(&self, _thread: usize, call: Call) -> u32 {
@@ -103,7 +135,8 @@ impl<V: Variant> System<DequeAlgorithm> for SmallDeque<V> {
     }
 
     fn end(self, results: &[(Call, u32)]) -> Result<(), String> {
-        let left: Vec<_> = std::iter::from_fn(|| self.take()).collect();
+        let kept = Some(self.kept.load(Relaxed)).filter(|task| *task > 0);
+        let left: Vec<_> = std::iter::from_fn(|| self.take()).chain(kept).collect();
         each_once(self.pushed.load(Relaxed), [taken(results), left].concat())
     }
 }
