@@ -9,8 +9,8 @@ use super::sleepers::Sleepers;
 use super::{Deque, Steal, Stealer};
 use crate::sync;
 
-/// The slots of a worker's deque at first.
-const CAPACITY: usize = 256;
+/// The slots of a worker's deque at first. Each of loom's fences visits every slot.
+const CAPACITY: usize = if matches!(sync::KIND, sync::Kind::Loom) { 2 } else { 256 };
 
 /// After this number of looks, a power of two, a worker looks elsewhere first. Otherwise tasks that
 /// spawn each other for ever keep the others waiting for ever.

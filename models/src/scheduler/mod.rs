@@ -2,6 +2,7 @@
 //! `impls/src/scheduler/README.md`.
 
 pub mod executor;
+pub mod fork_join;
 pub mod lease_queue;
 pub mod resource_allocator;
 pub mod sleep_protocol;

@@ -4,6 +4,7 @@ pub mod task_queue;
 pub mod work_stealing;
 pub mod sleep_protocol;
 pub mod executor;
+pub mod fork_join;
 pub mod lease_queue;
 pub mod resource_allocator;
 

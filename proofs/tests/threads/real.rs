@@ -76,3 +76,8 @@ fn the_deque_and_the_sleep_protocol_lose_no_task() {
     let calls = vec![vec![Add; 50], vec![Stop], vec![Serve], vec![Serve]];
     stress::<SleepAlgorithm, SleepOnThreads>(&Scenario { setup: (), calls }, 100);
 }
+
+#[test]
+fn the_model_allows_the_joins_and_scopes_of_the_executor() {
+    assert_eq!(bisim_proofs::scheduler::fork_join::on_real_threads(300), Ok(()));
+}

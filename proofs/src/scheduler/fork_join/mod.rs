@@ -1,0 +1,35 @@
+//! The executor's calls that wait for their tasks: `run`, `join`, `scope`, and handles.
+
+mod bugs;
+mod mapping;
+mod scenarios;
+
+use bisim_models::scheduler::fork_join::ForkJoin;
+
+use crate::entry::Entry;
+use crate::evidence::Target;
+use crate::threads::Threads;
+
+use scenarios::ForkJoinAlgorithm;
+pub use scenarios::on_real_threads;
+
+pub(crate) const ENTRY: Entry = Entry::new(target);
+
+/// The target.
+pub fn target() -> Target {
+    Target {
+        title: "joins and scopes, whose tasks borrow from the caller",
+        papers: &[
+            "Blumofe & Leiserson, Scheduling Multithreaded Computations by Work Stealing, 1999",
+        ],
+        files: &[
+            "models/src/scheduler/fork_join.rs",
+            "impls/src/scheduler/worker/join.rs",
+            "impls/src/scheduler/scope.rs",
+            "impls/src/scheduler/latch.rs",
+        ],
+        systems: vec![Threads::<ForkJoinAlgorithm>::boxed()],
+        bugs: bugs::bugs(),
+        ..Target::of::<ForkJoin>("scheduler")
+    }
+}

@@ -1,0 +1,90 @@
+//! The three copies of the shipped executor behind one trait.
+
+use std::panic::resume_unwind;
+
+use super::Job;
+use crate::threads::{Loom, Runtime, Shuttle, Std};
+
+/// The innermost scope around a task, with the number of its call.
+pub(in super::super) type InScope<'s, E> = Option<(u8, &'s dyn Spawns<'s, E>)>;
+
+/// A scope.
+pub(in super::super) trait Spawns<'s, E: Forks>: Sync {
+    /// `Scope::spawn`. `call` is the number of the scope's call.
+    fn spawn(&'s self, call: u8, job: Job<E>);
+}
+
+/// An executor.
+pub(in super::super) trait Forks: Sized + Send + Sync + 'static {
+    type Runtime: Runtime;
+
+    fn start(workers: usize) -> Self;
+
+    /// Lets other threads run, where they need that hint.
+    fn yield_now();
+
+    fn run(&self, job: Job<Self>, scope: InScope<'_, Self>);
+
+    fn join(&self, first: Job<Self>, second: Job<Self>, scope: InScope<'_, Self>);
+
+    fn scope(&self, call: u8, body: Job<Self>);
+
+    /// Spawns all jobs, joins their handles in order, and passes on the first panic.
+    fn handles(&self, jobs: impl Iterator<Item = Job<Self>>);
+
+    fn shut_down(&self, cancels: bool);
+}
+
+macro_rules! shipped {
+    ($($copy:ident $runtime:ident $yield_now:block)*) => {$(
+        impl<'s, E: Forks> Spawns<'s, E> for $copy::scheduler::Scope<'s, '_> {
+            fn spawn(&'s self, call: u8, job: Job<E>) {
+                self.spawn(move || job.run(Some((call, self))));
+            }
+        }
+
+        impl Forks for $copy::scheduler::Executor {
+            type Runtime = $runtime;
+
+            fn start(workers: usize) -> Self {
+                Self::new(workers)
+            }
+
+            fn yield_now() $yield_now
+
+            fn run(&self, job: Job<Self>, scope: InScope<'_, Self>) {
+                self.run(|| job.run(scope));
+            }
+
+            fn join(&self, first: Job<Self>, second: Job<Self>, scope: InScope<'_, Self>) {
+                self.join(|| first.run(scope), || second.run(scope));
+            }
+
+            fn scope(&self, call: u8, body: Job<Self>) {
+                self.scope(|scope| body.run(Some((call, scope))));
+            }
+
+            fn handles(&self, jobs: impl Iterator<Item = Job<Self>>) {
+                let spawn = |job: Job<Self>| self.spawn(|| job.run(None)).ok();
+                let handles: Vec<_> = jobs.filter_map(spawn).collect();
+                let outcomes: Vec<_> = handles.into_iter().map(|handle| handle.join()).collect();
+                for outcome in outcomes {
+                    if let Err($copy::scheduler::JoinError::Panicked(panic)) = outcome {
+                        resume_unwind(panic.into_inner());
+                    }
+                }
+            }
+
+            fn shut_down(&self, cancels: bool) {
+                use $copy::scheduler::Shutdown::{Cancel, Drain};
+                self.shutdown(if cancels { Cancel } else { Drain });
+            }
+        }
+    )*};
+}
+
+shipped! {
+    bisim Std { std::thread::yield_now(); }
+    bisim_loom Loom {}
+    bisim_shuttle Shuttle { shuttle::thread::yield_now(); }
+}

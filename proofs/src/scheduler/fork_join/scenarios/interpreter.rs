@@ -1,0 +1,212 @@
+//! Runs a program on an executor, and reports each step.
+
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use bisim_models::scheduler::fork_join::Kind;
+
+use super::ForkJoinAlgorithm;
+use super::executors::{Forks, InScope};
+use super::program::{Call, Case, FLAGS, Op, Program, Script};
+use crate::scheduler::fork_join::mapping::ForkStep;
+use crate::threads::{Plain as _, Runtime, System, Tell, Word as _};
+
+/// The payload of a panic that a script asks for: the number of its task.
+struct Panicked(u8);
+
+/// A function that runs the two tasks of a join.
+type Join<E> = for<'s> fn(&E, Job<E>, Job<E>, InScope<'s, E>);
+
+/// The calls and tasks so far.
+#[derive(Default)]
+struct Ledger {
+    calls: u8,
+    /// The call of each task.
+    tasks: Vec<u8>,
+}
+
+/// The state that all threads of a program share.
+struct Shared<E: Forks> {
+    executor: E,
+    join: Join<E>,
+    tell: Tell<ForkJoinAlgorithm>,
+    /// Locked while a new call or task is reported, so that the model gives it the same number. No
+    /// explorer sees this lock.
+    ledger: Mutex<Ledger>,
+    flags: [<E::Runtime as Runtime>::Word; FLAGS],
+    /// For each task, 1 when it is over. Only the executor orders these accesses.
+    over: Vec<<E::Runtime as Runtime>::Plain>,
+}
+
+/// A task, which reports whether it is run or dropped.
+pub(in super::super) struct Job<E: Forks> {
+    shared: Arc<Shared<E>>,
+    task: u8,
+    /// There until the task begins.
+    script: Option<Script>,
+}
+
+impl<E: Forks> Job<E> {
+    /// Runs the task.
+    pub(in super::super) fn run(mut self, scope: InScope<'_, E>) {
+        let script = self.script.take().expect("a job runs once");
+        self.shared.report(ForkStep::Begins { task: self.task });
+        let panics = self.shared.interpret(script, scope);
+        self.end(ForkStep::Ends { panics });
+        if panics {
+            resume_unwind(Box::new(Panicked(self.task)));
+        }
+    }
+
+    fn end(&self, step: ForkStep) {
+        self.shared.over[usize::from(self.task)].set(1);
+        self.shared.report(step);
+    }
+}
+
+impl<E: Forks> Drop for Job<E> {
+    fn drop(&mut self) {
+        // No explorer may switch threads while a failed execution unwinds.
+        if self.script.is_some() && !std::thread::panicking() {
+            self.end(ForkStep::Drops { task: self.task });
+        }
+    }
+}
+
+impl<E: Forks> Shared<E> {
+    fn ledger(&self) -> MutexGuard<'_, Ledger> {
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn report(&self, step: ForkStep) {
+        // On real threads no explorer numbers them; there the receiver knows each by its name.
+        (self.tell)(E::Runtime::thread().unwrap_or_default(), step);
+    }
+
+    fn job(self: &Arc<Self>, ledger: &mut Ledger, call: u8, script: Script) -> Job<E> {
+        let task = ledger.tasks.len() as u8;
+        ledger.tasks.push(call);
+        Job { shared: Arc::clone(self), task, script: Some(script) }
+    }
+
+    /// A further task of a call.
+    fn spawned(self: &Arc<Self>, call: u8, script: Script) -> Job<E> {
+        let mut ledger = self.ledger();
+        self.report(ForkStep::Spawns { call });
+        self.job(&mut ledger, call, script)
+    }
+
+    /// Makes a call with these first tasks, and catches the panic of a script.
+    fn call<const N: usize>(
+        self: &Arc<Self>,
+        kind: Kind,
+        scripts: [Script; N],
+        make: impl FnOnce(u8, [Job<E>; N]),
+    ) {
+        let mut ledger = self.ledger();
+        let call = ledger.calls;
+        ledger.calls += 1;
+        self.report(ForkStep::Calls(kind));
+        let jobs = scripts.map(|script| self.job(&mut ledger, call, script));
+        drop(ledger);
+        let payload = catch_unwind(AssertUnwindSafe(|| make(call, jobs))).err();
+        // Any other panic is a failure of the execution.
+        let panic = payload.map(|payload| match payload.downcast::<Panicked>() {
+            Ok(panicked) => panicked.0,
+            Err(failure) => resume_unwind(failure),
+        });
+        self.report(ForkStep::Returns { panic });
+        let tasks = self.ledger().tasks.clone();
+        for (task, _) in tasks.iter().enumerate().filter(|(_, of)| **of == call) {
+            assert!(self.over[task].get() == 1, "work unseen: the caller misses task {task}");
+        }
+    }
+
+    /// Runs a script. Returns whether it ends with a panic.
+    fn interpret(self: &Arc<Self>, script: Script, scope: InScope<'_, E>) -> bool {
+        let executor = &self.executor;
+        for op in script {
+            match op {
+                Op::Yield => E::yield_now(),
+                Op::Panic => return true,
+                Op::Signal(flag) => {
+                    self.flags[usize::from(flag)].swap(1, Relaxed);
+                    self.flags[usize::from(flag)].wake_all();
+                }
+                Op::Await(flag) => _ = self.flags[usize::from(flag)].wait(0, false),
+                Op::Run(task) => self.call(Kind::Run, [task], |_, [job]| executor.run(job, scope)),
+                Op::Join(first, second) => self.call(Kind::Join, [first, second], |_, [a, b]| {
+                    (self.join)(executor, a, b, scope);
+                }),
+                Op::Scope(body) => {
+                    self.call(Kind::Scope, [body], |call, [body]| executor.scope(call, body));
+                }
+                Op::Spawn(task) => {
+                    let (call, scope) = scope.expect("a script spawns inside a scope");
+                    scope.spawn(call, self.spawned(call, task));
+                }
+                Op::Handles(tasks) => {
+                    let mut tasks = tasks.into_iter();
+                    let Some(first) = tasks.next() else { continue };
+                    self.call(Kind::Handles, [first], |call, first| {
+                        let others = tasks.map(|task| self.spawned(call, task));
+                        executor.handles(first.into_iter().chain(others));
+                    });
+                }
+            }
+        }
+        false
+    }
+}
+
+/// A program on an executor, as a system under test.
+pub(in super::super) struct Interpreter<E: Forks> {
+    shared: Arc<Shared<E>>,
+    program: Program,
+}
+
+impl<E: Forks> Interpreter<E> {
+    /// Starts the executor. The program's joins call `join`.
+    pub(in super::super) fn joining(
+        join: Join<E>,
+        case: &Case,
+        tell: &Tell<ForkJoinAlgorithm>,
+    ) -> Self {
+        let program = case.setup.clone();
+        let shared = Shared {
+            flags: [0; FLAGS].map(<E::Runtime as Runtime>::Word::new),
+            over: (0..program.tasks()).map(|_| Default::default()).collect(),
+            executor: E::start(program.workers.into()),
+            join,
+            tell: Arc::clone(tell),
+            ledger: Mutex::default(),
+        };
+        Self { shared: Arc::new(shared), program }
+    }
+}
+
+impl<E: Forks> System<ForkJoinAlgorithm> for Interpreter<E> {
+    type Runtime = E::Runtime;
+
+    fn new(case: &Case, tell: &Tell<ForkJoinAlgorithm>) -> Self {
+        Self::joining(E::join, case, tell)
+    }
+
+    fn call(&self, thread: usize, call: Call) {
+        match call {
+            Call::Script => _ = self.shared.interpret(self.program.scripts[thread].clone(), None),
+            Call::ShutDown => {
+                self.shared.report(ForkStep::ShutsDown);
+                self.shared.executor.shut_down(self.program.cancels);
+            }
+        }
+    }
+
+    fn end(self, _results: &[(Call, ())]) -> Result<(), String> {
+        match Arc::strong_count(&self.shared) - 1 {
+            0 => Ok(()),
+            leaked => Err(format!("tasks: {leaked} were never dropped")),
+        }
+    }
+}

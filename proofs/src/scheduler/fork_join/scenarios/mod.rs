@@ -1,0 +1,71 @@
+//! The programs that are run on the shipped executor: under loom, shuttle and the operating system.
+
+mod executors;
+mod interpreter;
+mod program;
+mod real;
+
+use bisim_models::scheduler::fork_join::ForkJoin;
+
+use super::mapping::{ForkJoinMapping, ForkStep};
+use crate::threads::{Algorithm, Compared, Group, Samples, Survivor};
+
+pub(super) use executors::InScope;
+pub(super) use interpreter::{Interpreter, Job};
+pub(super) use program::{Call, Case, Op, blocked_client, single};
+use program::{Program, cases, helping_owner, stolen_half, stolen_task};
+pub use real::on_real_threads;
+
+/// The executor's joins and scopes, compared with their model.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ForkJoinAlgorithm;
+
+impl Algorithm for ForkJoinAlgorithm {
+    type Model = ForkJoin;
+    type Setup = Program;
+    type Call = Call;
+    type Outcome = ();
+    type Step = ForkStep;
+    type Mapping = ForkJoinMapping;
+    type OnLoom = Interpreter<bisim_loom::scheduler::Executor>;
+    type OnShuttle = Interpreter<bisim_shuttle::scheduler::Executor>;
+
+    const SOURCE: &'static str = "scheduler/latch.rs";
+    const SURVIVORS: &'static [Survivor] = &[(
+        "AcqRel of .word.swap in set, scheduler/latch.rs, made Release",
+        "its Acquire is for a worker that sleeps; the weakened scenario has a client that blocks",
+    )];
+    const CHOICES: usize = 800;
+
+    fn constants(cases: &[Case]) -> Vec<(&'static str, usize)> {
+        let most = |count: fn(&Case) -> usize| cases.iter().map(count).max().unwrap_or(1);
+        vec![
+            ("tasks", most(|case| case.setup.tasks().max(1))),
+            ("clients", most(Case::threads)),
+            ("workers", most(|case| case.setup.workers.into())),
+        ]
+    }
+
+    fn lanes(case: &Case) -> Vec<String> {
+        let clients = (0..case.threads()).map(|client| format!("client {client}"));
+        clients.chain((0..case.setup.workers).map(|worker| format!("worker {worker}"))).collect()
+    }
+
+    /// With two workers one preemption is already too many executions; flags force the thefts.
+    fn groups(_quick: bool) -> Vec<Group<Self>> {
+        let panics = single(1, Op::Join(vec![Op::Panic], Vec::new()));
+        let one = Group::new("one worker", vec![blocked_client(2), panics]);
+        let two = Group::new("two workers", vec![stolen_task(), stolen_half(), helping_owner()]);
+        [one.bounded(1), two.bounded(0)].map(|group| group.compared(Compared::Steps)).into()
+    }
+
+    fn weakened_in() -> Vec<Group<Self>> {
+        vec![Group::new("a client that blocks", vec![blocked_client(1)]).bounded(2)]
+    }
+
+    fn sampled() -> Vec<Samples<Self>> {
+        let what = "0 to 3 workers, 1 or 2 clients, joins, scopes and handles three deep or \
+                    140 wide, panics, a shutdown at any time";
+        vec![Samples::new(what, cases())]
+    }
+}

@@ -1,0 +1,196 @@
+//! Programs that fork and join, and the strategies that generate them.
+
+use proptest::bool::weighted;
+use proptest::collection::vec;
+use proptest::prelude::{BoxedStrategy, Just, Strategy, any, prop_oneof};
+use proptest::sample::select;
+use serde::{Deserialize, Serialize};
+
+use crate::threads::{Scenario, Setup};
+
+use Op::{Await, Handles, Join, Panic, Run, Scope, Signal, Spawn, Yield};
+
+/// The body of a task, or the calls of a client.
+pub(in super::super) type Script = Vec<Op>;
+
+/// The number of flags of a program.
+pub(super) const FLAGS: usize = 2;
+
+/// An operation of a script. The script catches the panics that its calls pass on.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(in super::super) enum Op {
+    /// Lets other threads run.
+    Yield,
+    /// Ends the task with a panic.
+    Panic,
+    /// Sets a flag.
+    Signal(u8),
+    /// Blocks the thread until a flag is set.
+    Await(u8),
+    /// `Executor::run`.
+    Run(Script),
+    /// `Executor::join`.
+    Join(Script, Script),
+    /// `Executor::scope`.
+    Scope(Script),
+    /// `Scope::spawn`, in the innermost scope.
+    Spawn(Script),
+    /// `Executor::spawn` for each script, and then `Handle::join` for each.
+    Handles(Vec<Script>),
+}
+
+/// The number of tasks that a script creates at most.
+fn tasks(script: &Script) -> usize {
+    let with = |script: &Script| 1 + tasks(script);
+    let of = |op: &Op| match op {
+        Yield | Panic | Signal(_) | Await(_) => 0,
+        Run(script) | Scope(script) | Spawn(script) => with(script),
+        Join(first, second) => with(first) + with(second),
+        Handles(scripts) => scripts.iter().map(with).sum(),
+    };
+    script.iter().map(of).sum()
+}
+
+/// An executor, and the script of each client.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(in super::super) struct Program {
+    pub(super) workers: u8,
+    /// True if the shutdown gives up the independent tasks that have not begun.
+    pub(super) cancels: bool,
+    pub(super) scripts: Vec<Script>,
+}
+
+impl Program {
+    /// The number of tasks that the program creates at most.
+    pub(super) fn tasks(&self) -> usize {
+        self.scripts.iter().map(tasks).sum()
+    }
+
+    /// The scenario in which each client runs its script, and the first one then shuts down.
+    fn scenario(self) -> Scenario<Call, Self> {
+        let mut calls = vec![vec![Call::Script]; self.scripts.len()];
+        calls[0].push(Call::ShutDown);
+        Scenario { setup: self, calls }
+    }
+}
+
+impl Setup for Program {
+    fn describe(&self) -> String {
+        let how = if self.cancels { "cancels" } else { "drains" };
+        format!("{} workers, a shutdown that {how}, scripts {:?}", self.workers, self.scripts)
+    }
+}
+
+/// A call of a client.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(in super::super) enum Call {
+    /// Run the client's script.
+    Script,
+    /// Shut the executor down.
+    ShutDown,
+}
+
+/// A program with the calls of its clients.
+pub(in super::super) type Case = Scenario<Call, Program>;
+
+/// The case of one client that makes one call.
+pub(in super::super) fn single(workers: u8, call: Op) -> Case {
+    Program { workers, cancels: false, scripts: vec![vec![call]] }.scenario()
+}
+
+/// A scope whose task is stolen, and ends while its owner begins to wait.
+pub(super) fn stolen_task() -> Case {
+    let body = vec![Spawn(vec![Signal(0), Await(1)]), Await(0), Signal(1)];
+    single(2, Run(vec![Scope(body)]))
+}
+
+/// A join whose second task is stolen, and ends while its owner begins to wait. The join's own hint
+/// may miss the thief, so the first task wakes it with a scope.
+pub(super) fn stolen_half() -> Case {
+    let first = vec![Scope(vec![Spawn(Vec::new())]), Await(0), Signal(1)];
+    single(2, Join(first, vec![Signal(0), Await(1)]))
+}
+
+/// A scope with a task that only the waiting owner can run.
+pub(super) fn helping_owner() -> Case {
+    let stolen = vec![Signal(0), Spawn(vec![Signal(1)]), Await(1)];
+    single(2, Run(vec![Scope(vec![Spawn(stolen), Await(0)])]))
+}
+
+/// A worker waits while a client submits an independent task, which that worker must not run.
+fn stranger_from_outside() -> Case {
+    let waits = vec![Scope(vec![Spawn(vec![Signal(0), Await(1)]), Await(0)])];
+    single(2, Scope(vec![Spawn(waits), Await(0), Spawn(Vec::new()), Yield, Yield, Signal(1)]))
+}
+
+/// A worker may wait with an independent task in its own deque, which it must not run.
+fn stranger_in_own_deque() -> Case {
+    let first = vec![Yield, Yield, Spawn(Vec::new()), Signal(0)];
+    single(2, Scope(vec![Join(first, vec![Await(0), Yield, Yield])]))
+}
+
+/// A scope whose client blocks on the latch, with this many tasks.
+pub(in super::super) fn blocked_client(tasks: usize) -> Case {
+    single(1, Scope(vec![Spawn(Vec::new()); tasks]))
+}
+
+/// A task with these operations, which may end with a panic.
+fn task(ops: impl Strategy<Value = Script> + 'static) -> BoxedStrategy<Script> {
+    let script = |(ops, panics): (Script, bool)| -> Script {
+        ops.into_iter().chain(panics.then_some(Panic)).collect()
+    };
+    (ops, weighted(0.15)).prop_map(script).boxed()
+}
+
+/// An operation outside of any scope and one inside a scope, whose tasks nest to this depth.
+fn ops(depth: u32) -> [BoxedStrategy<Op>; 2] {
+    if depth == 0 {
+        return [Just(Yield).boxed(), Just(Yield).boxed()];
+    }
+    let below = ops(depth - 1);
+    let [outside, inside] = below.clone().map(|op| task(vec(op, 0..=2)));
+    let spawn = inside.clone().prop_map(Spawn);
+    let body = task(vec(prop_oneof![3 => spawn.clone(), 1 => below[1].clone()], 1..=3));
+    let call = |task: BoxedStrategy<Script>| {
+        prop_oneof![
+            1 => Just(Yield),
+            5 => (task.clone(), task.clone()).prop_map(|(first, second)| Join(first, second)),
+            3 => body.clone().prop_map(Scope),
+            1 => task.prop_map(Run),
+            1 => vec(outside.clone(), 1..=3).prop_map(Handles),
+        ]
+    };
+    [call(outside.clone()).boxed(), prop_oneof![2 => call(inside), 1 => spawn].boxed()]
+}
+
+/// Nested calls of one or two clients. The second one races with the shutdown.
+fn nested() -> impl Strategy<Value = Case> {
+    let [op, _] = ops(3);
+    let scripts = prop_oneof![
+        3 => op.clone().prop_map(|op| vec![vec![op]]),
+        2 => (vec(op.clone(), 0..=1), op).prop_map(|(first, op)| vec![first, vec![op]]),
+    ];
+    (select(vec![0_u8, 1, 2, 2, 2, 3, 3]), any::<bool>(), scripts)
+        .prop_map(|(workers, cancels, scripts)| Program { workers, cancels, scripts }.scenario())
+}
+
+/// One call with more tasks than a batch, or than the looks between two that are out of turn.
+fn wide() -> impl Strategy<Value = Case> {
+    (0..=2_u8, 33..=140_usize, 0..3, any::<bool>()).prop_map(|(workers, tasks, shape, inside)| {
+        let spawns = vec![Spawn(Vec::new()); tasks];
+        let call = match shape {
+            0 => Scope(spawns),
+            // The second task of the join lies below all others in the deque.
+            1 => Scope(vec![Join(spawns, Vec::new())]),
+            _ => Handles(vec![Vec::new(); tasks]),
+        };
+        single(workers, if inside { Run(vec![call]) } else { call })
+    })
+}
+
+/// All programs that are sampled.
+pub(super) fn cases() -> impl Strategy<Value = Case> {
+    let races = select(vec![stolen_task(), stolen_half(), helping_owner()]);
+    let strangers = select(vec![stranger_from_outside(), stranger_in_own_deque()]);
+    prop_oneof![3 => races, 2 => strangers, 12 => nested(), 1 => wide()]
+}
