@@ -115,11 +115,11 @@ impl<C: Modelled> Sequential for Amounts<C> {
     type Operation = Operation;
     type Bug = ();
 
-    const NAME: &'static str = "amounts";
+    const SYSTEM_NAME: &'static str = "amounts";
     const SAMPLED: &'static str = "3 nodes, amounts from 0 to 2^64 - 1, up to 60 operations";
     const CHECKS: &'static [&'static str] = &[REPLY];
 
-    fn has(class: &str) -> bool {
+    fn has_action(class: &str) -> bool {
         model::<C>(1).has(class)
     }
 

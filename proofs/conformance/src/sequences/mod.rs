@@ -52,11 +52,11 @@ pub trait Sequential: Sized + 'static {
     /// The checks.
     const CHECKS: &'static [&'static str];
     /// The name of the system in trace files. The systems of one target need different names.
-    const NAME: &'static str = "implementation";
+    const SYSTEM_NAME: &'static str = "implementation";
 
     /// Returns whether the system has the model's actions of this class. A sample that never takes
     /// such an action is vacuous.
-    fn has(_class: &str) -> bool {
+    fn has_action(_class: &str) -> bool {
         true
     }
 
@@ -136,7 +136,7 @@ impl<S: Sequential> Sequences<S> {
 
 impl<S: Sequential> Conformance for Sequences<S> {
     fn name(&self) -> &'static str {
-        S::NAME
+        S::SYSTEM_NAME
     }
 
     fn evidence(&self) -> &'static [Evidence] {
@@ -153,7 +153,7 @@ impl<S: Sequential> Conformance for Sequences<S> {
         report.figure("cases", seen.cases);
         report.figure("operations", seen.operations);
         let classes = S::Model::ACTIONS.iter().zip(&seen.taken);
-        for (class, taken) in classes.filter(|(class, _)| S::has(class.name)) {
+        for (class, taken) in classes.filter(|(class, _)| S::has_action(class.name)) {
             report.figure(class.name, *taken);
             if *taken == 0 {
                 report.verdict = Verdict::Vacuous;
@@ -183,7 +183,7 @@ const CASES: u32 = 4_000;
 
 impl<S: Sequential> Seeded for Sequences<S> {
     fn name(&self) -> &'static str {
-        S::NAME
+        S::SYSTEM_NAME
     }
 
     fn run(&self, slug: &'static str, options: &BugOptions) -> Fate {
@@ -216,7 +216,7 @@ fn file<S: Sequential>(
     TraceFile {
         schema: TraceFile::SCHEMA,
         target: S::Model::NAME.to_owned(),
-        system: S::NAME.to_owned(),
+        system: S::SYSTEM_NAME.to_owned(),
         params: bounds.clone(),
         bug: bug.map(str::to_owned),
         property: failed.check.to_owned(),

@@ -237,7 +237,7 @@ impl Sequential for Values {
     type Operation = Operation;
     type Bug = Misreading;
 
-    const NAME: &'static str = "values";
+    const SYSTEM_NAME: &'static str = "values";
     const SAMPLED: &'static str =
         "2 clients, amounts and numbers of 64 bits, damaged responses, up to 60 operations";
     const CHECKS: &'static [&'static str] = &[SAME];

@@ -105,7 +105,7 @@ impl Sequential for WeightedBins {
     type Operation = Operation;
     type Bug = Weighing;
 
-    const NAME: &'static str = "weighted";
+    const SYSTEM_NAME: &'static str = "weighted";
     const SAMPLED: &'static str =
         "2 to 5 bins of weight 0 to 3, 12 keys or requests, factor 1 to 2, up to 60 operations";
     const CHECKS: &'static [&'static str] = &[BOUND, PLACED, MOVED];

@@ -135,12 +135,12 @@ impl Sequential for Batches {
     type Operation = Batch;
     type Bug = ();
 
-    const NAME: &'static str = "batches";
+    const SYSTEM_NAME: &'static str = "batches";
     const SAMPLED: &'static str =
         "4 nodes of weight 0 to 2 with 1 to 100 points for each unit, up to 60 batches of changes";
     const CHECKS: &'static [&'static str] = &[ALLOWED, POINTS, REPORTS];
 
-    fn has(class: &str) -> bool {
+    fn has_action(class: &str) -> bool {
         class != "PreferenceList"
     }
 

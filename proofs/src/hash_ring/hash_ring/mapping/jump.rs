@@ -49,11 +49,11 @@ impl Sequential for Jump {
     type Operation = Resize;
     type Bug = fn(u64, u32) -> Option<u32>;
 
-    const NAME: &'static str = "jump hash";
+    const SYSTEM_NAME: &'static str = "jump hash";
     const SAMPLED: &'static str = "jump hash of one key, 0 to 2^32 - 1 buckets, up to 60 resizes";
     const CHECKS: &'static [&'static str] = &[ALLOWED];
 
-    fn has(class: &str) -> bool {
+    fn has_action(class: &str) -> bool {
         !["Reweigh", "PreferenceList"].contains(&class)
     }
 

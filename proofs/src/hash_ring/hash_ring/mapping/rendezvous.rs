@@ -66,7 +66,7 @@ impl Sequential for Scores {
     type Operation = Set;
     type Bug = Owner;
 
-    const NAME: &'static str = "rendezvous";
+    const SYSTEM_NAME: &'static str = "rendezvous";
     const SAMPLED: &'static str =
         "rendezvous hashing of one key, 5 nodes of weight 0 to 2^32 - 1, up to 60 changes";
     const CHECKS: &'static [&'static str] = &[ALLOWED];
