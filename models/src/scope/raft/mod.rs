@@ -20,6 +20,30 @@ impl Scopes for Raft {
         Scope::new("three", "three servers, two elections")
             .at(&[("servers", 3), ("max_msgs", 1)])
             .reaching(&[TWO_LEADERS, CONFLICT, OVERWRITE, LOST]),
+        Scope::new("refined", "three servers, one election, with slow writes and snapshots")
+            .at(&[
+                ("servers", 3),
+                ("max_term", 2),
+                ("max_log", 2),
+                ("max_msgs", 1),
+                ("max_entries", 2),
+                ("hardened", 1),
+                ("sync", 1),
+                ("snapshots", 1),
+            ])
+            .reaching(&[UNSYNCED, UNSYNCED_COMMIT]),
+        Scope::new("refined-8e", "from Figure 8 (e), with slow writes and snapshots")
+            .at(&[
+                ("servers", 3),
+                ("max_term", 4),
+                ("max_log", 2),
+                ("max_msgs", 1),
+                ("start", 2),
+                ("hardened", 1),
+                ("sync", 1),
+                ("snapshots", 1),
+            ])
+            .reaching(&[CONFLICT, OVERWRITE, LOST, UNSYNCED, UNSYNCED_COMMIT, SNAPSHOT]),
         Scope::new("long", "three servers, many terms, all extensions")
             .at(&extended(3))
             .walked(5_000, 400)
