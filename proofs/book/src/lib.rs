@@ -11,6 +11,7 @@
 
 mod catalogue;
 mod chapter;
+mod edit;
 // The data alone: a dependency on its crate would rebuild the book after each edit of a small file.
 #[allow(dead_code, unreachable_pub)]
 #[path = "../../small/src/edits/mod.rs"]
@@ -28,7 +29,9 @@ mod specification;
 use std::path::{Path, PathBuf};
 
 pub use chapter::{CHAPTERS, Chapter};
-pub use rules::{Bug, Edit, Rule, Test};
+pub use edit::{Edit, NamedEdit, Program, edits};
+pub use markdown::further_edit;
+pub use rules::{Bug, Rule, Test};
 pub use sources::{Excerpt, files};
 
 use catalogue::{Catalogue, Target};

@@ -26,7 +26,8 @@ pub(crate) fn rule(rule: &Rule) -> String {
         ("Code", links(&rule.code)),
         ("Tests", listed(rule.tests.iter().map(|test| link(&test.name, &test.file)))),
         ("Bugs", listed(rule.bugs.iter().map(|bug| link(&bug.slug, &bug.file)))),
-        ("Try", rule.edit.as_ref().map(edit).unwrap_or_default()),
+        ("Try", edit(rule).filter(|_| is_shown(rule)).unwrap_or_default()),
+        ("No edit", rule.unbreakable.clone()),
     ];
     let lines = lines.iter().filter(|(_, text)| !text.is_empty());
     let lines: String = lines.map(|(label, text)| format!("- {label}: {text}\n")).collect();
@@ -49,9 +50,24 @@ fn seeded(all: &[Seeded]) -> String {
     text
 }
 
-fn edit(Edit { item, from, to, fails }: &Edit) -> String {
-    let place = link(&item.name, &item.file);
-    format!("in {place}, replace `{from}` by `{to}`. Then `{}` fails.", fails.command)
+fn is_shown(rule: &Rule) -> bool {
+    rule.edit.as_ref().is_some_and(|edit| edit.shown)
+}
+
+/// Returns the line of a rule's edit, if the chapter's Markdown leaves it out.
+pub fn further_edit(rule: &Rule) -> String {
+    let edit = edit(rule).filter(|_| !is_shown(rule));
+    edit.map(|text| format!("- Try: {text}\n")).unwrap_or_default()
+}
+
+fn edit(rule: &Rule) -> Option<String> {
+    let Edit { item, from, to, fails, .. } = rule.edit.as_ref()?;
+    let command = &rule.tests.iter().find(|test| test.name == *fails)?.command;
+    let change = match (from.trim(), to.trim()) {
+        (from, "") => format!("delete `{from}`"),
+        (from, to) => format!("replace `{from}` by `{to}`"),
+    };
+    Some(format!("in {}, {change}. Then `{command}` fails.", link(&item.name, &item.file)))
 }
 
 /// Returns the table of the targets' evidence, and the commands that run it.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 
 use crate::catalogue::{Catalogue, Target};
+use crate::edit::{self, Edit, WrittenEdit};
 use crate::items::Kind;
 use crate::seeded::{self, Seeded};
 use crate::sources::{Excerpt, Sources};
@@ -16,7 +17,7 @@ use crate::specification::declarations;
 pub(crate) struct File {
     pub(crate) model: Vec<String>,
     #[serde(default)]
-    code: Vec<String>,
+    pub(crate) code: Vec<String>,
     pub(crate) small: Option<String>,
     pub(crate) rule: Vec<Written>,
 }
@@ -32,18 +33,11 @@ pub(crate) struct Written {
     pub(crate) model: Vec<String>,
     specification: Vec<String>,
     pub(crate) small: Vec<String>,
-    code: Vec<String>,
-    tests: Vec<String>,
+    pub(crate) code: Vec<String>,
+    pub(crate) tests: Vec<String>,
     bugs: Vec<String>,
-    edit: Option<WrittenEdit>,
-}
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct WrittenEdit {
-    from: String,
-    to: String,
-    fails: String,
+    pub(crate) edit: Option<WrittenEdit>,
+    unbreakable: String,
 }
 
 /// A rule of an algorithm, with the places that state it.
@@ -68,8 +62,10 @@ pub struct Rule {
     pub bugs: Vec<Bug>,
     /// The seeded edits of the one-file implementation that break it.
     pub(crate) seeded: Vec<Seeded>,
-    /// A change of its code that a reader can try.
+    /// A one-line bug in its code, which a reader can try.
     pub edit: Option<Edit>,
+    /// The reason why no line of its code can break it. It is empty if the rule has an edit.
+    pub unbreakable: String,
 }
 
 /// A named test of the catalogue, or a function with the attribute `test`.
@@ -90,18 +86,6 @@ pub struct Bug {
     pub title: String,
     /// The file of its record.
     pub file: String,
-}
-
-/// A change that breaks a rule.
-pub struct Edit {
-    /// The rule's code in which `from` stands. Its file has that text once.
-    pub item: Excerpt,
-    /// The text that is replaced, within one line.
-    pub from: String,
-    /// The text that replaces it.
-    pub to: String,
-    /// The test that then fails.
-    pub fails: Test,
 }
 
 /// Reads the rules of a target. Each fault adds a line to `errors`.
@@ -166,7 +150,7 @@ impl Resolver<'_> {
         model.extend(self.each(&written.properties, Self::property));
         let code = self
             .each(&written.code, |this, name| this.sources.find(Kind::Shipped, name, &file.code));
-        let edit = written.edit.as_ref().map(|edit| self.edit(edit, &code));
+        let edit = edit::of_rule(written, &code, self.sources);
         Rule {
             title: written.title.clone(),
             says: written.says.trim().to_owned(),
@@ -178,7 +162,8 @@ impl Resolver<'_> {
             seeded,
             tests: self.each(&written.tests, Self::test),
             bugs: self.each(&written.bugs, |this, slug| this.bug(slug)),
-            edit: edit.and_then(|edit| edit.map_err(|why| self.errors.push(why)).ok()),
+            edit: edit.map_err(|why| self.errors.push(why)).unwrap_or_default(),
+            unbreakable: written.unbreakable.trim().to_owned(),
         }
     }
 
@@ -236,16 +221,6 @@ impl Resolver<'_> {
         };
         let found = self.catalogue.targets.iter().find_map(of_target);
         found.ok_or_else(|| format!("there is no seeded bug {slug}"))
-    }
-
-    fn edit(&mut self, edit: &WrittenEdit, code: &[Excerpt]) -> Result<Edit, String> {
-        let WrittenEdit { from, to, fails } = edit;
-        let item = code.iter().find(|item| item.text.lines().any(|line| line.contains(from)));
-        let item = item.ok_or_else(|| format!("no line of the rule's code has `{from}`"))?.clone();
-        if self.sources.read(&item.file)?.matches(from).count() > 1 {
-            return Err(format!("{} has `{from}` several times: quote more of it", item.file));
-        }
-        Ok(Edit { item, from: from.clone(), to: to.clone(), fails: self.test(fails)? })
     }
 
     /// Returns the actions and transitions that no rule names.
