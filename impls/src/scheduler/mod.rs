@@ -1,36 +1,22 @@
 #![doc = include_str!("README.md")]
 
-mod buffer;
+// A module imports only those in the groups above its own.
+mod task;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod testing;
+
 mod deque;
-mod executor;
-mod handle;
-mod injector;
-mod job;
-mod join_error;
-mod latch;
 #[cfg(not(any(model_loom, model_shuttle)))]
 pub mod lease_queue;
-mod pool;
-mod queues;
-mod scope;
-mod slab;
-mod sleep;
-mod sleepers;
 mod task_queue;
-#[cfg(all(test, not(any(model_loom, model_shuttle))))]
-mod tests;
 mod timers;
-mod wheel;
-mod worker;
+
+mod executor;
 
 pub use deque::{Deque, Pointer, Steal, Stealer};
-pub use executor::{Executor, Shutdown};
-pub use handle::Handle;
-pub use join_error::{JoinError, Panic};
-pub use scope::Scope;
-pub use sleep::Sleep;
-pub use task_queue::{SubmitError, Submitted, TaskQueue};
-pub use timers::Timer;
+pub use executor::{Executor, Handle, Scope, Sleep};
+pub use task::{JoinError, Panic, Shutdown, SubmitError};
+pub use task_queue::{Submitted, TaskQueue};
 #[cfg(any(model_loom, model_shuttle))]
 pub use timers::{Clock, TimerStep};
-pub use wheel::{TimerKey, TimingWheel};
+pub use timers::{Timer, TimerKey, TimingWheel};

@@ -48,3 +48,19 @@ fn the_targets_and_their_harness_import_in_one_direction() {
         if targets.iter().any(|target| target.folder == module) { "FAMILY" } else { module }
     });
 }
+
+#[test]
+fn the_schedulers_import_in_one_direction() {
+    let order = ["task", "testing", "deque", "lease_queue", "task_queue", "timers", "executor"];
+    let position = |path: &str| {
+        let module = path.split(|c: char| !c.is_alphanumeric() && c != '_').next();
+        order.iter().position(|name| Some(*name) == module)
+    };
+    let folder = "impls/src/scheduler";
+    for path in files(folder, ".rs") {
+        let Some(own) = position(&path[folder.len() + 1..]) else { continue };
+        for used in text(&path).split("use crate::scheduler::").skip(1).filter_map(position) {
+            assert!(used <= own, "{path} imports {}, which comes later in {order:?}", order[used]);
+        }
+    }
+}

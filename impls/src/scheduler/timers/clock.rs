@@ -6,7 +6,7 @@ use super::TimerStep;
 use crate::sync::{self, AtomicU32, Deadline};
 
 /// A monotonic clock that measures the time since the executor was created.
-pub(super) struct Clock(Instant);
+pub(in crate::scheduler) struct Clock(Instant);
 
 impl Clock {
     pub(super) fn new() -> Self {

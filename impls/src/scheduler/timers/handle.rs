@@ -4,12 +4,11 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, RefUnwindSafe, UnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use super::Timers;
+use super::slab::Key;
 use super::table::Task;
 use crate::lock::{Mutex, Semaphore};
-use crate::scheduler::JoinError;
-use crate::scheduler::job::discard;
-use crate::scheduler::pool::Pool;
-use crate::scheduler::slab::Key;
+use crate::scheduler::task::{JoinError, discard};
 
 /// A handle to a task from [`spawn_after`](crate::scheduler::Executor::spawn_after) or
 /// [`spawn_every`](crate::scheduler::Executor::spawn_every). Dropping it does not cancel the task.
@@ -45,7 +44,7 @@ use crate::scheduler::slab::Key;
 /// If the executor has no workers, that thread runs them itself, one after the other, and at the
 /// shutdown it may also run spawned tasks that are left.
 pub struct Timer<R> {
-    pool: Arc<Pool>,
+    timers: Arc<Timers>,
     key: Key,
     outcome: Arc<Outcome<R>>,
 }
@@ -55,8 +54,8 @@ impl<R> UnwindSafe for Timer<R> {}
 impl<R> RefUnwindSafe for Timer<R> {}
 
 impl<R> Timer<R> {
-    pub(super) fn new(pool: Arc<Pool>, key: Key, outcome: Arc<Outcome<R>>) -> Self {
-        Self { pool, key, outcome }
+    pub(super) fn new(timers: Arc<Timers>, key: Key, outcome: Arc<Outcome<R>>) -> Self {
+        Self { timers, key, outcome }
     }
 
     /// Cancels every run that has not started, without waiting. Returns `false` if there is none:
@@ -68,7 +67,7 @@ impl<R> Timer<R> {
     ///
     /// This call drops the closure. If a run is in progress, the closure is dropped when it ends.
     pub fn cancel(&self) -> bool {
-        self.pool.timers.cancel(self.key)
+        self.timers.cancel(self.key)
     }
 
     /// Returns whether the task has ended.

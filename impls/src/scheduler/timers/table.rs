@@ -3,8 +3,8 @@
 use std::mem;
 use std::time::Duration;
 
-use crate::scheduler::slab::{Key, Slab};
-use crate::scheduler::{TimerKey, TimingWheel};
+use super::slab::{Key, Slab};
+use super::wheel::{TimerKey, TimingWheel};
 
 /// The unit of the wheel, in nanoseconds.
 const TICK: u128 = 1_000_000;

@@ -6,7 +6,7 @@ use super::ExecutorAlgorithm;
 use crate::scheduler::tasks::{Call, Joined, Outcome, TaskStep};
 use crate::threads::{At, Mapping};
 
-/// The mapping from `impls/src/scheduler/executor.rs` to `models/src/scheduler/executor.rs`.
+/// The mapping from `impls/src/scheduler/executor` to `models/src/scheduler/executor.rs`.
 ///
 /// A task joins others by their handles before it does its work. While it waits its worker is idle
 /// in the model, for the tasks that it joins may begin there.

@@ -24,7 +24,7 @@ pub fn target() -> Target {
         ],
         files: &[
             "models/src/scheduler/executor.rs",
-            "impls/src/scheduler/executor.rs",
+            "impls/src/scheduler/executor/mod.rs",
             "benches/scheduler.rs",
         ],
         systems: vec![Threads::<ExecutorAlgorithm>::boxed()],

@@ -24,9 +24,9 @@ pub fn target() -> Target {
         ],
         files: &[
             "models/src/scheduler/fork_join.rs",
-            "impls/src/scheduler/worker/join.rs",
-            "impls/src/scheduler/scope.rs",
-            "impls/src/scheduler/latch.rs",
+            "impls/src/scheduler/executor/worker/join.rs",
+            "impls/src/scheduler/executor/scope.rs",
+            "impls/src/scheduler/executor/latch.rs",
         ],
         systems: vec![Threads::<ForkJoinAlgorithm>::boxed()],
         bugs: bugs::bugs(),

@@ -6,7 +6,7 @@ use super::scenarios::{CALLERS, STOP};
 use super::{Call, SleepAlgorithm};
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
-/// The mapping from `impls/src/scheduler/sleep.rs` to `models/src/scheduler/sleep_protocol.rs`.
+/// The mapping from `Sleep` to `models/src/scheduler/sleep_protocol.rs`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SleepMapping;
 

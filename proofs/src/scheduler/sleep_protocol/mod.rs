@@ -22,7 +22,7 @@ pub fn target() -> Target {
         papers: &[
             "Reed & Kanodia, Synchronization with Eventcounts and Sequencers, CACM 22(2), 1979",
         ],
-        files: &["models/src/scheduler/sleep_protocol.rs", "impls/src/scheduler/sleep.rs"],
+        files: &["models/src/scheduler/sleep_protocol.rs", "impls/src/scheduler/executor/sleep.rs"],
         systems: vec![Threads::<SleepAlgorithm>::boxed()],
         bugs: bugs::bugs(),
         ..Target::of::<SleepProtocol>("scheduler")

@@ -8,7 +8,7 @@ use super::QueueAlgorithm;
 use crate::scheduler::tasks::{Call, Joined, Outcome, TaskStep};
 use crate::threads::{At, ChannelSeen, ChannelStep, Mapping, Noted, same};
 
-/// The mapping from `impls/src/scheduler/task_queue.rs` to `models/src/scheduler/task_queue.rs`.
+/// The mapping from `impls/src/scheduler/task_queue` to `models/src/scheduler/task_queue.rs`.
 ///
 /// The queue is a channel, whose critical sections note their steps. A client that puts a task into
 /// it submits the task; an executor that receives a task takes it. Two steps are one critical

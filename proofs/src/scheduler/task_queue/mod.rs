@@ -21,7 +21,7 @@ pub fn target() -> Target {
     Target {
         title: "a queue of tasks with executors that take from it",
         papers: &["textbook; Go's worker pools"],
-        files: &["models/src/scheduler/task_queue.rs", "impls/src/scheduler/task_queue.rs"],
+        files: &["models/src/scheduler/task_queue.rs", "impls/src/scheduler/task_queue/mod.rs"],
         systems: vec![Threads::<QueueAlgorithm>::boxed()],
         bugs: bugs::bugs(),
         ..Target::of::<TaskQueue>("scheduler")

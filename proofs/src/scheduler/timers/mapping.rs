@@ -54,7 +54,7 @@ impl Step for TimerStep {
     }
 }
 
-/// The mapping from `impls/src/scheduler/timers.rs` to `models/src/scheduler/timers.rs`.
+/// The mapping from `impls/src/scheduler/timers` to `models/src/scheduler/timers.rs`.
 ///
 /// Each critical section and each operation on the futex is one action. A time-out also lets the
 /// time pass. A cancel that fails, and a worker that finds its timer cancelled, change nothing.

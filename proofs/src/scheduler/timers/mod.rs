@@ -18,7 +18,7 @@ fn target() -> Target {
         papers: &["Varghese & Lauck, Hashed and Hierarchical Timing Wheels, SOSP 1987"],
         files: &[
             "models/src/scheduler/timers.rs",
-            "impls/src/scheduler/timers.rs",
+            "impls/src/scheduler/timers/mod.rs",
             "benches/timers.rs",
         ],
         systems: vec![Threads::<scenarios::TimersAlgorithm>::boxed()],

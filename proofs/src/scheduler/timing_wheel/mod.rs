@@ -18,7 +18,7 @@ fn target() -> Target {
         papers: &["Varghese & Lauck, Hashed and Hierarchical Timing Wheels, SOSP 1987"],
         files: &[
             "models/src/scheduler/timing_wheel.rs",
-            "impls/src/scheduler/wheel.rs",
+            "impls/src/scheduler/timers/wheel.rs",
             "benches/timers.rs",
         ],
         systems: vec![Sequences::<mapping::Lockstep>::boxed()],

@@ -7,7 +7,7 @@ use crate::threads::{At, Atomic, Mapping, Operation, same};
 
 use Call::{Push, Steal, Take};
 
-/// The mapping from `impls/src/scheduler/deque.rs` to `models/src/scheduler/work_stealing.rs`.
+/// The mapping from `impls/src/scheduler/deque` to `models/src/scheduler/work_stealing.rs`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct DequeMapping;
 

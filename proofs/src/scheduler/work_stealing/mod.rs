@@ -25,7 +25,7 @@ pub fn target() -> Target {
         ],
         files: &[
             "models/src/scheduler/work_stealing.rs",
-            "impls/src/scheduler/deque.rs",
+            "impls/src/scheduler/deque/mod.rs",
             "benches/scheduler.rs",
         ],
         systems: vec![Threads::<DequeAlgorithm>::boxed()],

@@ -47,16 +47,16 @@ impl Algorithm for DequeAlgorithm {
     const CALLS: &'static [Call] = &[Push, Take, Steal];
     const SURVIVORS: &'static [Survivor] = &[
         (
-            "Acquire of top.load in push, scheduler/deque.rs",
+            "Acquire of top.load in push, scheduler/deque/mod.rs",
             "it keeps a thief's load of a slot before the owner's next store to it: load \
              buffering, which loom does not explore",
         ),
         (
-            "Acquire of top.load in steal, scheduler/deque.rs",
+            "Acquire of top.load in steal, scheduler/deque/mod.rs",
             "the fence that follows the load is an Acquire as well; the paper has both",
         ),
         (
-            "AcqRel of top.compare_exchange in raise, scheduler/deque.rs",
+            "AcqRel of top.compare_exchange in raise, scheduler/deque/mod.rs",
             "the exchange alone decides which thread has the task, and the fences order the rest; \
              the paper has SeqCst for its proof, which loom does not tell from AcqRel",
         ),

@@ -30,9 +30,9 @@ impl Algorithm for ForkJoinAlgorithm {
     type OnLoom = Interpreter<bisim_loom::scheduler::Executor>;
     type OnShuttle = Interpreter<bisim_shuttle::scheduler::Executor>;
 
-    const SOURCE: &'static str = "scheduler/latch.rs";
+    const SOURCE: &'static str = "scheduler/executor/latch.rs";
     const SURVIVORS: &'static [Survivor] = &[(
-        "AcqRel of .word.swap in set, scheduler/latch.rs, made Release",
+        "AcqRel of .word.swap in set, scheduler/executor/latch.rs, made Release",
         "its Acquire is for a worker that sleeps; the weakened scenario has a client that blocks",
     )];
     const CHOICES: usize = 800;

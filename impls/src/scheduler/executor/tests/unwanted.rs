@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 use std::thread;
 
-use super::PanicsWhenDropped;
+use crate::scheduler::testing::PanicsWhenDropped;
 use crate::scheduler::{Executor, Shutdown, TaskQueue};
 
 #[test]

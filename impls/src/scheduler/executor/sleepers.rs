@@ -3,7 +3,8 @@
 use std::num::NonZero;
 
 use super::latch::Latch;
-use super::{Shutdown, Sleep};
+use super::sleep::Sleep;
+use crate::scheduler::task::Shutdown;
 use crate::sync::Ordering::{AcqRel, Acquire, Relaxed, Release, SeqCst};
 use crate::sync::{AtomicU32, AtomicU64, fence};
 

@@ -1,56 +1,19 @@
 //! A simple thread pool: one bounded FIFO queue of tasks, and executor threads that take from it.
 
-use std::fmt;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod tests;
+
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::thread;
 
-use super::job::discard;
-use super::{JoinError, Shutdown};
 use crate::channel::{self, Closed, Receiver, Sender, TrySendError};
 use crate::lock::Mutex;
+use crate::scheduler::task::{JoinError, Shutdown, SubmitError, discard};
 use crate::sync::{self, Thread, ThreadId};
 
 /// A type-erased task that also sends its outcome to its handle. It does not unwind.
 type Job = Box<dyn FnOnce() + Send>;
-
-/// The error returned when a task is rejected. It holds the task.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum SubmitError<F> {
-    /// The queue is full.
-    Full(F),
-    /// The queue is closed, or the executor is shut down.
-    Closed(F),
-}
-
-impl<F> SubmitError<F> {
-    /// Returns the rejected task.
-    pub fn into_inner(self) -> F {
-        match self {
-            Self::Full(task) | Self::Closed(task) => task,
-        }
-    }
-}
-
-impl<F> fmt::Debug for SubmitError<F> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Full(_) => "Full(..)",
-            Self::Closed(_) => "Closed(..)",
-        })
-    }
-}
-
-impl<F> fmt::Display for SubmitError<F> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Full(_) => "the queue of tasks is full",
-            Self::Closed(_) => "no more tasks are accepted",
-        })
-    }
-}
-
-impl<F> std::error::Error for SubmitError<F> {}
 
 /// A handle for waiting for a task of a [`TaskQueue`] and taking its result.
 ///

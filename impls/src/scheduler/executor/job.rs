@@ -1,19 +1,14 @@
 //! Type-erased jobs. Queues store each job as a single pointer.
 
-use std::any::Any;
-use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::NonNull;
 use std::thread;
 
-use super::Pointer;
 use super::latch::Latch;
 use super::sleepers::{Host, Sleepers};
+use crate::scheduler::deque::Pointer;
 use crate::sync::Ordering::Relaxed;
 use crate::sync::{AtomicU32, UnsafeCell};
-
-/// The payload of a panic.
-pub(super) type Payload = Box<dyn Any + Send>;
 
 /// The first field of every job.
 pub(super) struct Header {
@@ -201,15 +196,5 @@ impl<F: FnOnce() -> R + Send, R: Send> StackJob<F, R> {
         if unsafe { Latch::set(&raw const job.latch) } {
             sleepers.latch_was_set(host);
         }
-    }
-}
-
-/// Drops `value`, and ignores a panic in its destructor. Also drops the payload of that panic. If
-/// that panics too, leaks the second payload.
-pub(super) fn discard<T>(value: T) {
-    if let Err(payload) = catch_unwind(AssertUnwindSafe(|| drop(value)))
-        && let Err(again) = catch_unwind(AssertUnwindSafe(|| drop(payload)))
-    {
-        mem::forget(again);
     }
 }

@@ -8,12 +8,12 @@ use std::num::NonZero;
 use std::ptr;
 use std::sync::Arc;
 
-use super::Deque;
 use super::job::JobRef;
 use super::latch::Latch;
 use super::pool::Pool;
 use super::queues::{FAIRNESS, Own};
 use super::sleepers::Host;
+use crate::scheduler::deque::Deque;
 use crate::sync;
 
 pub(super) use join::in_turn;

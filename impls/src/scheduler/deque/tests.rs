@@ -1,11 +1,10 @@
-//! The deque, and where workers sleep.
+//! The deque on real threads.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, AtomicUsize, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::thread;
 
-use crate::scheduler::{Deque, Sleep, Steal, Stealer};
+use super::{Deque, Steal, Stealer};
 
 #[test]
 fn the_owner_takes_the_newest_and_a_thief_the_oldest() {
@@ -110,45 +109,6 @@ fn each_task_is_had_by_one() {
     assert_eq!(all.len(), TASKS as usize, "none is lost, and none is had twice");
     all.sort_unstable();
     assert_eq!(all.into_iter().collect::<BTreeSet<_>>().len(), TASKS as usize);
-}
-
-#[test]
-fn an_event_after_the_announcement_is_not_slept_through() {
-    let sleep = Sleep::new();
-    let epoch = sleep.announce();
-    sleep.notify_one();
-    sleep.sleep(epoch);
-    sleep.retire();
-    // Nobody is idle: this is no event.
-    sleep.notify_one();
-    let epoch = sleep.announce();
-    sleep.notify_all();
-    sleep.sleep(epoch);
-    sleep.retire();
-}
-
-#[test]
-fn a_sleeper_misses_nothing() {
-    let (sleep, tasks) = (Arc::new(Sleep::new()), Arc::new(AtomicU32::new(0)));
-    let worker = {
-        let (sleep, tasks) = (Arc::clone(&sleep), Arc::clone(&tasks));
-        thread::spawn(move || {
-            for seen in 0..10_000 {
-                while tasks.load(SeqCst) == seen {
-                    let epoch = sleep.announce();
-                    if tasks.load(SeqCst) == seen {
-                        sleep.sleep(epoch);
-                    }
-                    sleep.retire();
-                }
-            }
-        })
-    };
-    for _ in 0..10_000 {
-        tasks.fetch_add(1, SeqCst);
-        sleep.notify_one();
-    }
-    worker.join().unwrap();
 }
 
 #[test]

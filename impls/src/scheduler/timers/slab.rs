@@ -10,7 +10,7 @@ const CAPACITY: usize = (1 << 31) - 1;
 /// The key of one value in a slab. It never refers to another value, even after its entry is
 /// reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Key {
+pub(in crate::scheduler) struct Key {
     pub(super) index: u32,
     /// The sequence number of the insertion, starting at 1. It would take centuries to overflow.
     pub(super) serial: NonZero<u64>,

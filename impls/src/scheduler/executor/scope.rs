@@ -6,11 +6,12 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::ptr::NonNull;
 use std::sync::Arc;
 
-use super::job::{HeapJob, Payload, discard};
+use super::job::HeapJob;
 use super::latch::Latch;
 use super::pool::Pool;
 use super::sleepers::{Host, Sleepers};
 use crate::lock::Mutex;
+use crate::scheduler::task::{Payload, discard};
 use crate::sync::Ordering::{AcqRel, Relaxed};
 use crate::sync::{self, AtomicU64};
 

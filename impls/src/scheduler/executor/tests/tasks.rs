@@ -6,9 +6,9 @@ use std::panic::{AssertUnwindSafe, RefUnwindSafe, UnwindSafe, catch_unwind, resu
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 
-use super::{PanicsWhenDropped, told};
 use crate::channel;
-use crate::scheduler::pool::Pool;
+use crate::scheduler::executor::pool::Pool;
+use crate::scheduler::testing::{PanicsWhenDropped, told};
 use crate::scheduler::{
     Deque, Executor, Handle, JoinError, Scope, Shutdown, Sleep, Steal, Stealer, Submitted,
     TaskQueue,

@@ -1,25 +1,15 @@
-//! What the schedulers do on real threads.
-
-mod depth;
-mod deque;
-mod executor;
-mod shutdown;
-mod stress;
-mod task_queue;
-mod timers;
-mod unwanted;
-mod waiting;
+//! Helpers for the unit tests of the schedulers.
 
 use std::any::Any;
 use std::panic::resume_unwind;
 
 /// The text of a panic, if its payload is one.
-fn told(payload: &(dyn Any + Send)) -> &'static str {
+pub(super) fn told(payload: &(dyn Any + Send)) -> &'static str {
     payload.downcast_ref::<&'static str>().copied().expect("the tests panic with texts")
 }
 
 /// A value that panics when it is dropped, unless its thread panics already.
-struct PanicsWhenDropped;
+pub(super) struct PanicsWhenDropped;
 
 impl Drop for PanicsWhenDropped {
     fn drop(&mut self) {

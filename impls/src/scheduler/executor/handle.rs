@@ -5,12 +5,13 @@ use std::panic::{AssertUnwindSafe, RefUnwindSafe, UnwindSafe, catch_unwind};
 use std::ptr::NonNull;
 use std::sync::Arc;
 
-use super::job::{Header, JobRef, discard};
+use super::job::{Header, JobRef};
 use super::latch::Latch;
 use super::pool::Pool;
 use super::sleepers::Sleepers;
 use super::worker::Worker;
-use super::{JoinError, Pointer};
+use crate::scheduler::deque::Pointer;
+use crate::scheduler::task::{JoinError, discard};
 use crate::sync::{self, UnsafeCell};
 
 /// A heap-allocated job and its outcome, shared between the queues and the task's handle.

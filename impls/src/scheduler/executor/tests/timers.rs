@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
-use super::{PanicsWhenDropped, told};
+use crate::scheduler::testing::{PanicsWhenDropped, told};
 use crate::scheduler::{Executor, JoinError, Shutdown, SubmitError, Timer};
 
 const MILLISECOND: Duration = Duration::from_millis(1);

@@ -1,25 +1,42 @@
 //! A work-stealing thread pool.
+//!
+//! | modules | content |
+//! |---|---|
+//! | `latch`, `sleep`, `sleepers` | how threads wait, and how workers sleep, wake up and exit |
+//! | `job`, `injector`, `queues` | tasks without their types, and the queues that hold them |
+//! | `pool`, `worker` | the state that workers share, and the loop of one worker |
+//! | `handle`, `scope`, `delayed` | `spawn`, `scope`, and the thread that drives the timers |
+//!
+//! A module imports only those before it.
+
+mod delayed;
+mod handle;
+mod injector;
+mod job;
+mod latch;
+mod pool;
+mod queues;
+mod scope;
+mod sleep;
+mod sleepers;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod tests;
+mod worker;
 
 use std::fmt;
 use std::num::NonZero;
 use std::sync::Arc;
 
-use super::handle::{Outcome, Spawned, resume};
-use super::pool::Pool;
-use super::worker::{Worker, in_turn};
-use super::{Handle, Scope, SubmitError};
 use crate::lock::Mutex;
+use crate::scheduler::task::{Shutdown, SubmitError};
 use crate::sync::{self, Thread};
+use handle::{Outcome, Spawned, resume};
+use pool::Pool;
+use worker::{Worker, in_turn};
 
-/// The treatment of pending tasks when an executor or a task queue shuts down. A task that has
-/// already started runs to completion in both modes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Shutdown {
-    /// Runs all tasks that were already spawned.
-    Drain,
-    /// Drops the tasks that have not started. Their handles report the cancellation.
-    Cancel,
-}
+pub use handle::Handle;
+pub use scope::Scope;
+pub use sleep::Sleep;
 
 /// A work-stealing thread pool. Each worker thread has its own deques of tasks, and idle workers
 /// steal from the other end.
@@ -116,9 +133,9 @@ pub enum Shutdown {
 /// The executor drops unwanted values: unclaimed results, cancelled tasks and the payloads of
 /// further panics. A panic in such a drop is ignored, and leaves no thread hanging.
 pub struct Executor {
-    pub(super) pool: Arc<Pool>,
+    pool: Arc<Pool>,
     /// The workers, and the timer thread once it is started.
-    pub(super) threads: Mutex<Vec<Thread>>,
+    threads: Mutex<Vec<Thread>>,
 }
 
 impl Executor {

@@ -4,8 +4,8 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 
-use super::PanicsWhenDropped;
 use crate::channel;
+use crate::scheduler::testing::PanicsWhenDropped;
 use crate::scheduler::{Executor, JoinError, Shutdown, SubmitError, TaskQueue};
 
 #[test]

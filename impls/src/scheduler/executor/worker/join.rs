@@ -4,14 +4,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::thread;
 
 use super::Worker;
-use crate::scheduler::job::{JobRef, StackJob, discard};
-use crate::scheduler::queues::FAIRNESS;
+use crate::scheduler::executor::job::{JobRef, StackJob};
+use crate::scheduler::executor::queues::FAIRNESS;
+use crate::scheduler::task::discard;
 
 impl Worker {
     /// Runs `a` on this worker, and `b` too unless another worker steals it first. Returns both
     /// results.
     #[inline]
-    pub(in crate::scheduler) fn join<A, B, RA, RB>(&self, a: A, b: B) -> (RA, RB)
+    pub(in crate::scheduler::executor) fn join<A, B, RA, RB>(&self, a: A, b: B) -> (RA, RB)
     where
         A: FnOnce() -> RA,
         B: FnOnce() -> RB + Send,
@@ -124,7 +125,7 @@ fn both<RA, RB>(first: RA, second: thread::Result<RB>) -> (RA, RB) {
 }
 
 /// Runs `a` and then `b` in this thread, and handles panics as a `join` without stealing would.
-pub(in crate::scheduler) fn in_turn<RA, RB>(
+pub(in crate::scheduler::executor) fn in_turn<RA, RB>(
     a: impl FnOnce() -> RA,
     b: impl FnOnce() -> RB,
 ) -> (RA, RB) {

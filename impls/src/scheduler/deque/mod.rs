@@ -1,5 +1,9 @@
 //! The Chase-Lev work-stealing deque: its owner uses one end, and thieves steal from the other.
 
+mod buffer;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod tests;
+
 use std::cell::Cell;
 use std::fmt;
 use std::marker::PhantomData;
@@ -7,9 +11,9 @@ use std::panic::RefUnwindSafe;
 use std::ptr;
 use std::sync::Arc;
 
-use super::buffer::Buffer;
 use crate::sync::Ordering::{Acquire, Relaxed, Release, SeqCst};
 use crate::sync::{AtomicPtr, AtomicU64, fence};
+use buffer::Buffer;
 
 /// A pointer that owns a task, and fits into one atomic word.
 ///

@@ -1,12 +1,14 @@
 //! The state that the workers of an executor share.
 
-use super::Shutdown;
-use super::job::{JobRef, discard};
+use std::sync::Arc;
+
+use super::job::JobRef;
 use super::latch::Latch;
 use super::queues::{Own, Queues};
 use super::sleepers::{Host, Sleepers};
-use super::timers::Timers;
 use crate::lock::Mutex;
+use crate::scheduler::task::{Shutdown, discard};
+use crate::scheduler::timers::Timers;
 use crate::sync::Ordering::Relaxed;
 use crate::sync::{AtomicU64, ThreadId, thread_id};
 
@@ -21,7 +23,7 @@ pub(super) struct Pool {
     /// The queues of subtasks: the second closures of joins, and the tasks of a worker's scopes.
     pub(super) subtasks: Queues,
     pub(super) sleepers: Sleepers,
-    pub(super) timers: Timers,
+    pub(super) timers: Arc<Timers>,
     /// For each worker, the host (top-level task) of the job that it is running. Initially each
     /// worker is its own host.
     hosts: Box<[AtomicU64]>,
@@ -35,7 +37,7 @@ pub(super) struct Pool {
 impl Pool {
     /// Creates a pool. Also returns each worker's two deques, one for tasks and one for subtasks.
     pub(super) fn new(workers: usize, stack: usize) -> (Self, impl Iterator<Item = (Own, Own)>) {
-        let timers = Timers::new();
+        let timers = Arc::new(Timers::new());
         let ((tasks, own_tasks), (subtasks, own_subtasks)) =
             (Queues::new(workers), Queues::new(workers));
         let pool = Self {

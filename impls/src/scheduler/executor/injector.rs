@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 use std::mem;
 
-use super::Deque;
 use super::job::JobRef;
 use super::sleepers::Host;
 use crate::lock::Mutex;
+use crate::scheduler::deque::Deque;
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::Relaxed;
 

@@ -5,8 +5,8 @@ use std::panic::resume_unwind;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 
-use super::PanicsWhenDropped;
 use crate::channel;
+use crate::scheduler::testing::PanicsWhenDropped;
 use crate::scheduler::{JoinError, Shutdown, SubmitError, TaskQueue};
 
 #[test]

@@ -6,7 +6,7 @@ use std::iter;
 use super::injector::{Injector, Leftovers};
 use super::job::JobRef;
 use super::sleepers::Sleepers;
-use super::{Deque, Steal, Stealer};
+use crate::scheduler::deque::{Deque, Steal, Stealer};
 use crate::sync;
 
 /// The initial capacity of a worker's deque. It is small under loom, where each fence visits every

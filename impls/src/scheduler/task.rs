@@ -1,0 +1,120 @@
+//! The ways in which a task is refused, cancelled or ended by a panic, in both thread pools.
+
+use std::any::Any;
+use std::error::Error;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::{fmt, mem};
+
+/// The payload of a panic.
+pub(super) type Payload = Box<dyn Any + Send>;
+
+/// The treatment of pending tasks when an executor or a task queue shuts down. A task that has
+/// already started runs to completion in both modes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shutdown {
+    /// Runs all tasks that were already spawned.
+    Drain,
+    /// Drops the tasks that have not started. Their handles report the cancellation.
+    Cancel,
+}
+
+/// The error returned when a task is rejected. It holds the task.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum SubmitError<F> {
+    /// The queue is full.
+    Full(F),
+    /// The queue is closed, or the executor is shut down.
+    Closed(F),
+}
+
+impl<F> SubmitError<F> {
+    /// Returns the rejected task.
+    pub fn into_inner(self) -> F {
+        match self {
+            Self::Full(task) | Self::Closed(task) => task,
+        }
+    }
+}
+
+impl<F> fmt::Debug for SubmitError<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Full(_) => "Full(..)",
+            Self::Closed(_) => "Closed(..)",
+        })
+    }
+}
+
+impl<F> fmt::Display for SubmitError<F> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Full(_) => "the queue of tasks is full",
+            Self::Closed(_) => "no more tasks are accepted",
+        })
+    }
+}
+
+impl<F> Error for SubmitError<F> {}
+
+/// The error returned when joining a task that panicked or was cancelled.
+#[derive(Debug)]
+pub enum JoinError {
+    /// The task panicked with this payload.
+    Panicked(Panic),
+    /// The task was cancelled before it started.
+    Cancelled,
+}
+
+/// The payload of a task's panic.
+pub struct Panic(Payload);
+
+// SAFETY: a shared reference exposes the payload only if it is a string, and strings are `Sync`.
+unsafe impl Sync for Panic {}
+
+impl Panic {
+    /// Returns the panic message, or `None` if the payload is not a `&str` or a `String`.
+    pub fn message(&self) -> Option<&str> {
+        let text = self.0.downcast_ref::<&'static str>().copied();
+        text.or_else(|| self.0.downcast_ref::<String>().map(String::as_str))
+    }
+
+    /// Returns the payload, which [`std::panic::resume_unwind`] accepts.
+    pub fn into_inner(self) -> Box<dyn Any + Send> {
+        self.0
+    }
+}
+
+impl JoinError {
+    pub(super) fn panicked(payload: Payload) -> Self {
+        Self::Panicked(Panic(payload))
+    }
+}
+
+impl fmt::Debug for Panic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Panic").field(&self.message()).finish()
+    }
+}
+
+impl fmt::Display for JoinError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Panicked(panic) => {
+                write!(f, "the task panicked: {}", panic.message().unwrap_or("not with a text"))
+            }
+            Self::Cancelled => f.write_str("the task was cancelled before it began"),
+        }
+    }
+}
+
+impl Error for JoinError {}
+
+/// Drops `value`, and ignores a panic in its destructor. Also drops the payload of that panic. If
+/// that panics too, leaks the second payload.
+pub(super) fn discard<T>(value: T) {
+    if let Err(payload) = catch_unwind(AssertUnwindSafe(|| drop(value)))
+        && let Err(again) = catch_unwind(AssertUnwindSafe(|| drop(payload)))
+    {
+        mem::forget(again);
+    }
+}
