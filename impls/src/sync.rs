@@ -24,6 +24,9 @@ pub mod probe;
 #[cfg(not(any(model_loom, model_shuttle)))]
 mod step;
 
+mod waiting;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+pub(crate) mod watchdog;
 mod yielding;
 
 use std::sync::atomic::AtomicU64 as Plain;
@@ -34,6 +37,7 @@ pub use ::bisim::sync::{AtomicStep, Operation};
 pub use step::{AtomicStep, Operation};
 
 pub use std::sync::atomic::Ordering;
+pub(crate) use waiting::{retry, spin_then_wait, spin_until};
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 pub(crate) use world::yields;
 pub use world::{

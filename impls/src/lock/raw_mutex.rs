@@ -113,7 +113,7 @@ impl RawMutex {
     /// The slow path: spins briefly, then sleeps. Returns false if the deadline passes.
     #[cold]
     fn lock_contended(&self, deadline: Deadline) -> bool {
-        if self.spin(deadline) {
+        if self.spin() {
             return true;
         }
         // From here on this thread takes the lock as CONTENDED, never as LOCKED. `unlock` clears
@@ -131,16 +131,14 @@ impl RawMutex {
 
     /// Spins for a bounded time, and takes the lock if it becomes free. It gives up at once if
     /// other threads already sleep, since spinning is then unlikely to succeed.
-    fn spin(&self, deadline: Deadline) -> bool {
-        for look in 0..sync::looks(deadline) {
-            // A load is cheap: the cache line stays shared until a thread writes.
-            match self.word.load(Relaxed) {
-                UNLOCKED if self.acquire() => return true,
-                CONTENDED => return false,
-                _ => sync::back_off(look),
-            }
-        }
-        false
+    fn spin(&self) -> bool {
+        // A load is cheap: the cache line stays shared until a thread writes.
+        let attempt = || match self.word.load(Relaxed) {
+            UNLOCKED if self.acquire() => Some(true),
+            CONTENDED => Some(false),
+            _ => None,
+        };
+        attempt().or_else(|| sync::retry(attempt)).unwrap_or(false)
     }
 }
 

@@ -153,7 +153,7 @@ impl WaitGroup {
                 return true;
             }
             // Only the last `done` wakes the sleepers.
-            if sync::wait(&self.working, working, deadline) == Waited::Expired {
+            if sync::spin_then_wait(&self.working, working, deadline) == Waited::Expired {
                 return false;
             }
         }

@@ -27,12 +27,12 @@ pub(super) fn wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waite
 }
 
 /// Wakes one of the threads that sleep on `word`, if there is one. The kernel chooses which.
-pub fn wake_one(word: &AtomicU32) {
+pub(super) fn wake_one(word: &AtomicU32) {
     wake(word, 1);
 }
 
 /// Wakes all threads that sleep on `word`.
-pub fn wake_all(word: &AtomicU32) {
+pub(super) fn wake_all(word: &AtomicU32) {
     // The kernel reads the count as a signed integer.
     wake(word, i32::MAX as u32);
 }

@@ -31,7 +31,7 @@ impl Bucket {
 
 /// Sleeps if `word` equals `expected`, until woken or until `deadline`. Comparing and sleeping are
 /// one atomic step.
-pub fn wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waited {
+pub(super) fn wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waited {
     let bucket = Bucket::of(word);
     let guard = bucket.lock();
     if word.load(Ordering::Relaxed) != expected {
@@ -49,12 +49,12 @@ pub fn wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waited {
 
 /// Wakes at least one thread that sleeps on `word`, if there is one. It wakes the whole bucket,
 /// because a single notification might reach a thread that sleeps on another word.
-pub fn wake_one(word: &AtomicU32) {
+pub(super) fn wake_one(word: &AtomicU32) {
     wake_all(word);
 }
 
 /// Wakes the threads that sleep on `word`, and those of other words in the bucket.
-pub fn wake_all(word: &AtomicU32) {
+pub(super) fn wake_all(word: &AtomicU32) {
     let bucket = Bucket::of(word);
     let guard = bucket.lock();
     bucket.wakeup.notify_all();

@@ -6,7 +6,6 @@ mod futex;
 
 // On Linux, only tests use the portable futex.
 #[cfg(any(test, not(target_os = "linux")))]
-#[cfg_attr(target_os = "linux", allow(unreachable_pub, reason = "Linux has a futex of its own"))]
 #[path = "futex_portable.rs"]
 mod portable;
 
@@ -26,7 +25,6 @@ use std::time::{Duration, Instant};
 use super::Waited;
 use crate::channel::Note;
 
-pub use futex::{wake_all, wake_one};
 pub(crate) use stack::{has_room, usual_stack, with_room};
 pub use std::hint::spin_loop;
 pub use std::sync::atomic::{AtomicPtr, AtomicU32, AtomicU64, fence};
@@ -108,6 +106,20 @@ pub fn wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waited {
         Waited::Refused if deadline.has_passed() => Waited::Expired,
         waited => waited,
     }
+}
+
+/// Wakes at least one of the threads that sleep on `word`, if there is one.
+pub fn wake_one(word: &AtomicU32) {
+    #[cfg(test)]
+    super::watchdog::progress();
+    futex::wake_one(word);
+}
+
+/// Wakes all threads that sleep on `word`.
+pub fn wake_all(word: &AtomicU32) {
+    #[cfg(test)]
+    super::watchdog::progress();
+    futex::wake_all(word);
 }
 
 /// Does nothing in production, and never calls the closure. Under loom and shuttle, this function

@@ -1,7 +1,7 @@
 //! The futex word that a thread sleeps on during one wait on a condition variable.
 
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{self, AtomicU32, Deadline, Tuning, Waited};
+use crate::sync::{self, AtomicU32, Deadline, Waited};
 
 /// The waiter has not been signalled, and its thread has not slept.
 const AWAKE: u32 = 0;
@@ -9,12 +9,6 @@ const AWAKE: u32 = 0;
 const ASLEEP: u32 = 1;
 /// The thread that removed the waiter from the queue has signalled it.
 const SIGNALLED: u32 = 2;
-
-/// The number of spins before a waiter yields or sleeps. They last about as long as a reply from
-/// another core takes.
-const SPINS: Tuning = Tuning::new(16, 0);
-/// The number of yields before a waiter sleeps. Yielding helps if the notifier needs this core.
-const YIELDS: u32 = sync::production_or_explored(16, 0);
 
 /// A one-shot binary semaphore. The value of its word only increases, and each wait uses a new
 /// `Waiter`.
@@ -46,7 +40,8 @@ impl Waiter {
 
     /// Waits for the signal. Returns false if the deadline passes first.
     pub(super) fn sleep(&self, deadline: Deadline) -> bool {
-        self.spin(deadline);
+        // A signal that arrives while the word is AWAKE saves both threads a system call.
+        sync::spin_until(|| self.word.load(Relaxed) == SIGNALLED);
         // Acquire: pairs with the Release in `signal`. Check the word after every wake-up, because
         // the kernel may wake the thread spuriously.
         while self.word.compare_exchange(AWAKE, ASLEEP, Relaxed, Acquire) != Err(SIGNALLED) {
@@ -55,18 +50,5 @@ impl Waiter {
             }
         }
         true
-    }
-
-    /// Spins briefly, then yields a few times if there is no deadline. Returns early if the signal
-    /// arrives, which saves both threads a system call.
-    fn spin(&self, deadline: Deadline) {
-        let is_signalled = || self.word.load(Relaxed) == SIGNALLED;
-        let is_over = (0..SPINS.get()).any(|_| {
-            sync::spin_loop();
-            is_signalled()
-        });
-        if !is_over && deadline.is_never() {
-            sync::let_others_run(YIELDS, is_signalled);
-        }
     }
 }
