@@ -39,6 +39,25 @@ impl Target {
         self.proved.then(|| format!("{}/specification.pyv", self.proofs))
     }
 
+    /// Returns the files that may say what a named test tries, the most specific one first. If none
+    /// exists, the target's entry names the shared scenarios, or the model.
+    pub(crate) fn files_of_test(&self, test: &str) -> Vec<String> {
+        let modules: &[_] = match test.split_once("::").unwrap_or_default() {
+            (subject, _) if subject.ends_with("_service") => {
+                return vec!["proofs/src/simulation/services.rs".to_owned()];
+            }
+            (_, "explored") => &[],
+            (_, "tied") => &["tie"],
+            (_, "mutants") => &["bugs"],
+            (_, "one_step") => &["one_step"],
+            (_, "recovers") => &["recovery"],
+            (_, "simulated") => &["scenarios/simulation", "scenarios"],
+            _ => &["scenarios"],
+        };
+        let files = |module| [".rs", "/mod.rs"].map(|end| format!("{}/{module}{end}", self.proofs));
+        modules.iter().flat_map(files).collect()
+    }
+
     /// Returns the command that runs the family's tests whose names contain `filter`.
     pub(crate) fn test_command(&self, filter: &str) -> String {
         format!("cargo test -p bisim-family -F {} {filter}", self.family)

@@ -72,7 +72,7 @@ pub struct Rule {
 pub struct Test {
     /// Its name.
     pub name: String,
-    /// The file of the function, or the page that explains the named tests.
+    /// The file of the function, or the one that says what the named test tries.
     pub file: String,
     /// The command that runs it.
     pub command: String,
@@ -201,7 +201,9 @@ impl Resolver<'_> {
             let mut targets = self.catalogue.targets.iter();
             let target = targets.find(|target| target.tests.iter().any(|test| test == name));
             let target = target.ok_or_else(|| format!("`bisim list` has no test {name}"))?;
-            let (file, command) = ("docs/property-tests.md".to_owned(), target.test_command(name));
+            let file = target.files_of_test(name).into_iter().find(|it| self.sources.has(it));
+            let file = file.unwrap_or_else(|| format!("{}/mod.rs", target.proofs));
+            let command = target.test_command(name);
             return Ok(Test { name: name.to_owned(), file, command });
         }
         let everywhere = PACKAGES.map(|(folder, _)| folder.to_owned());
