@@ -147,12 +147,11 @@ impl Tests {
         shell.stdin(Stdio::null()).stdout(file.try_clone().expect("it is a file")).stderr(file);
         let status = Process::spawn(&mut shell).ends_within(WORK).status;
         let text = String::from_utf8_lossy(&fs::read(&log).expect("it was written")).into_owned();
-        let has_ended = |verdict| {
-            text.lines().any(|line| line.contains(test) && line.trim_end().ends_with(verdict))
-        };
+        // The names of the failed tests end the output.
+        let failed = text.rsplit_once("\nfailures:\n").unwrap_or_default().1;
         let outcome = match status.success() {
-            true if has_ended("... ok") => Outcome::Passed,
-            false if has_ended("... FAILED") => Outcome::Failed,
+            true if !text.contains(". 0 passed;") => Outcome::Passed,
+            false if failed.lines().any(|line| line.ends_with(test)) => Outcome::Failed,
             _ => Outcome::NoVerdict,
         };
         Run { outcome, log }
