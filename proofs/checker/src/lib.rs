@@ -2,6 +2,8 @@
 #![forbid(unsafe_code)]
 
 mod check;
+#[doc(hidden)]
+pub mod heartbeat;
 mod identity;
 pub mod log;
 mod model;

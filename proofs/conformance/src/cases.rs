@@ -5,6 +5,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 
+use crate::heartbeat;
+
 /// The extent of a run.
 pub(crate) struct Cases<'a> {
     /// The seed.
@@ -39,6 +41,7 @@ impl Cases<'_> {
             if self.interrupt.load(Ordering::Relaxed) {
                 return None;
             }
+            heartbeat::beat();
             // Each case has a generator of its own, as in proptest's own loop.
             *runner.rng() = runner.new_rng();
             let mut case = strategy.new_tree(&mut runner).unwrap_or_else(|why| {
@@ -59,6 +62,7 @@ impl Cases<'_> {
         while changed {
             let goes_on = tried < self.shrinks && !self.interrupt.load(Ordering::Relaxed);
             tried += 1;
+            heartbeat::beat();
             // Where a smaller case does not fail, the one before it is restored step by step.
             changed =
                 if goes_on && fails(case.current()) { case.simplify() } else { case.complicate() };
@@ -77,6 +81,7 @@ pub(crate) fn minimize<A: Clone>(
         piece = piece.min(best.len()).div_ceil(2);
         let mut start = 0;
         while start < best.len() {
+            heartbeat::beat();
             let mut fewer = best.clone();
             fewer.drain(start..best.len().min(start + piece));
             match failing(fewer) {

@@ -2,7 +2,7 @@
 #![forbid(unsafe_code)]
 
 pub use bisim_checker as checker;
-use bisim_checker::{explorer, report};
+use bisim_checker::{explorer, heartbeat, report};
 pub use bisim_models::common as spec;
 pub use checker::Verdict;
 pub use proptest;
@@ -15,6 +15,8 @@ pub mod cluster;
 pub mod evidence;
 pub mod nodes;
 pub mod one_step;
+mod panics;
+mod progress;
 pub mod recovery;
 pub mod refinement;
 mod rng;

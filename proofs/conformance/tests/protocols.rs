@@ -94,7 +94,8 @@ fn a_crash_that_changes_the_model_state_needs_its_action() {
 fn a_panic_of_a_node_is_a_failure() {
     let [sampled, refined] = both(&claim(&[100], 0, 255));
     assert_eq!(ends(&sampled, Violated, "the sum fits").len(), 3);
-    ends(&refined, Violated, "the sum fits");
+    assert_eq!(ends(&refined, Violated, "the sum fits").len(), 3);
+    ends(&refined, Violated, "panicked at proofs/conformance/tests/protocols.rs:");
 }
 
 #[test]

@@ -143,7 +143,10 @@ fn a_schedule_reaches_beyond_the_exploration_and_its_seed_replays() {
 fn slow_endless_and_panicking_nodes_are_told_apart() {
     ends(&check::<Bag<u32>>(Bug::None, 1), Verdict::Violated, "1 calm round; it needs 2");
     ends(&check::<Bag<u32>>(Bug::Echoes, 2), Verdict::Violated, "is not quiet after");
-    ends(&check::<Bag<u32>>(Bug::Panics, 2), Verdict::Violated, "a number has arrived");
+    let panics = check::<Bag<u32>>(Bug::Panics, 2);
+    ends(&panics, Verdict::Violated, "a number has arrived");
+    ends(&panics, Verdict::Violated, "panicked at proofs/conformance/tests/recovery.rs:");
+    assert!(panics.counterexample().is_some(), "{panics}");
 }
 
 #[test]

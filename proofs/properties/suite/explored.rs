@@ -9,7 +9,7 @@ use bisim_proofs::evidence::{CheckReport, Target};
 use libtest_mimic::Completion;
 use stateright::Model as _;
 
-use super::Checked;
+use super::{Checked, Failure};
 
 /// The most states of a model in which its actions are tried.
 const TRIED: usize = 1_000;
@@ -49,17 +49,14 @@ fn search(target: &Target, preset: Preset, engine: Engine, workers: usize) -> Ch
 }
 
 fn is_the_baseline(preset: Preset, mut report: CheckReport) -> Checked {
-    let found = format!("{}\n{}", report.findings(), report.counterexample().unwrap_or_default());
     if let Some(change) = baseline_change(preset, &report) {
-        return Err(format!("{found}✗ {}: {change}", report.target).into());
+        return Err(Failure::of_model(&report).unwrap_or_else(|| change.into()));
     }
     // Without a baseline no count is a change.
     report.outcome.distinct += 1;
     if baseline_change(preset, &report).is_none() {
         let bless = format!("check {} --preset {} --bless", report.target, preset.name());
-        return Err(
-            format!("{found}✗ there is no baseline: run `cargo run --release -- {bless}`").into()
-        );
+        return Err(format!("there is no baseline: run `cargo run --release -- {bless}`").into());
     }
     Ok(Completion::Completed)
 }

@@ -52,15 +52,12 @@ fn until_violated(reports: impl Iterator<Item = ConformReport>) -> Vec<ConformRe
 /// Checks that there are reports of this kind, and that each of them holds.
 pub(super) fn holds(evidence: Evidence, reports: &[ConformReport]) -> Checked {
     let of_kind = || reports.iter().filter(|report| report.evidence == evidence);
-    let violated = of_kind().find(|report| report.verdict == Verdict::Violated);
-    match violated.or_else(|| of_kind().find(|report| report.verdict != Verdict::Holds)) {
-        Some(report) => {
-            let ConformReport { target, scope, verdict, .. } = report;
-            let notes: String = report.notes.iter().map(|note| format!("  {note}\n")).collect();
-            let counterexample = report.counterexample();
-            let heading = format!("{target} · {evidence} · {scope}\n{notes}");
-            Err(format!("{heading}{counterexample}✗ {target} {evidence}: {verdict}").into())
-        }
+    let is_violated = |report: &&ConformReport| report.verdict == Verdict::Violated;
+    // A divergence ends the search, which leaves the coverage undecided.
+    let cause = |report| reports.iter().find(is_violated).unwrap_or(report);
+    let undecided = || of_kind().find(|report| report.verdict != Verdict::Holds).map(cause);
+    match of_kind().find(is_violated).or_else(undecided) {
+        Some(report) => Err(Failure::of_code(report)),
         None if of_kind().count() == 0 => Err(format!("no system reports {evidence}").into()),
         None => Ok(Completion::Completed),
     }
@@ -84,7 +81,6 @@ pub(super) fn sampled(target: &Target, apart: Option<&str>, sampling: Sampling) 
         return Ok(Completion::ignored_with(why));
     }
     holds(Evidence::Sampled, &reports)
-        .map_err(|failure| Failure { variables: variables(seed, cases), ..failure })
 }
 
 pub(super) fn interleaved(target: &Target) -> Checked {
@@ -118,12 +114,12 @@ pub(super) fn edges(target: &Target) -> Vec<ConformReport> {
 pub(super) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
     let (first, seeds) = sampling.or(0, SEEDS);
     let seeds = u64::from(seeds - 1).min(u64::MAX - first) + 1;
-    let summary = simulate(&Simulation::of(first, seeds, NODES), &AtomicBool::new(false));
+    let simulation = Simulation { lines: usize::MAX, ..Simulation::of(first, seeds, NODES) };
+    let summary = simulate(&simulation, &AtomicBool::new(false));
     match summary.failed {
-        Some(failed) => Err(Failure {
-            text: format!("{}✗ seed {}: {}", failed.counterexample(), failed.seed, failed.why),
-            variables: variables(failed.seed, 1),
-        }),
+        Some(failed) => {
+            Err(Failure::of_simulation(&failed).with_variables(variables(failed.seed, 1)))
+        }
         None if summary.runs < seeds => {
             Err(format!("{} of {seeds} seeds ran", summary.runs).into())
         }

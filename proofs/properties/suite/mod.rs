@@ -1,10 +1,18 @@
 //! The named tests, derived from the catalogue: `mutex::sampled`, `raft::refined`, and so on.
 
+#![allow(clippy::result_large_err, reason = "a test returns one result")]
+
 mod explored;
+mod failure;
 mod implemented;
 mod mutants;
+mod process;
 mod sampling;
+mod tests;
+mod watchdog;
 
+use std::collections::HashMap;
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
@@ -17,26 +25,22 @@ use bisim_proofs::targets::targets;
 use bisim_proofs::theorems::{Theorem, theorems};
 use libtest_mimic::{Arguments, Completion, Trial};
 
+use failure::{Failure, Test};
+use process::Job;
 use sampling::Sampling;
+use watchdog::Limits;
 
 /// Returns the command that runs this program for a family.
 type Command = fn(&str) -> String;
 
-/// A failed check.
-struct Failure {
-    /// The verdict with its counterexample, as lines for a terminal.
-    text: String,
-    /// The variables of the environment that repeat the failure, each followed by a space.
-    variables: String,
-}
-
-impl From<String> for Failure {
-    fn from(text: String) -> Self {
-        Self { text, variables: String::new() }
-    }
-}
-
 type Checked = Result<Completion, Failure>;
+
+/// The body of a test, which runs in a child process.
+struct Check {
+    name: String,
+    limits: Limits,
+    run: Box<dyn FnOnce() -> Checked>,
+}
 
 /// Runs the tests that the command line chooses.
 pub(crate) fn run(command: Command) -> ExitCode {
@@ -48,11 +52,9 @@ pub(crate) fn run(command: Command) -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
-    if !arguments.nocapture {
-        // Mutants panic on purpose, and a panic of the code is part of its counterexample.
-        std::panic::set_hook(Box::new(|_| {}));
-    }
-    let mut suite = Suite { command, sampling, trials: Vec::new() };
+    let (shows_errors, edges) = (arguments.nocapture, HashMap::new());
+    let (trials, checks) = (Vec::new(), Vec::new());
+    let mut suite = Suite { command, sampling, shows_errors, trials, checks, edges };
     let (targets, theorems) = (&*targets().leak(), theorems());
     for target in targets {
         suite.add_target(target, theorems.iter().find(|theorem| theorem.target() == target.name()));
@@ -64,13 +66,23 @@ pub(crate) fn run(command: Command) -> ExitCode {
             });
         }
     }
+    tests::add(&mut suite, targets);
+    if let Some(wanted) = process::wanted() {
+        process::serve(&wanted, suite.checks);
+        return ExitCode::SUCCESS;
+    }
     libtest_mimic::run(&arguments, suite.trials).exit_code()
 }
 
 struct Suite {
     command: Command,
     sampling: Sampling,
+    /// True if the children write to this process's error output.
+    shows_errors: bool,
     trials: Vec<Trial>,
+    checks: Vec<Check>,
+    /// The job of each target's tests `refined` and `covered`.
+    edges: HashMap<String, Arc<Job>>,
 }
 
 impl Suite {
@@ -122,16 +134,35 @@ impl Suite {
         kind: &str,
         check: impl FnOnce() -> Checked + Send + 'static,
     ) {
-        let (name, is_long) =
-            (format!("{}::{kind}", subject.replace('-', "_")), kind.starts_with("long_"));
-        let ignored = if is_long { " --ignored" } else { "" };
-        let again = format!("{} --{ignored} --exact {name}", (self.command)(family));
-        let trial = Trial::ignorable_test(name, move || {
-            check().map_err(|Failure { text, variables }| {
-                format!("{}\n  again: {variables}{again}", text.trim_end()).into()
-            })
+        let name = format!("{}::{kind}", subject.replace('-', "_"));
+        let is_long = kind.starts_with("long_");
+        let limits = if is_long { Limits::LONG } else { Limits::QUICK };
+        self.checks.push(Check { name: name.clone(), limits, run: Box::new(check) });
+        // One search gives both `refined` and `covered`, so they share a process.
+        let job = match kind {
+            "refined" | "covered" => self.edges.entry(subject.to_owned()).or_default().clone(),
+            _ => Arc::default(),
+        };
+        let index = job.add(&name);
+        let (test, shows_errors) = (self.test(family, &name, is_long), self.shows_errors);
+        let trial = Trial::ignorable_test(name, move || match job.outcome(index, shows_errors) {
+            Ok(None) => Ok(Completion::Completed),
+            Ok(Some(reason)) => Ok(Completion::ignored_with(reason)),
+            Err(failure) => Err(failure.text(&test).into()),
         });
         self.trials.push(trial.with_ignored_flag(is_long));
+    }
+
+    fn test(&self, family: &'static str, name: &str, is_ignored: bool) -> Test {
+        let ignored = if is_ignored { " --ignored" } else { "" };
+        Test {
+            name: name.to_owned(),
+            family,
+            command: format!("{} --{ignored} --exact {name}", (self.command)(family)),
+            variables: self.sampling.variables(),
+            root: Path::new(env!("CARGO_MANIFEST_DIR")).join("../.."),
+            folder: Path::new(env!("CARGO_TARGET_TMPDIR")).join("failures"),
+        }
     }
 }
 
@@ -140,6 +171,6 @@ fn tied(theorem: &Theorem) -> Checked {
     let report = theorem.tie(&theorem.specification(), Preset::Quick, &AtomicBool::new(false));
     match report.verdict {
         Verdict::Holds => Ok(Completion::Completed),
-        _ => Err(report.to_string().into()),
+        _ => Err(Failure::of_tie(&report)),
     }
 }

@@ -45,7 +45,7 @@ pub(super) fn killed(target: &Target, mutants: &Mutants) -> Checked {
         .into());
     }
     for (slug, mutant) in mutants {
-        kill(target, slug, mutant).map_err(|why| format!("✗ {slug} {}: {why}", mutant.evidence))?;
+        kill(target, slug, mutant).map_err(|why| format!("{slug} {}: {why}", mutant.evidence))?;
     }
     Ok(Completion::Completed)
 }

@@ -19,6 +19,12 @@ impl Sampling {
         Ok(Self { seed: number(SEED, 0)?, cases: number(CASES, 1)? })
     }
 
+    /// Returns the start of a command line that makes the same choices.
+    pub(super) fn variables(self) -> String {
+        let seed = self.seed.map(|seed| format!("{SEED}={seed} "));
+        seed.into_iter().chain(self.cases.map(|cases| format!("{CASES}={cases} "))).collect()
+    }
+
     /// Returns the seed and the cases, with a test's defaults for what the user has not chosen.
     pub(super) fn or(self, seed: u64, cases: u32) -> (u64, u32) {
         (self.seed.unwrap_or(seed), self.cases.map_or(cases, NonZeroU32::get))

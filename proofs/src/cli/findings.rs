@@ -10,7 +10,7 @@ use crate::report::{count, line};
 
 pub(super) fn print(subject: &Subject<'_>, report: &CheckReport, findings: &Findings) {
     println!("{}\n{}", line(&subject.heading()), report.findings());
-    findings.situations.print();
+    findings.situations.print(report.violated().is_some());
     let stateright = findings.stateright.map(|distinct| match distinct {
         same if same == report.outcome.distinct => "= stateright".to_owned(),
         other => format!("✗ stateright counts {} states", count(other)),

@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::{panic, thread};
 
-use crate::checker::Verdict;
+use crate::checker::{Verdict, heartbeat};
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, stale};
 use crate::report::{Replayed, TraceError, TraceFile};
 use crate::simulation::Rng;
@@ -47,6 +47,7 @@ impl Conformance for RealThreads {
                 Err(why) => (report.verdict, report.divergence) = (Verdict::Violated, Some(why)),
             }
             cases += 1;
+            heartbeat::beat();
             if report.verdict == Verdict::Holds && options.interrupt.load(Relaxed) {
                 report.verdict = Verdict::Truncated;
             }

@@ -11,6 +11,8 @@ use stateright::Model as _;
 use super::search::weighted;
 use super::tie::{begin, follow};
 use super::{Divergence, Tie};
+use crate::refinement::Failure;
+use crate::report::TraceStep;
 use crate::sampling::{Scheduled, Walk};
 use crate::simulation::Rng;
 use crate::threads::{self, Algorithm, Choices, Lockstep, model_of};
@@ -56,12 +58,16 @@ where
         let (kind, mut offered) = (weighted(&mut rng, &weights), Vec::new());
         nodes.concrete().actions(walk.state(), &mut offered);
         offered.retain(|action| Some(I::kind_of(action)) == kind);
-        if let Some(action) = rng.pick(&offered)
-            && let Some((_, label)) = nodes.edge(walk.state(), action)
-        {
-            steps.extend(label);
-            walk.take(action.clone()).map_err(|(_, reason)| Divergence::new(&steps, reason))?;
+        let Some(action) = rng.pick(&offered) else { continue };
+        let before = walk.state().clone();
+        let taken = walk.take(action.clone());
+        if let Err((Failure::PANIC, panic)) = taken {
+            let mut divergence = Divergence::new(&steps, panic);
+            divergence.steps.push(format!("{action:?}"));
+            return Err(divergence);
         }
+        steps.extend(nodes.edge(&before, action).into_iter().flat_map(|(_, label)| label));
+        taken.map_err(|(_, reason)| Divergence::new(&steps, reason))?;
     }
     path(spec, nodes.specification(), initial, &steps)
 }
@@ -78,7 +84,12 @@ where
     let choices = Choices((0..A::Model::CHOICES).map(|_| rng.below(4) as u8).collect());
     let lockstep = Lockstep::<A>::new(&scenario, Arc::clone(&model));
     let (result, _, mut edges) = threads::sample::<A, A::OnShuttle>(&scenario, &choices, lockstep);
-    result.map_err(|failure| Divergence::of(failure.what))?;
+    result.map_err(|failure| {
+        let (reason, trace) = threads::counterexample::<A>(&scenario, &failure, true);
+        let lane = |step: &TraceStep| step.lane.map_or("", |lane| &trace.lanes[lane]);
+        let steps = trace.stem.iter().map(|step| format!("{}: {}", lane(step), step.title()));
+        Divergence { steps: steps.collect(), reason }
+    })?;
 
     // The lockstep reports the edges of the run as a set, which is connected to the initial state.
     let initial = A::initial(&model, &scenario).expect("the run has begun");

@@ -22,7 +22,7 @@ use bisim_proofs::scheduler::task_queue::QueueAlgorithm;
 use bisim_proofs::scheduler::work_stealing::{Call as Deque, DequeAlgorithm};
 use bisim_proofs::threads::{
     ActionOf, Algorithm, At, Bounds, Choices, Lockstep, Mapping, Scenario, ScenarioOf, StateOf,
-    explore, model_of, sample, sampled,
+    What, counterexample, explore, model_of, sample, sampled,
 };
 
 type Channel = ChannelAlgorithm<channel_model::Channel>;
@@ -205,6 +205,26 @@ fn a_wrong_mapping_diverges() {
     let asks = clients([&[Request::Acquire, Request::Release]]);
     wrong::<_, ReleaseIsAcquire>(&asks, "Hear");
     wrong::<_, NoServe>(&asks, "owner did");
+}
+
+/// If loads are steps, the model takes the events only when the execution has ended.
+#[test]
+fn a_trace_ends_at_the_step_that_diverged() {
+    type Wrongly = Lockstep<DequeAlgorithm, Wrong<DequeAlgorithm, NoRestore>>;
+    type Code = <DequeAlgorithm as Algorithm>::OnLoom;
+    let scenario = Scenario::new([&[Deque::Push, Deque::Take], &[Deque::Steal]]);
+    let model = model_of::<DequeAlgorithm>(std::slice::from_ref(&scenario)).unwrap();
+    let observer = Wrongly::new(&scenario, Arc::new(model));
+    let seen = explore::<DequeAlgorithm, Code>(&scenario, &Bounds::default(), None, observer);
+    // The events are a whole execution of the right code. Let its first push begin as a take.
+    let mut failure = seen.failure.unwrap();
+    let push = failure.events.iter().position(|event| event.what == What::Begin(Deque::Push));
+    failure.events[push.unwrap()].what = What::Begin(Deque::Take);
+    failure.what = "lost wake-up".to_owned();
+    let (text, trace) = counterexample::<DequeAlgorithm>(&scenario, &failure, true);
+    assert!(text.starts_with("divergence") && text.contains("later fails: lost wake-up"), "{text}");
+    assert!(text.contains(&trace.stem.last().unwrap().title()), "{text}");
+    assert!(trace.len() < failure.events.len(), "{trace:?}");
 }
 
 #[test]

@@ -290,6 +290,7 @@ impl Model for UntypedModel {
     }
 
     fn actions(&self, state: &Untyped, actions: &mut Vec<UntypedAction>) {
+        crate::heartbeat::beat();
         self.model.actions(state, actions);
     }
 

@@ -26,10 +26,18 @@ impl CheckReport {
         self.violated.map(|place| &self.properties[place])
     }
 
-    /// The verdict on each property, and the figures of the search.
+    /// The verdict on each property, and the figures of the search. If a violation has left more
+    /// than two properties undecided, one line counts them.
     pub fn findings(&self) -> String {
-        let properties = self.properties.iter().map(|property| property_line(property, self));
-        let mut lines: Vec<_> = properties.collect();
+        let open = self.properties.iter().filter(|property| self.is_undecided(property)).count();
+        let counts_open = open > 2 && self.outcome.cut == Some(Cut::Violation);
+        let listed = self.properties.iter().filter(|it| !(counts_open && self.is_undecided(it)));
+        let mut lines: Vec<_> = listed.map(|property| property_line(property, self)).collect();
+        if counts_open {
+            lines.push(format!(
+                "  ? {open} other properties are undecided, because the violation ended the search"
+            ));
+        }
         lines.push(format!("  {}", actions_line(&self.outcome)));
         lines.push(format!("  {}", counts_line(self)));
         lines.extend(self.partial_audit().map(|audit| format!("  {}", audit.line())));

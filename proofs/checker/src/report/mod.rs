@@ -6,6 +6,7 @@ mod change;
 mod check;
 mod debug;
 mod findings;
+mod in_flight;
 mod input;
 pub(crate) mod memory_of_bug;
 pub(crate) mod outcome;

@@ -187,7 +187,13 @@ impl WalkReport {
 
     /// The result for each property, and the figures of the walks.
     pub fn findings(&self) -> String {
-        let mut lines: Vec<_> = self.properties.iter().map(WalkedProperty::line).collect();
+        let is_open = |property: &&WalkedProperty| property.verdict == Finding::Undecided;
+        let open = self.properties.iter().filter(is_open).count();
+        // After a violation, a long list of the other properties would only hide it.
+        let counts_open = open > 2 && self.violated().is_some();
+        let listed = self.properties.iter().filter(|property| !(counts_open && is_open(property)));
+        let mut lines: Vec<_> = listed.map(WalkedProperty::line).collect();
+        lines.extend(counts_open.then(|| format!("  ? {open} other properties are undecided")));
         let taken = self.actions.iter().filter(|action| action.taken > 0).count();
         let each = self.actions.iter().map(|a| format!("{} {}", a.name, count(a.taken)));
         let each = each.collect::<Vec<_>>().join(", ");

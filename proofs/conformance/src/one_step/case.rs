@@ -5,8 +5,9 @@ use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol, Taken, WriteId};
 use super::search::{Cases, Labels, Tried};
 use super::{Case, Choices, Input, OneStep, Outcome, Released, Stage, State, Write};
 use crate::cluster::{NodeMutation, Reaction, handle, write};
+use crate::heartbeat;
+use crate::panics::caught;
 use crate::report::{Trace, to_value};
-use crate::testing::panics::caught;
 
 /// The cases of a protocol, for its shipped node or for one with a bug.
 pub(super) struct Typed<S: OneStep>(pub(super) Option<NodeMutation<S::Node>>);
@@ -39,6 +40,7 @@ impl<S: OneStep> Cases for Typed<S> {
 
     /// A bug counts only where the shipped node behaves differently, and passes.
     fn attempt(&self, choices: &mut Choices) -> Option<Tried> {
+        heartbeat::beat();
         let (context, state, input) = Self::draw(choices)?;
         let shipped = run::<S>(&state, &input, None);
         let Some(bug) = &self.0 else { return Some(Self::check(&context, &shipped)) };

@@ -2,7 +2,6 @@
 
 use std::fmt::Debug;
 use std::mem::discriminant;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use bisim::protocol::NodeId;
 use serde::Serialize;
@@ -13,7 +12,8 @@ use super::calm::{MOST_EVENTS, Stuck};
 use super::runs::{Action, Runs};
 use crate::cases::minimize;
 use crate::cluster::{Checked, ClusterAction, ClusterState, Move, Network};
-use crate::report::{Trace, counted, from_debug};
+use crate::panics::guarded;
+use crate::report::{Trace, brief, counted, from_debug};
 
 /// A group that misses the bound gets so many times the rounds, to tell slow from stuck.
 pub(super) const PATIENCE: u32 = 10;
@@ -24,11 +24,13 @@ enum Death {
     /// It recovers, but needs this number of rounds.
     Slow(u32),
     Stuck,
+    /// A node panics in the calm, or on an action that the state offers. The text says where.
+    Panic(String),
 }
 
 /// Returns the result of a run, or `None` if a node panics.
 fn unless_panicking<T>(run: impl FnOnce() -> Option<T>) -> Option<T> {
-    catch_unwind(AssertUnwindSafe(run)).ok().flatten()
+    guarded(run).ok().flatten()
 }
 
 type Steps<P, N> = Vec<(Action<P>, ClusterState<P, N>)>;
@@ -78,7 +80,21 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
 
     /// Returns the first group that does not recover from a state, and how it fails.
     fn death(&self, state: &ClusterState<P, N>) -> Option<(Vec<NodeId>, Death)> {
-        let (group, stuck) = self.recover(state, self.0.rounds).err()?;
+        let panics = |panic, when| (Vec::new(), Death::Panic(format!("{panic}\n{when}")));
+        let (group, stuck) = match guarded(|| self.recover(state, self.0.rounds)) {
+            Ok(Err(stuck)) => stuck,
+            Ok(Ok(_)) => {
+                return self.offered(state).into_iter().find_map(|action| {
+                    let panic = guarded(|| self.next_state(state, action.clone())).err()?;
+                    let action = brief(&json(&action));
+                    Some(panics(panic, format!("the node panics if {action} follows the trace")))
+                });
+            }
+            Err(panic) => {
+                let when = "the node panics in the calm rounds that follow the trace";
+                return Some(panics(panic, when.to_owned()));
+            }
+        };
         if matches!(stuck, Stuck::NeverQuiet) {
             return Some((group, Death::NeverQuiet));
         }
@@ -93,6 +109,7 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
         let patient = self.0.rounds.saturating_mul(PATIENCE);
         let rounds = counted(self.0.rounds as usize, "calm round");
         let how = match death {
+            Death::Panic(why) => return Some(why),
             Death::NeverQuiet => format!("is not quiet after {MOST_EVENTS} events"),
             Death::Slow(needed) => format!("does not recover within {rounds}; it needs {needed}"),
             Death::Stuck => format!("does not recover within {rounds}, nor within {patient}"),

@@ -11,6 +11,8 @@ use super::runs::{Action, Runs};
 use crate::checker::fingerprint;
 use crate::cluster::{Checked, ClusterState, Network};
 use crate::explorer::{Explorer, Visit};
+use crate::heartbeat;
+use crate::panics::guarded;
 
 /// The counts of a check.
 #[derive(Default)]
@@ -32,6 +34,14 @@ impl Counts {
     }
 }
 
+/// Returns the actions that lead to a state, given the parent and the last action of each state.
+fn run_to<A: Clone>(state: usize, origins: &[Option<(usize, A)>]) -> Vec<A> {
+    let path = std::iter::successors(origins[state].as_ref(), |(id, _)| origins[*id].as_ref());
+    let mut path: Vec<_> = path.map(|(_, action)| action.clone()).collect();
+    path.reverse();
+    path
+}
+
 impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
     /// Returns the rounds that each group needs from a state, or the first group that needs more
     /// than `limit`.
@@ -51,8 +61,9 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
             .collect()
     }
 
-    /// Checks and counts a state. Returns whether it is dead.
+    /// Checks and counts a state. Returns whether it is dead, or a node panics in the calm.
     pub(super) fn is_dead(&self, state: &ClusterState<P, N>, counts: &mut Counts) -> bool {
+        heartbeat::beat();
         counts.states += 1;
         for property in self.0.cluster.properties() {
             if property.expectation == Expectation::Sometimes {
@@ -60,7 +71,7 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
                 *counts.situations.entry(property.name).or_default() += u64::from(holds);
             }
         }
-        let Ok(rounds) = self.recover(state, self.0.rounds) else { return true };
+        let Ok(Ok(rounds)) = guarded(|| self.recover(state, self.0.rounds)) else { return true };
         counts.recoveries += rounds.len() as u64;
         counts.most_rounds = rounds.into_iter().fold(counts.most_rounds, u32::max);
         false
@@ -85,7 +96,8 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
         let (mut depth, mut level) = (0, states.next_level());
         while !level.is_empty() {
             for (parent, state) in level {
-                for (action, next) in self.orderly(&state, crashes) {
+                let steps = guarded(|| self.orderly(&state, crashes));
+                for (action, next) in steps.map_err(|_| run_to(parent as usize, &origins))? {
                     match states.visit(fingerprint(&next), next.clone(), Some(parent)) {
                         _ if interrupt.load(Ordering::Relaxed) => return Ok(depth),
                         Visit::Full => return Ok(depth),
@@ -93,11 +105,7 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
                         Visit::New(_) => origins.push(Some((parent as usize, action))),
                     }
                     if self.is_dead(&next, counts) {
-                        let last = origins.last().and_then(Option::as_ref);
-                        let path = std::iter::successors(last, |(id, _)| origins[*id].as_ref());
-                        let mut path: Vec<_> = path.map(|(_, action)| action.clone()).collect();
-                        path.reverse();
-                        return Err(path);
+                        return Err(run_to(origins.len() - 1, &origins));
                     }
                 }
             }

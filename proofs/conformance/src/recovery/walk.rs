@@ -8,6 +8,7 @@ use super::runs::{Action, Runs};
 use super::search::Counts;
 use crate::checker::fingerprint;
 use crate::cluster::{Checked, ClusterAction, ClusterState, Move, Network};
+use crate::panics::guarded;
 use crate::rng::Rng;
 
 /// A schedule checks one state in so many. A dead state usually has dead successors.
@@ -83,7 +84,8 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
                 let some = weather.rng.within(0..=nodes / 2);
                 weather.side = weather.rng.choose(some, nodes);
             }
-            let Some((action, next)) = self.step(&state, &mut weather) else { break };
+            let Ok(step) = guarded(|| self.step(&state, &mut weather)) else { return Err(actions) };
+            let Some((action, next)) = step else { break };
             state = next;
             actions.push(action);
             if weather.rng.below(STRIDE) == 0 && self.is_dead(&state, counts) {

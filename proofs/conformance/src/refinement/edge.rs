@@ -3,7 +3,7 @@
 use bisim_models::common::Spec;
 
 use super::{AbstractAction, AbstractState, Failure, Refinement};
-use crate::report::{brief, changes, to_value};
+use crate::report::{Change, brief, changes, to_value};
 
 /// Checks an edge between two states with these images: a stutter leaves the image as it is; the
 /// steps of a label are enabled in their turn and end in the image of the edge's end.
@@ -23,7 +23,7 @@ pub fn check_edge<R: Refinement>(
         }
         let why = format!(
             "the mapping gives a stutter, but the step changes {}",
-            difference(before, after)
+            difference(before, after, ToString::to_string)
         );
         return Err((Failure::SilentChange, why));
     }
@@ -43,9 +43,9 @@ pub fn check_edge<R: Refinement>(
         return Ok(());
     }
     let why = format!(
-        "the step maps to {}, but the next states differ: {} (model→system)",
+        "the step maps to {}, but the next states differ: {}",
         names(label),
-        difference(&state, after),
+        difference(&state, after, in_words),
     );
     Err((Failure::WrongEnd, why))
 }
@@ -93,7 +93,19 @@ pub(super) fn names<A: serde::Serialize>(actions: &[A]) -> String {
     }
 }
 
-fn difference<S: serde::Serialize>(one: &S, other: &S) -> String {
+fn difference<S: serde::Serialize>(one: &S, other: &S, show: fn(&Change) -> String) -> String {
     let changes = changes(&to_value(one), &to_value(other));
-    changes.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
+    changes.iter().map(show).collect::<Vec<_>>().join("; ")
+}
+
+/// Describes a field whose value `before` is the model's, and `after` the system's.
+fn in_words(Change { path, before, after }: &Change) -> String {
+    let path = if path.is_empty() { "the state" } else { path };
+    match (before.as_ref().map(brief), after.as_ref().map(brief)) {
+        (Some(model), Some(system)) => {
+            format!("{path} is {model} in the model and {system} in the system")
+        }
+        (Some(model), None) => format!("only the model has {model} in {path}"),
+        (None, system) => format!("only the system has {} in {path}", system.unwrap_or_default()),
+    }
 }

@@ -11,6 +11,8 @@ use super::edge::end_of;
 use super::{AbstractAction, AbstractState, ConcreteAction, ConcreteState, Mismatch, Refinement};
 use crate::checker::fingerprint;
 use crate::explorer::{Explorer, Id};
+use crate::heartbeat;
+use crate::panics::guarded;
 
 /// An expanded state.
 pub(super) struct Expansion<R: Refinement> {
@@ -20,6 +22,8 @@ pub(super) struct Expansion<R: Refinement> {
     pub(super) holds: Vec<bool>,
     /// Its edges.
     pub(super) edges: Vec<Edge<R>>,
+    /// The actions on which the system panics, each with its panic.
+    pub(super) panics: Vec<(ConcreteAction<R>, String)>,
 }
 
 /// An edge, without the state where it begins.
@@ -55,14 +59,17 @@ fn expand<R: Refinement>(
     (refinement, properties, known): Context<'_, R>,
     state: &ConcreteState<R>,
 ) -> Expansion<R> {
+    heartbeat::beat();
     let concrete = refinement.concrete();
     let image = refinement.map(state);
     let mut actions = Vec::new();
     concrete.actions(state, &mut actions);
     // Most actions lead nowhere, so that room for all of them would be wasted.
-    let mut edges = Vec::new();
+    let (mut edges, mut panics) = (Vec::new(), Vec::new());
     for action in actions {
-        let Some((after, label)) = refinement.edge(state, &action) else { continue };
+        let edge = guarded(|| refinement.edge(state, &action));
+        let edge = edge.map_err(|panic| panics.push((action.clone(), panic)));
+        let Ok(Some((after, label))) = edge else { continue };
         if label.is_empty() && after == *state {
             // Nothing happens: a step that TLA+ does not tell from no step.
             continue;
@@ -80,7 +87,7 @@ fn expand<R: Refinement>(
     }
     let holds = properties.iter().map(|property| (property.condition)(concrete, state)).collect();
     let fingerprint = fingerprint(&image);
-    Expansion { image: (image, fingerprint), holds, edges }
+    Expansion { image: (image, fingerprint), holds, edges, panics }
 }
 
 /// Expands several states, on so many threads.

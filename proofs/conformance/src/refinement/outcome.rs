@@ -30,6 +30,9 @@ pub enum Failure {
 }
 
 impl Failure {
+    /// The system panics in a step. The trace shows that step without a change of the state.
+    pub const PANIC: Self = Self::Property(crate::panics::CHECK);
+
     /// The failures that a trace can show, but for properties, which go by their own names.
     pub(super) const OF_A_TRACE: [Self; 7] = [
         Self::Initial,

@@ -8,7 +8,8 @@ use super::edge::{allowed, check_edge, names};
 use super::report::property;
 use super::{AbstractAction, ConcreteState, Failure, Mismatch, RefinedPath, Refinement};
 use crate::checker::Verdict;
-use crate::evidence::{replay_path, verdict_of};
+use crate::evidence::{replay_path, stale, verdict_of};
+use crate::panics::guarded;
 use crate::report::{Replayed, Trace, TraceError, TraceFile, taken, to_value};
 
 /// Takes the steps of a trace on the concrete system of a refinement, and asks whether they
@@ -20,6 +21,9 @@ pub fn replay_refinement<R: Refinement>(
     refinement: &R,
     file: &TraceFile,
 ) -> Result<Replayed, TraceError> {
+    if file.property == property(refinement, Failure::PANIC) {
+        return replay_panic(refinement, file);
+    }
     let path = replay_path(refinement.concrete(), file)?;
     let named = |failure: &Failure| property(refinement, *failure) == file.property;
     let why = match Failure::OF_A_TRACE.iter().copied().find(named) {
@@ -40,10 +44,30 @@ pub fn replay_refinement<R: Refinement>(
             (found == Verdict::Violated).then(|| "the system's own property".to_owned())
         }
     };
+    Ok(ended(refinement, &path, why))
+}
+
+/// Takes the steps of a trace whose last step has panicked.
+fn replay_panic<R: Refinement>(refinement: &R, file: &TraceFile) -> Result<Replayed, TraceError> {
+    let mut earlier = file.clone();
+    let last = earlier.steps.pop().ok_or_else(|| stale("the trace has no step that panics"))?;
+    let mut path = replay_path(refinement.concrete(), &earlier)?;
+    let (state, mut offered) = (path.last().clone(), Vec::new());
+    refinement.concrete().actions(&state, &mut offered);
+    let action = offered.into_iter().find(|action| to_value(action) == last);
+    let action = action.ok_or_else(|| stale(format!("the step {last} is no longer enabled")))?;
+    let edge = guarded(|| refinement.edge(&state, &action));
+    let why = edge.as_ref().err().cloned();
+    path.steps.push((action, edge.ok().flatten().map_or(state, |(after, _)| after)));
+    Ok(ended(refinement, &path, why))
+}
+
+/// Returns the result of a replay, which is a violation if there is a reason.
+fn ended<R: Refinement>(refinement: &R, path: &RefinedPath<R>, why: Option<String>) -> Replayed {
     let verdict = if why.is_some() { Verdict::Violated } else { Verdict::Holds };
     let steps = taken(&path.steps, |action| refinement.lane_of(action));
     let trace = Trace::new(refinement.lanes(), to_value(&path.initial), steps);
-    Ok(Replayed { why, ..Replayed::new(verdict, trace) })
+    Replayed { why, ..Replayed::new(verdict, trace) }
 }
 
 /// Returns the output of the last step that the model does not explain.

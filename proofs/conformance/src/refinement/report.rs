@@ -114,7 +114,10 @@ impl<R: Refinement> Claim<'_, R> {
     /// Adds the failure to a report, if there is one.
     pub fn add(&self, report: &mut ConformReport, failed: Option<&Found<R>>) {
         let Some(failed) = failed else { return };
-        report.divergence = Some(format!("{}: {}", failed.failure, failed.explanation));
+        report.divergence = Some(match failed.failure {
+            Failure::PANIC => failed.explanation.clone(),
+            failure => format!("{failure}: {}", failed.explanation),
+        });
         report.trace = self.trace(failed);
         report.file = self.file(failed);
     }

@@ -133,6 +133,9 @@ impl<'r, R: Refinement> Search<'r, R> {
         self.judge_properties(id, &found.holds);
         let image = self.images.intern(self.refinement.specification(), &found.image);
         let mut offered = vec![false; self.images.allowed(image).len()];
+        for (action, panic) in found.panics {
+            self.diverge(id, Some((action, state.clone())), Failure::PANIC, panic);
+        }
         for Edge { action, label, end, mismatch, target } in found.edges {
             let (target, after) = match target {
                 Target::Known(id) => (Some(id), self.mapped[id as usize]),

@@ -5,6 +5,8 @@ use stateright::{Model, Property};
 
 use crate::cases::minimize;
 use crate::checker::Path;
+use crate::heartbeat;
+use crate::panics::guarded;
 use crate::refinement::{
     AbstractState, ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, Refinement,
     check_edge,
@@ -73,8 +75,14 @@ impl<'r, R: Refinement> Walk<'r, R> {
     /// The check that failed, with the explanation.
     pub fn take(&mut self, action: ConcreteAction<R>) -> Result<bool, (Failure, String)> {
         let refinement = self.refinement;
-        let Some((next, label)) = refinement.edge(&self.state, &action) else {
-            return Ok(false);
+        heartbeat::beat();
+        let (next, label) = match guarded(|| refinement.edge(&self.state, &action)) {
+            Ok(Some(edge)) => edge,
+            Ok(None) => return Ok(false),
+            Err(panic) => {
+                self.actions.push(action);
+                return Err((Failure::PANIC, panic));
+            }
         };
         let image = refinement.map(&next);
         let observed = refinement.observe(&self.state, &action, &next);
@@ -109,7 +117,8 @@ pub(super) fn divergence<R: Refinement>(
     let mut path = Path { initial, steps: Vec::with_capacity(actions.len()) };
     let mut walk = Walk::begin(refinement);
     for action in actions {
-        let next = concrete.next_state(path.last(), action.clone())?;
+        let next = guarded(|| concrete.next_state(path.last(), action.clone()));
+        let next = next.unwrap_or_else(|_| Some(path.last().clone()))?;
         path.steps.push((action.clone(), next));
         walk = walk.and_then(|mut walk| walk.take(action.clone()).map(|_| walk));
     }

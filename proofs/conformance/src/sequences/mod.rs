@@ -15,6 +15,7 @@ use crate::checker::Verdict;
 use crate::evidence::{
     BugOptions, ConformOptions, ConformReport, Conformance, Evidence, Fate, Mutant, Seeded, stale,
 };
+use crate::panics;
 use crate::report::{Replayed, Trace, TraceError, TraceFile, taken, to_value};
 
 use run::{Path, run};
@@ -34,7 +35,10 @@ pub struct Failed {
 
 impl fmt::Display for Failed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.check, self.why)
+        match self.check {
+            panics::CHECK => f.write_str(&self.why),
+            check => write!(f, "{check}: {}", self.why),
+        }
     }
 }
 
@@ -118,12 +122,14 @@ impl<S: Sequential> Sequences<S> {
     /// Takes the operations of a trace again.
     fn replayed(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let only = S::CHECKS.iter().copied().find(|check| *check == file.property);
-        let only = only.ok_or_else(|| stale("the recorded check no longer exists"))?;
+        if only.is_none() && file.property != panics::CHECK {
+            return Err(stale("the recorded check no longer exists"));
+        }
         let operations = file.steps.iter().map(|step| serde_json::from_value(step.clone()));
         let operations = operations.collect::<Result<Vec<S::Operation>, _>>();
         let operations = operations.map_err(|why| stale(why.to_string()))?;
         let case = (file.params.clone(), operations);
-        let run = run::<S>(&case, self.bug.map(|(bug, _)| bug), Some(only));
+        let run = run::<S>(&case, self.bug.map(|(bug, _)| bug), only);
         let (path, _, failed) = run.ok_or_else(|| stale("there are no such bounds"))?;
         if to_value(&path.initial) != file.initial || to_value(path.last()) != file.last {
             return Err(stale("the states of the model are not the recorded ones"));

@@ -1,14 +1,16 @@
 //! Random cases, each run from its beginning.
 
 use std::cell::RefCell;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use bisim_models::common::{Model, Spec};
 use proptest::collection::vec;
 
 use super::{Bounds, Failed, Sequential};
 use crate::cases::Cases;
-use crate::checker;
+use crate::report::{Trace, to_value};
+use crate::{checker, heartbeat, panics};
 
 /// The length of the longest sequence.
 const LONGEST: usize = 60;
@@ -41,11 +43,16 @@ pub(super) fn run<S: Sequential>(
     bug: Option<S::Bug>,
     only: Option<&'static str>,
 ) -> Option<(Path<S>, Vec<u64>, Option<Failed>)> {
+    let begun = Arc::new(AtomicUsize::new(0));
+    let _running =
+        heartbeat::running(|| describe::<S>((bounds.clone(), operations.clone()), &begun));
     let mut both = S::begin(bounds, bug, only)?;
     let mut path = checker::Path { initial: both.state().clone(), steps: Vec::new() };
     let mut taken = vec![0; S::Model::ACTIONS.len()];
     for operation in operations {
-        let classes = both.take(operation);
+        begun.store(path.steps.len() + 1, Ordering::Relaxed);
+        let classes = panics::guarded(|| both.take(operation))
+            .unwrap_or_else(|why| Err(Failed { check: panics::CHECK, why }));
         path.steps.push((operation.clone(), both.state().clone()));
         match classes {
             Ok(classes) => classes.into_iter().for_each(|class| taken[class] += 1),
@@ -53,6 +60,18 @@ pub(super) fn run<S: Sequential>(
         }
     }
     Some((path, taken, None))
+}
+
+/// Describes the operations of a case that have begun, for a watchdog that finds it stuck.
+fn describe<S: Sequential>(case: Case<S>, begun: &Arc<AtomicUsize>) -> heartbeat::Describe {
+    let ((bounds, operations), begun) = (case, Arc::clone(begun));
+    Box::new(move || {
+        let (bounds, begun) = (to_value(&bounds), begun.load(Ordering::Relaxed));
+        let step = |operation| (to_value(operation), None, bounds.clone());
+        let steps = operations[..begun].iter().map(step).collect();
+        let remark = "the last operation of the trace has not returned".to_owned();
+        Some((remark, Trace::new(Vec::new(), bounds, steps)))
+    })
 }
 
 /// Runs random cases of the shipped system, or of one with a bug. The seed decides all of them.

@@ -8,6 +8,7 @@ use super::world::World;
 use super::{Clock, Invariants, Micros, Moment, Simulated, View, Workload};
 use crate::checker::fingerprint;
 use crate::cluster::Checked;
+use crate::panics::guarded;
 use crate::report::to_value;
 
 impl<S: Simulated> World<S> {
@@ -23,8 +24,11 @@ impl<S: Simulated> World<S> {
         let observed = self.observer.is_some().then(|| event.clone());
         let before = self.observer.as_mut().zip(scene(&self.hosts, node, Some(&event)));
         let before = before.map_or(Ok(()), |(observer, scene)| observer.arriving(&scene));
-        let ((effects, steps), spent) =
-            Clock::time(self.now, || self.hosts[node].react(event, self.mutation.as_ref()));
+        let react = || self.hosts[node].react(event, self.mutation.as_ref());
+        let (reaction, spent) = Clock::time(self.now, || guarded(react));
+        // The event on which a node panics is the last line of the transcript.
+        let panic = reaction.as_ref().err().cloned();
+        let (effects, steps) = reaction.unwrap_or_default();
         self.hash = told.map_or(0, |told| fingerprint(&(told, &steps, effects.len())));
         if let Some((event, received)) = line {
             let steps = steps.iter().map(|taken| short(&taken.step)).collect();
@@ -35,6 +39,7 @@ impl<S: Simulated> World<S> {
             let sent = sent.collect();
             self.write_down(Moment { at: self.now, node: id, event, steps, sent, received });
         }
+        panic.map_or(Ok(()), Err)?;
         let scene = scene(&self.hosts, node, observed.as_ref());
         let observer = self.observer.as_mut().zip(scene);
         let observed = observer.map_or(Ok(()), |(observer, scene)| {

@@ -29,6 +29,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use bisim::protocol::{NodeId, Protocol};
 
 use crate::cluster::{Checked, NodeMutation, Situation};
+use crate::heartbeat;
+use crate::panics::guarded;
 use crate::rng::Rng;
 
 pub use agreement::{Agreement, Store};
@@ -279,7 +281,8 @@ fn simulate_for<S: Simulated>(
     let run = |seed, lines| {
         let mut world = World::<S>::new(seed, simulation, mutation, lines);
         world.wanted = wanted;
-        let ended = world.run(interrupt);
+        heartbeat::beat();
+        let ended = guarded(|| world.run(interrupt)).flatten();
         world.end(ended)
     };
     let mut summary = Summary::default();

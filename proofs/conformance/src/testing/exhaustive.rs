@@ -12,7 +12,7 @@ use super::runs::System;
 use super::{Report, Test};
 use crate::checker::{Options, Verdict};
 use crate::cluster::{Checked, Cluster, ClusterAction, ClusterState, Network};
-use crate::refinement::{LabelledEnd, MOST_STATES, Mismatch, Refinement, refine};
+use crate::refinement::{Failure, LabelledEnd, MOST_STATES, Mismatch, Refinement, refine};
 use crate::report::count;
 
 /// Checks a claim on every edge of its cluster.
@@ -36,10 +36,7 @@ where
             report.trace = Some(System::trace(&&**claim, 0, &[]));
             return report.ended(Verdict::Violated, violation_of(invariant));
         }
-        Err(why) => {
-            let why = format!("{why}\n`Test::sample` shows the steps that lead to a panic");
-            return report.ended(Verdict::Violated, why);
-        }
+        Err(why) => return report.ended(Verdict::Violated, why),
     };
     report.steps = outcome.steps;
     if let Some(found) = outcome.divergence.or(outcome.violation) {
@@ -48,7 +45,10 @@ where
         let mut trace = System::trace(&&**claim, 0, &actions);
         trace.cycle = trace.stem.split_off(stem.len());
         report.trace = Some(trace);
-        let why = format!("{}: {}", found.failure, found.explanation);
+        let why = match found.failure {
+            Failure::PANIC => found.explanation,
+            failure => format!("{failure}: {}", found.explanation),
+        };
         return report.ended(Verdict::Violated, why);
     }
     if outcome.cut.is_some() {

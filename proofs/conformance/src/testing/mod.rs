@@ -7,8 +7,6 @@ mod choices;
 mod exhaustive;
 mod kinds;
 mod operations;
-pub(crate) mod panics;
-mod progress;
 mod properties;
 mod protocol;
 mod recovery;
@@ -25,6 +23,8 @@ use stateright::Model;
 
 use crate::checker::Verdict;
 use crate::cluster::{Checked, Network};
+use crate::panics;
+use crate::progress::{self, SEED};
 use crate::simulation::{Simulated, Simulation, shipped};
 
 pub use adapter::PlainModel;
@@ -33,9 +33,6 @@ pub use operations::{Operations, Step};
 pub use panics::PanicWatch;
 pub use protocol::Refines;
 pub use report::Report;
-
-/// The environment variable that overrides the seed.
-const SEED: &str = "BISIM_SEED";
 
 /// The settings of a conformance test, and the checks that run with them.
 ///

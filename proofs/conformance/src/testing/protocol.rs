@@ -71,7 +71,11 @@ pub(super) struct Mapped<P: Checked, N: Network<P::Message>, M: Model> {
 
 /// Returns the text of a divergence, and notes its check as the cause.
 fn diverged(seen: &mut Seen, (failure, why): (Failure, String)) -> String {
-    seen.fail(failure.name(), format!("{failure}: {why}"))
+    match failure {
+        // Shrinking tells panics apart by their locations.
+        Failure::PANIC => why,
+        _ => seen.fail(failure.name(), format!("{failure}: {why}")),
+    }
 }
 
 /// A value as JSON; by its `Debug` form if it has a map whose keys JSON cannot hold.

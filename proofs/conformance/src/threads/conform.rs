@@ -10,8 +10,8 @@ use bisim_models::common::Spec;
 use super::recorded::{compare, lockstep, read};
 use super::{
     ActionOf, Algorithm, Bounds, Compared, Exploration, Group, Loom, Recorded, Samples, ScenarioOf,
-    Schedule, StateOf, System, Taken, Unobserved, explore, model_of, possible, sample, sampled,
-    trace_of, weaken,
+    Schedule, StateOf, System, Taken, Unobserved, counterexample, explore, model_of, possible,
+    sample, sampled, weaken,
 };
 use crate::checker::Verdict;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence};
@@ -109,8 +109,8 @@ fn report_sampled<A: Algorithm>(samples: &Samples<A>, options: &ConformOptions) 
     }
     if let Some((scenario, choices, failure)) = seen.failure {
         report.verdict = Verdict::Violated;
-        report.divergence = Some(format!("{scenario}: {}", failure.what));
-        report.trace = Some(trace_of::<A>(&scenario, &failure.events));
+        (report.divergence, report.trace) =
+            Some(counterexample::<A>(&scenario, &failure, true)).unzip();
         let recorded = Recorded { scenario, schedule: Schedule::Chosen(choices) };
         report.file = Some(recorded.file::<A>(None, &failure));
     }
@@ -157,13 +157,11 @@ pub fn conform_group<A: Algorithm, S: System<A, Runtime = Loom>>(
         if let Some(failure) = seen.failure {
             sums.divergences += 1;
             report.verdict = Verdict::Violated;
-            report.divergence = Some(format!("{scenario}: {}", failure.what));
-            report.trace = Some(trace_of::<A>(scenario, &failure.events));
-            let schedule = Schedule::Explored {
-                preemptions: bounds.preemptions,
-                execution: failure.execution,
-                compared: group.compared != Compared::Results,
-            };
+            let (execution, compared) = (failure.execution, group.compared != Compared::Results);
+            (report.divergence, report.trace) =
+                Some(counterexample::<A>(scenario, &failure, compared)).unzip();
+            let schedule =
+                Schedule::Explored { preemptions: bounds.preemptions, execution, compared };
             let recorded = Recorded { scenario: scenario.clone(), schedule };
             report.file = Some(recorded.file::<A>(None, &failure));
         }

@@ -82,6 +82,7 @@ fn explore_runs<A: Algorithm>(
     run: fn(&ScenarioOf<A>, &Shared<A>),
 ) -> Exploration<A> {
     let recorder = Shared::new(observer);
+    let _running = recorder.running(scenario);
     let (scenario, shared) = (scenario.clone(), recorder.clone());
     let result = check(bounds, weakening, Box::new(move || run(&scenario, &shared)));
     let Record { executions, events, wrong, tally, taken } = recorder.finish();

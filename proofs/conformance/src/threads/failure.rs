@@ -1,9 +1,11 @@
 //! Failed executions.
 
 use std::any::Any;
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
+
+use crate::panics;
 
 /// An execution that ended in a failed assertion, a race, a lost wake-up or a divergence.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,12 +35,45 @@ impl<E> Failure<E> {
             ("Model exceeded maximum number of branches", "termination"),
         ];
         let known = checks.iter().find(|(prefix, _)| self.what.starts_with(prefix));
-        known.map_or("no panic", |(_, check)| check)
+        known.map_or(panics::CHECK, |(_, check)| check)
     }
 }
 
+/// A panic during an execution. Trace files hold only its first line, because locations change.
+#[derive(Clone)]
+pub(super) struct Panic {
+    pub(super) message: String,
+    pub(super) location: String,
+    /// The number of events before it. Destructors may add more while the thread unwinds.
+    pub(super) events: usize,
+}
+
+impl std::fmt::Display for Panic {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "panicked at {}: {}", self.location, self.message)
+    }
+}
+
+// An explorer runs all threads of an execution on one thread of the operating system.
 thread_local! {
     static EXPECTED: Cell<bool> = const { Cell::new(false) };
+    /// The number of events in the latest execution.
+    static EVENTS: Cell<usize> = const { Cell::new(0) };
+    /// The panics of the latest execution. If one of them has ended it, only that one is left.
+    static PANICS: RefCell<Vec<Panic>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Notes the number of events in the current execution. Zero begins a new one.
+pub(super) fn note_events(events: usize) {
+    EVENTS.set(events);
+    if events == 0 {
+        PANICS.take();
+    }
+}
+
+/// Returns the panic that has ended the latest execution, or else the first panic in it.
+pub(super) fn latest_panic() -> Option<Panic> {
+    PANICS.with_borrow(|panics| panics.first().cloned())
 }
 
 /// Runs `body`.
@@ -53,16 +88,29 @@ pub(super) fn catch(body: Box<dyn FnOnce()>) -> Result<(), String> {
         // made to do so now, and then replaced.
         shuttle::check_dfs(|| {}, Some(1));
         std::panic::set_hook(Box::new(move |panic| {
-            if !EXPECTED.get() {
-                print(panic);
+            if !EXPECTED.get() || panics::aborts(panic) {
+                return print(panic);
             }
+            let message = panic.payload_as_str().unwrap_or_default().trim().to_owned();
+            let location = panic.location().map(ToString::to_string).unwrap_or_default();
+            let panic = Panic { message, location, events: EVENTS.get() };
+            PANICS.with_borrow_mut(|panics| panics.push(panic));
         }));
     });
     let before = EXPECTED.replace(true);
     // The body owns the data that it changes, or shares it behind a lock that ignores poison.
     let result = catch_unwind(AssertUnwindSafe(body));
     EXPECTED.set(before);
-    result.map_err(|panic| first_line(panic.as_ref()))
+    let what = result.err().map(|panic| first_line(panic.as_ref()));
+    let Some(what) = what else { return Ok(()) };
+    // shuttle catches panics on two levels, so the list must survive one that it does not have.
+    let is_it = |panic: &Panic| panic.message.lines().next() == Some(&what);
+    PANICS.with_borrow_mut(|panics| {
+        if panics.iter().any(is_it) {
+            panics.retain(is_it);
+        }
+    });
+    Err(what)
 }
 
 fn first_line(panic: &(dyn Any + Send)) -> String {

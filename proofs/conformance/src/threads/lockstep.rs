@@ -27,6 +27,16 @@ pub struct Tally {
 /// Steps of the model of an algorithm: states, each with an action that was taken there.
 pub type Taken<A> = HashSet<(StateOf<A>, ActionOf<A>)>;
 
+/// The result of taking the events of a failed execution on the model once more.
+pub(super) struct Followed<A: Algorithm> {
+    /// The events in the order in which the model took them. If one was wrong, it is the last.
+    pub(super) events: Vec<EventOf<A>>,
+    /// The reason why the last event was wrong, if it was.
+    pub(super) wrong: Option<String>,
+    /// The latest action that the model took in the call of the last event.
+    pub(super) action: Option<ActionOf<A>>,
+}
+
 /// An observer that compares the code with its model.
 pub struct Lockstep<A: Algorithm, P = <A as Algorithm>::Mapping> {
     scenario: ScenarioOf<A>,
@@ -138,6 +148,24 @@ impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
             };
             format!("divergence: {name} did {what}: {wrong}")
         })
+    }
+
+    /// Takes the events of an execution, which need not have ended, until one is wrong. Returns
+    /// `None` if they have no sequential order.
+    pub(super) fn follow_all(mut self, events: &[EventOf<A>]) -> Option<Followed<A>> {
+        self.begin();
+        let order = if P::LOADS { sequential(events)? } else { (0..events.len()).collect() };
+        let mut followed = Followed { events: Vec::new(), wrong: None, action: None };
+        for event in order.into_iter().map(|index| &events[index]) {
+            let earlier = self.last[event.thread].clone();
+            followed.wrong = self.follow(event).err();
+            followed.action = self.last[event.thread].clone().or(earlier).map(|(_, action)| action);
+            followed.events.push(event.clone());
+            if followed.wrong.is_some() {
+                break;
+            }
+        }
+        Some(followed)
     }
 
     fn begin_call(&mut self, thread: usize, call: A::Call) -> Result<(), String> {

@@ -17,6 +17,7 @@
 
 mod algorithm;
 mod conform;
+mod counterexample;
 mod coverage;
 mod event;
 mod explore;
@@ -40,6 +41,8 @@ pub use algorithm::{
     Absent, Algorithm, At, Mapping, Samples, Step, System, Tell, Unmapped, model_of,
 };
 pub use conform::{Threads, conform_group};
+#[doc(hidden)]
+pub use counterexample::counterexample;
 pub use coverage::{Possible, possible};
 pub use event::{Event, What, trace_of};
 pub use explore::{Bounds, Exploration, explore};

@@ -5,9 +5,8 @@ use std::sync::Arc;
 use bisim_models::common::Spec;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Algorithm, Bounds, Choices, EventOf, Failure, Lockstep, ScenarioOf, model_of, trace_of,
-};
+use super::counterexample::trace_to;
+use super::{Algorithm, Bounds, Choices, EventOf, Failure, Lockstep, ScenarioOf, model_of};
 use crate::checker::Verdict;
 use crate::evidence::stale;
 use crate::report::{Replayed, TraceError, TraceFile, to_value};
@@ -111,7 +110,7 @@ pub(super) fn compare<A: Algorithm>(
         let same = events.iter().zip(&file.steps).take_while(|(new, old)| new == old).count();
         return Err(stale(format!("step {} is another one now", same + 1)));
     }
-    Ok(Replayed::new(Verdict::Violated, trace_of::<A>(scenario, &failure.events)))
+    Ok(Replayed::new(Verdict::Violated, trace_to::<A>(scenario, &failure)))
 }
 
 /// An observer that compares a run with its model.

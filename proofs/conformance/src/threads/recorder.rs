@@ -2,7 +2,9 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::{Algorithm, Event, EventOf, Taken, Tally, What};
+use super::failure::{latest_panic, note_events};
+use super::{Algorithm, Event, EventOf, ScenarioOf, Taken, Tally, What, trace_of};
+use crate::heartbeat::{self, Running};
 
 /// Watches executions, event by event.
 pub trait Observer<A: Algorithm>: Send {
@@ -86,12 +88,29 @@ impl<A: Algorithm> Shared<A> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Lets a watchdog see the current execution, in case it hangs or aborts the process.
+    pub(super) fn running(&self, scenario: &ScenarioOf<A>) -> Option<Running> {
+        heartbeat::running(|| {
+            let (shared, scenario) = (self.clone(), scenario.clone());
+            Box::new(move || {
+                let recorder = shared.0.try_lock().ok()?;
+                let panic = latest_panic().map(|panic| panic.to_string());
+                let causes = recorder.wrong.iter().cloned().chain(panic);
+                let mut remarks: Vec<_> = causes.map(|why| format!("before that: {why}")).collect();
+                remarks.push(format!("the scenario is {scenario}"));
+                Some((remarks.join("\n"), trace_of::<A>(&scenario, &recorder.events)))
+            })
+        })
+    }
+
     /// An execution begins.
     ///
     /// # Panics
     /// If a thread that was left over from the one before has done something wrong.
     pub(super) fn begin(&self) {
         self.judge();
+        heartbeat::beat();
+        note_events(0);
         let mut recorder = self.lock();
         recorder.executions += 1;
         recorder.events.clear();
@@ -105,6 +124,7 @@ impl<A: Algorithm> Shared<A> {
             let event = Event { thread, what };
             recorder.wrong = recorder.observer.event(&event).err();
             recorder.events.push(event);
+            note_events(recorder.events.len());
         }
     }
 

@@ -101,6 +101,7 @@ pub fn sample<A: Algorithm, S: System<A, Runtime = Shuttle>>(
     observer: impl Observer<A> + 'static,
 ) -> Sample<A> {
     let recorder = Shared::new(Box::new(observer));
+    let _running = recorder.running(scenario);
     let (scenario, shared) = (scenario.clone(), recorder.clone());
     let result = schedule(choices, Arc::new(move || run::<A, S>(&scenario, &shared)));
     let Record { executions, events, wrong, tally, taken } = recorder.finish();

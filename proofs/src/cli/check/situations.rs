@@ -83,8 +83,10 @@ impl Situations {
         format!("situations {reached}/{} reached", self.0.len())
     }
 
-    pub(in crate::cli) fn print(&self) {
-        for Situation { name, verdict, required, walks, trace, .. } in &self.0 {
+    /// Prints a line for each situation. After a violation, the undecided ones are left out.
+    pub(in crate::cli) fn print(&self, is_violated: bool) {
+        let listed = self.0.iter().filter(|s| !(is_violated && s.verdict == Reach::Undecided));
+        for Situation { name, verdict, required, walks, trace, .. } in listed {
             let missed = if *required { "!" } else { "–" };
             let walks = walks.map(|walks| counted(walks as usize, "walk"));
             let extent = walks.or(trace.as_ref().map(Trace::extent)).unwrap_or_default();

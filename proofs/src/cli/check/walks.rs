@@ -29,7 +29,7 @@ pub(super) fn run(args: &CheckArgs, plan: &Plan<'_>, options: &WalkOptions) -> C
     let file = report.violated().and_then(|property| property.file.as_ref()).and_then(write);
     if !args.json {
         println!("{}\n{}", line(&subject.heading()), report.findings());
-        situations.print();
+        situations.print(report.violated().is_some());
         if let Some(trace) = report.counterexample() {
             let replay =
                 file.as_ref().map(|at| format!("  replay   bisim replay {}\n", at.display()));

@@ -375,6 +375,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
             };
             let block: Vec<_> = *block.downcast().expect("all workers explore one model");
             explored += block.len();
+            crate::heartbeat::beat();
             // After a panic the actions are still needed, to name the one at the cursor.
             let mut actions = std::mem::take(&mut self.actions);
             let expand = AssertUnwindSafe(|| self.expand(block, &mut actions, send));

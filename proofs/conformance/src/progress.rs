@@ -5,8 +5,8 @@ use std::io::{Write as _, stderr};
 use std::sync::LazyLock;
 use std::{env, fmt, thread};
 
-use super::SEED;
-
+/// The environment variable that overrides the seed.
+pub(super) const SEED: &str = "BISIM_SEED";
 /// The environment variable that asks for each seed and each step before it runs.
 const VERBOSE: &str = "BISIM_VERBOSE";
 

@@ -1,13 +1,17 @@
 //! Panics of the code under test, as failures of a case.
 
+use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError, Weak};
 use std::{fmt, thread};
 
 use super::progress;
+
+/// The name of the check that a panic fails.
+pub(super) const CHECK: &str = "no panic";
 
 /// The most panics that a case remembers of its own thread.
 const OWN: usize = 5;
@@ -116,13 +120,18 @@ fn record(info: &PanicHookInfo<'_>) -> bool {
     own.retain(|earlier| earlier.location != location);
     own.drain(..own.len().saturating_sub(OWN - 1));
     own.push(Panic { location, message });
-    // Only the `Debug` form says whether a panic can unwind. If it cannot, there is no report.
-    if cfg!(panic = "abort") || format!("{info:?}").contains("can_unwind: false") {
+    // There will be no report.
+    if aborts(info) {
         own.iter().for_each(|panic| progress::say(format_args!("{panic}")));
         progress::say_seed();
     }
     CASE.set(Some(own));
     true
+}
+
+/// Returns whether a panic ends the process. Only its `Debug` form says whether it can unwind.
+pub(super) fn aborts(info: &PanicHookInfo<'_>) -> bool {
+    cfg!(panic = "abort") || format!("{info:?}").contains("can_unwind: false")
 }
 
 /// The end of a case.
@@ -166,20 +175,41 @@ pub(super) fn watched<T>(case: impl FnOnce() -> Result<T, String>) -> Watched<T>
         let (number, latest) = &*outside();
         latest.iter().take(number - before).rev().cloned().collect()
     };
-    let result = result.unwrap_or_else(|payload| {
-        let text = payload.downcast_ref::<String>().map(String::as_str);
-        let text = text.or_else(|| payload.downcast_ref().copied()).unwrap_or("no message");
-        // A join may have passed on the panic of a task or of another thread.
-        let origin = [&mut handled, &mut elsewhere].into_iter().find_map(|panics| {
-            Some(panics.remove(panics.iter().rposition(|panic| panic.message == text)?))
-        });
-        Err(origin.map_or_else(|| format!("panicked: {text}"), |panic| panic.to_string()))
-    });
+    // A join may have passed on the panic of a task or of another thread.
+    let result = result
+        .unwrap_or_else(|payload| Err(located(&*payload, &mut [&mut handled, &mut elsewhere])));
     let result = result.map_err(|why| {
         let earlier = |why, panic| format!("{why}\nbefore that, a task or other code {panic}");
         handled.iter().fold(why, earlier)
     });
     Watched { result, handled, elsewhere, had_hook: hook.strong_count() > 0 }
+}
+
+/// Describes a caught panic, with its location if one of the lists has it. Removes it from there.
+fn located(payload: &(dyn Any + Send), lists: &mut [&mut Vec<Panic>]) -> String {
+    let text = payload.downcast_ref::<String>().map(String::as_str);
+    let text = text.or_else(|| payload.downcast_ref().copied()).unwrap_or("no message");
+    let origin = lists.iter_mut().find_map(|panics| {
+        Some(panics.remove(panics.iter().rposition(|panic| panic.message == text)?))
+    });
+    origin.map_or_else(|| format!("panicked: {text}"), |panic| panic.to_string())
+}
+
+/// Runs one step of the code under test, and returns its panic as an error with the location.
+///
+/// Unlike [`watched`], this takes no lock, so a search can afford it on every edge. Within a case,
+/// the panics that the step catches itself still count for that case.
+pub(super) fn guarded<T>(step: impl FnOnce() -> T) -> Result<T, String> {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(|| drop(install_hook()));
+    let outer = CASE.take();
+    let is_in_case = outer.is_some();
+    CASE.set(Some(outer.unwrap_or_default()));
+    let result = panic::catch_unwind(AssertUnwindSafe(step));
+    let mut own = CASE.take().unwrap_or_default();
+    let result = result.map_err(|payload| located(&*payload, &mut [&mut own]));
+    CASE.set(is_in_case.then_some(own));
+    result
 }
 
 /// Does what [`watched`] does, for the result alone.

@@ -1,0 +1,122 @@
+//! The difference between two lists of messages in flight, as removed and added messages.
+//!
+//! A message's position in such a list means nothing: it shifts whenever another message arrives or
+//! is sent. JSON does not tell a set from an array, so the name of the field decides.
+
+use serde_json::Value;
+
+use super::Change;
+use super::change::member;
+
+/// The names of the fields that hold messages in flight, directly or in their parts.
+const FIELDS: [&str; 4] = ["messages", "msgs", "network", "in_flight"];
+
+/// One copy of a message, with the sender and the receiver if it is on a link.
+type Message<'a> = (Option<[u64; 2]>, &'a Value);
+
+/// Returns the messages that only `old` has, and then those that only `new` has. Returns `None` if
+/// these are no lists of messages, or if only the order has changed.
+pub(super) fn changes(path: &str, old: &[Value], new: &[Value]) -> Option<Vec<Change>> {
+    let items = || old.iter().chain(new);
+    // Counters, flags and empty slots have a position, and so has the queue of each node.
+    let is_scalar = |item: &Value| item.is_null() || item.is_boolean() || item.is_number();
+    let is_queue = |item: &Value| {
+        link(item).is_none() && item.as_array().is_some_and(|all| !all.iter().any(is_scalar))
+    };
+    if !path.split('.').any(|name| FIELDS.contains(&name))
+        || items().any(is_scalar)
+        || old.len() == new.len() && items().all(is_queue)
+    {
+        return None;
+    }
+    let (mut removed, mut added) = (messages(old), messages(new));
+    // A set of all messages ever sent is long, and a step changes little of it.
+    while removed.last().is_some_and(|last| added.last() == Some(last)) {
+        (_, _) = (removed.pop(), added.pop());
+    }
+    added.retain(|message| {
+        let index = removed.iter().position(|old| old == message);
+        index.map(|index| removed.remove(index)).is_none()
+    });
+    let located = |ends: Option<[u64; 2]>| match ends {
+        Some([from, to]) => format!("{path}.{from}.{to}"),
+        None => path.to_owned(),
+    };
+    let removed = removed.into_iter().map(|(ends, it)| member(&located(ends), Some(it), None));
+    let added = added.into_iter().map(|(ends, it)| member(&located(ends), None, Some(it)));
+    Some(removed.chain(added).collect::<Vec<_>>()).filter(|changes| !changes.is_empty())
+}
+
+/// Returns each copy of each message in a list.
+fn messages(items: &[Value]) -> Vec<Message<'_>> {
+    let mut all = Vec::with_capacity(items.len());
+    for item in items {
+        if let Some((ends, queue)) = link(item) {
+            all.extend(queue.iter().map(|message| (Some(ends), message)));
+        } else {
+            let (message, copies) = counted(item).unwrap_or((item, 1));
+            all.extend(std::iter::repeat_n((None, message), copies.into()));
+        }
+    }
+    all
+}
+
+/// Reads a link of a cluster: `[[from, to], queue]`.
+fn link(item: &Value) -> Option<([u64; 2], &[Value])> {
+    let [ends, Value::Array(queue)] = item.as_array()?.as_slice() else { return None };
+    let [from, to] = ends.as_array()?.as_slice() else { return None };
+    Some(([from.as_u64()?, to.as_u64()?], queue))
+}
+
+/// Reads a member of Raft's bag: `[message, copies]`. In another model, such a number may be a node.
+fn counted(item: &Value) -> Option<(&Value, u8)> {
+    let [message, copies] = item.as_array()?.as_slice() else { return None };
+    message.as_object()?.values().next()?.get("mterm")?;
+    Some((message, copies.as_u64()?.try_into().ok()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use crate::report::changes;
+
+    fn shown(field: &str, before: Value, after: Value) -> String {
+        let found = changes(&json!({ field: before }), &json!({ field: after }));
+        found.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
+    }
+
+    #[test]
+    fn messages_are_removed_and_added_whatever_their_positions() {
+        let [a, b, c] = [1, 2, 3].map(|to| json!({ "Ask": { "to": to } }));
+        for (before, after, expected) in [
+            (json!([a, b]), json!([b, c]), "msgs -Ask(to=1), msgs +Ask(to=3)"),
+            (json!([a, c]), json!([a, b, c]), "msgs +Ask(to=2)"),
+            (json!([a, a, b]), json!([a, b]), "msgs -Ask(to=1)"),
+            (json!([[a, 0]]), json!([[a, 2]]), "msgs -[Ask(to=1),0], msgs +[Ask(to=1),2]"),
+            (json!([[[], [a]]]), json!([[[], [b]]]), "msgs.0.1 -Ask(to=1), msgs.0.1 +Ask(to=2)"),
+            (
+                json!([[[0, 1], [a]], [[1, 0], [b]]]),
+                json!([[[1, 0], [b]], [[2, 0], [a]]]),
+                "msgs.0.1 -Ask(to=1), msgs.2.0 +Ask(to=1)",
+            ),
+        ] {
+            assert_eq!(shown("msgs", before, after), expected);
+        }
+    }
+
+    #[test]
+    fn a_bag_shows_the_copy_that_comes_or_goes() {
+        let [a, b] = [1, 2].map(|term| json!({ "Vote": { "mterm": term } }));
+        let shown = shown("messages", json!([[a, 2]]), json!([[a, 1], [b, 1]]));
+        assert_eq!(shown, "messages -Vote(mterm=1), messages +Vote(mterm=2)");
+    }
+
+    #[test]
+    fn other_lists_keep_their_positions_and_a_new_order_is_a_change() {
+        let (ab, ba, bc) = (json!(["a", "b"]), json!(["b", "a"]), json!(["b", "c"]));
+        assert_eq!(shown("pc", ab.clone(), bc), "pc.0: a→b, pc.1: b→c");
+        assert_eq!(shown("msgs", ab, ba), "msgs.0: a→b, msgs.1: b→a");
+        assert_eq!(shown("network", json!([null, "a"]), json!(["b", "a"])), "network.0: –→b");
+    }
+}

@@ -1,0 +1,144 @@
+//! A failed check, in one form for all kinds of checks.
+
+mod rules;
+mod text;
+
+use bisim_proofs::evidence::{CheckReport, ConformReport};
+use bisim_proofs::report::{Trace, brief, counted, fold, render};
+use bisim_proofs::simulation::Failed;
+use bisim_proofs::theorems::TieReport;
+use serde::{Deserialize, Serialize};
+
+pub(super) use text::{MOST_LINES, Test};
+
+use super::process::latest_panic;
+
+/// The words after which a message lists the actions that the model would allow instead.
+const ALTERNATIVES: [&str; 2] = ["; the model allows ", "; these are: "];
+
+/// A failed check.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(super) struct Failure {
+    /// What differed, in one sentence.
+    what: String,
+    /// The lines that explain it.
+    details: Vec<String>,
+    /// The lines that say what was checked. They do not help to find the rule.
+    context: Vec<String>,
+    /// The name of the property or the check that failed, if it has one.
+    property: String,
+    /// The step that diverged, if it is known.
+    last_step: String,
+    /// The lines above the first step of the trace.
+    heading: String,
+    /// The lines of each step of the trace. The last step has the mark.
+    steps: Vec<String>,
+    /// The variables of the environment that repeat the failure sooner than the user's.
+    variables: Option<String>,
+}
+
+/// The first line of the text says what differed, and the others explain it.
+impl From<String> for Failure {
+    fn from(text: String) -> Self {
+        let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+        let first = lines.next().unwrap_or_default();
+        let (what, context) = match ALTERNATIVES.into_iter().find_map(|it| first.split_once(it)) {
+            Some((what, allowed)) => (what, vec![format!("the model allows {allowed}")]),
+            None => (first, Vec::new()),
+        };
+        let details = lines.map(str::to_owned).collect();
+        Self { what: what.to_owned(), details, context, ..Self::default() }
+    }
+}
+
+impl Failure {
+    /// Describes the report on an implementation that does not hold.
+    pub(super) fn of_code(report: &ConformReport) -> Self {
+        let ConformReport { evidence, scope, verdict, notes, .. } = report;
+        let mut failure = match &report.divergence {
+            Some(divergence) => Self::from(divergence.clone()),
+            None => Self::from(format!("the check is {verdict}: {}", notes.join("; "))),
+        };
+        failure.context.push(format!("{evidence}: {scope}"));
+        failure.property = report.file.iter().map(|file| file.property.as_str()).collect();
+        failure.with_trace(report.trace.as_ref())
+    }
+
+    /// Describes the violation or the fault that a search of a model has found, if there is one.
+    pub(super) fn of_model(report: &CheckReport) -> Option<Self> {
+        let (text, property) = match report.fault() {
+            Some(fault) => {
+                let panic = latest_panic().unwrap_or_default();
+                (format!("{fault}\n{panic}"), report.properties.last()?)
+            }
+            None => {
+                let property = report.violated()?;
+                let (name, source) = (property.info.name, property.info.source);
+                let source = if source.is_empty() { String::new() } else { format!(" ({source})") };
+                (format!("the model violates \"{name}\"{source}"), property)
+            }
+        };
+        let bounds = report.params.iter().map(|(name, value)| format!(" {name}={value}"));
+        let failure = Self {
+            context: vec![format!("explored:{}", bounds.collect::<String>())],
+            property: property.info.name.to_owned(),
+            ..Self::from(text)
+        };
+        Some(failure.with_trace(property.trace.as_ref()))
+    }
+
+    /// Describes a simulation that went wrong.
+    pub(super) fn of_simulation(failed: &Failed) -> Self {
+        let mut failure = Self::from(failed.why.clone());
+        failure.context.push(format!("simulated: seed {}, {}", failed.seed, failed.subject));
+        // A cluster that makes no progress fails when its time is up, and not by its last event.
+        let last = failed.transcript.last().filter(|_| !failed.why.starts_with("no progress"));
+        let last = last.map(|last| format!("{} {}", brief(&last.event), last.steps.join(" ")));
+        failure.last_step = last.unwrap_or_default();
+        failure.with_list(failed.transcript.iter().map(ToString::to_string).collect())
+    }
+
+    /// Describes a specification that does not follow its model or its code.
+    pub(super) fn of_tie(report: &TieReport) -> Self {
+        let Some(divergence) = &report.divergence else {
+            return format!("the check is {}: {report}", report.verdict).into();
+        };
+        let mut failure = Self::from(divergence.reason.clone());
+        failure.context.push("tied: the specification must follow this run".to_owned());
+        failure.last_step = divergence.steps.last().cloned().unwrap_or_default();
+        failure.with_list(divergence.steps.clone())
+    }
+
+    /// Sets the variables of the environment that repeat the failure.
+    pub(super) fn with_variables(self, variables: String) -> Self {
+        Self { variables: Some(variables), ..self }
+    }
+
+    /// Adds a trace that ends with the step that diverged.
+    pub(super) fn with_trace(mut self, trace: Option<&Trace>) -> Self {
+        let Some(trace) = trace else { return self };
+        let last = trace.stem.iter().chain(&trace.cycle).last();
+        self.last_step = last.map(|step| step.title()).unwrap_or_default();
+        self.heading = format!("  trace: {}\n", trace.extent());
+        for line in render(trace, "✗").split_inclusive('\n') {
+            // A step begins with its number. All other lines are indented further.
+            if !line.starts_with("      ") {
+                self.steps.push(String::new());
+            }
+            self.steps.last_mut().unwrap_or(&mut self.heading).push_str(line);
+        }
+        self
+    }
+
+    /// Adds a trace whose steps are lines without states.
+    fn with_list(mut self, mut lines: Vec<String>) -> Self {
+        let Some(last) = lines.last_mut() else { return self };
+        *last = format!("{}  ✗", last.trim_end());
+        self.heading = format!("  trace: {}\n", counted(lines.len(), "step"));
+        let step = |(number, line): (usize, String)| {
+            fold(format!("{number:>4}  {line}").trim_end(), 10) + "\n"
+        };
+        self.steps = (1..).zip(lines).map(step).collect();
+        self
+    }
+}

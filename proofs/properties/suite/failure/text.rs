@@ -1,0 +1,103 @@
+//! The text of a failed test: what differed, the rules, the trace, and the command that repeats it.
+
+use std::path::PathBuf;
+
+use bisim_proofs::checker::fingerprint;
+use bisim_proofs::report::{counted, fold, write_whole};
+
+use super::{Failure, rules};
+
+/// The most lines of a failure. With the 14 lines of the test harness around it, that makes 60.
+pub(crate) const MOST_LINES: usize = 46;
+/// The most lines of the first sentence.
+const WHAT_LINES: usize = 5;
+/// The most lines of one further remark, and of all of them.
+const REMARK_LINES: (usize, usize) = (3, 9);
+
+/// A named test, and the places that the text of its failure refers to.
+#[derive(Clone)]
+pub(crate) struct Test {
+    /// The name, such as `mutex::sampled`.
+    pub(crate) name: String,
+    pub(crate) family: &'static str,
+    /// The command that runs this test alone.
+    pub(crate) command: String,
+    /// The variables of the environment that the user has set, each followed by a space.
+    pub(crate) variables: String,
+    /// The root of the repository, which has the rules and the chapters.
+    pub(crate) root: PathBuf,
+    /// The folder for failures that are too long to print.
+    pub(crate) folder: PathBuf,
+}
+
+impl Failure {
+    /// Returns the text of the failure. If that must leave something out, it writes the whole text
+    /// to a file.
+    pub(crate) fn text(&self, test: &Test) -> String {
+        let what = fold(&format!("✗ {}", self.what), 2) + "\n";
+        let remarks = self.details.iter().chain(&self.context);
+        let remarks: Vec<_> = remarks.map(|line| fold(&format!("  {line}"), 4) + "\n").collect();
+        let rules = paragraph(rules::governing(test, self));
+        let variables = self.variables.as_ref().unwrap_or(&test.variables);
+        let again = format!("  again: {variables}{}", test.command);
+        let trace = paragraph(self.heading.clone() + &self.steps.concat());
+        let whole = format!("{what}{}{rules}{trace}\n{again}", remarks.concat());
+
+        let remarks: String = remarks.iter().map(|lines| head(lines, REMARK_LINES.0)).collect();
+        let above = head(&what, WHAT_LINES) + &head(&remarks, REMARK_LINES.1) + &rules;
+        let short = format!("{above}{trace}\n{again}");
+        if short == whole && lines(&whole) <= MOST_LINES {
+            return whole;
+        }
+        // The name depends on the content, so the file of another failure is never replaced.
+        let name = format!("{}-{:016x}.txt", test.name.replace("::", "-"), fingerprint(&whole));
+        let path = test.folder.join(name);
+        let file = match write_whole(&path, &(whole + "\n")) {
+            Ok(()) => format!("  whole failure: {}", path.display()),
+            Err(why) => {
+                format!("  the whole failure cannot be written to {}: {why}", path.display())
+            }
+        };
+        // Two lines are empty, and two are the file and the command.
+        let room = MOST_LINES.saturating_sub(lines(&above) + lines(&self.heading) + 4);
+        let trace = paragraph(self.heading.clone() + &end_of(&self.steps, room));
+        format!("{above}{trace}\n{file}\n{again}")
+    }
+}
+
+fn lines(text: &str) -> usize {
+    text.lines().count()
+}
+
+/// Puts an empty line before a text, unless it is empty.
+fn paragraph(text: String) -> String {
+    if text.is_empty() { text } else { format!("\n{text}") }
+}
+
+/// Returns the first lines of a text, and marks the cut.
+fn head(text: &str, most: usize) -> String {
+    let kept: String = text.split_inclusive('\n').take(most).collect();
+    if kept.len() == text.len() { kept } else { format!("{} …\n", kept.trim_end()) }
+}
+
+/// Returns the last steps that fit in `room` lines. The last step is cut if it does not fit alone.
+fn end_of(steps: &[String], room: usize) -> String {
+    if steps.iter().map(|step| lines(step)).sum::<usize>() <= room {
+        return steps.concat();
+    }
+    let Some((last, earlier)) = steps.split_last() else { return String::new() };
+    // One line says that steps are left out.
+    let room = room.saturating_sub(1).max(1);
+    let mut shown = head(last, room);
+    if last.contains('✗') && !shown.contains('✗') {
+        shown = format!("{}  ✗\n", shown.trim_end());
+    }
+    let mut omitted = earlier;
+    while let Some((step, rest)) = omitted.split_last()
+        && lines(step) + lines(&shown) <= room
+    {
+        (shown, omitted) = (format!("{step}{shown}"), rest);
+    }
+    let omitted = omitted.iter().map(|step| lines(step)).sum();
+    format!("      … {} left out\n{shown}", counted(omitted, "line"))
+}
