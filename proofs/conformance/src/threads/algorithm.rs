@@ -50,6 +50,10 @@ pub trait Algorithm: Sized + Send + Sync + 'static {
     const SCRIPTED: bool = false;
     /// The bound on the choices of a sampled schedule. After the last one no thread is preempted.
     const CHOICES: usize = 200;
+    /// The number of further cases, for each sampled one, whose schedules stall threads. They reach
+    /// the states in which one thread stays in a critical section while several others queue,
+    /// sleep and time out. Ordinary schedules switch threads too often for that.
+    const STALLED_CASES: u32 = 0;
 
     /// The constants of the model for these scenarios. The others are those of the standard preset.
     fn constants(scenarios: &[ScenarioOf<Self>]) -> Vec<(&'static str, usize)> {

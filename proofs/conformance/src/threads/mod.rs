@@ -35,6 +35,7 @@ mod sample;
 mod scenario;
 mod sequential;
 mod shipped;
+mod stalls;
 mod weaken;
 
 pub use algorithm::{

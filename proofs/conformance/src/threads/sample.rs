@@ -15,6 +15,7 @@ use shuttle::{Config, FailurePersistence, MaxSteps, Runner};
 use super::failure::catch;
 use super::recorder::{Record, Shared};
 use super::run::run;
+use super::stalls::{Stalls, stalling};
 use super::{
     Algorithm, Body, EventOf, Failure, Lockstep, Mapping, Observer, Runtime as _, ScenarioOf,
     Shuttle, System, Taken, Tally, model_of,
@@ -24,6 +25,9 @@ use crate::cases::Cases;
 /// A schedule as a list of numbers: at each step where several threads can run, the next number
 /// picks one of them, zero meaning the thread that ran last. After the last number it is always
 /// that one. A shorter list and smaller numbers are therefore a simpler schedule.
+///
+/// A number `128 + n` also stalls the thread that ran last: it does not run for `n + 1` steps,
+/// unless all other threads are blocked or one of them yields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Choices(pub Vec<u8>);
 
@@ -49,6 +53,7 @@ pub(super) fn quiet(body: Body) -> impl FnOnce() + Send {
 struct Chosen {
     choices: std::vec::IntoIter<u8>,
     started: bool,
+    stalls: Stalls,
 }
 
 impl Chosen {
@@ -69,7 +74,7 @@ impl Scheduler for Chosen {
         current: Option<TaskId>,
         is_yielding: bool,
     ) -> Option<TaskId> {
-        let tasks: Vec<_> = runnable.iter().map(|task| task.id()).collect();
+        let mut tasks: Vec<_> = runnable.iter().map(|task| task.id()).collect();
         let at = tasks.iter().position(|task| Some(*task) == current);
         if let Some(panic) = PANIC.take() {
             // Until the thread has ended, the scheduler runs on its stack.
@@ -79,9 +84,11 @@ impl Scheduler for Chosen {
             PANIC.set(Some(panic));
             return current;
         }
+        let choice = if tasks.len() > 1 { self.next() } else { 0 };
+        self.stalls.step(&mut tasks, current, choice, is_yielding);
+        let at = tasks.iter().position(|task| Some(*task) == current);
         // A thread that yields hopes for another one.
         let at = at.unwrap_or(0) + usize::from(is_yielding);
-        let choice = if tasks.len() > 1 { self.next() } else { 0 };
         Some(tasks[(at + choice) % tasks.len()])
     }
 
@@ -125,7 +132,8 @@ fn schedule(choices: &Choices, body: Arc<dyn Fn() + Send + Sync>) -> Result<(), 
     config.silence_warnings = true;
     config.ungraceful_shutdown_config.immediately_return_on_panic = true;
     config.max_steps = MaxSteps::FailAfter(100_000);
-    let scheduler = Chosen { choices: choices.0.clone().into_iter(), started: false };
+    let scheduler =
+        Chosen { choices: choices.0.clone().into_iter(), started: false, stalls: Stalls::default() };
     let result = catch(Box::new(move || _ = Runner::new(scheduler, config).run(body)));
     Shuttle::end();
     // shuttle may have ended the execution before the scheduler could raise the panic.
@@ -149,7 +157,7 @@ pub struct Sampled<A: Algorithm> {
 }
 
 /// Runs this many cases, each a scenario and a schedule, on code that claims to be the algorithm.
-/// The seed decides all of them.
+/// The seed decides all of them. The algorithm's [stalled cases](Algorithm::STALLED_CASES) follow.
 pub fn sampled<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapping<A>>(
     scenarios: &BoxedStrategy<ScenarioOf<A>>,
     seed: u64,
@@ -175,8 +183,9 @@ pub(super) fn sampled_for<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapp
         sample::<A, S>(scenario, choices, Lockstep::<A, P>::new(scenario, Arc::new(model)))
     };
     let counts = Cell::new((0, 0));
-    let cases = Cases { seed, number: cases, shrinks: SHRINKS, interrupt };
-    let failing =
+    let stalled = (stalling(2 * A::CHOICES).boxed(), cases.saturating_mul(A::STALLED_CASES));
+    let failing = [(choices.boxed(), cases), stalled].into_iter().find_map(|(choices, number)| {
+        let cases = Cases { seed, number, shrinks: SHRINKS, interrupt };
         cases.failing(&(scenarios.clone(), choices), |(scenario, choices), is_sampled| {
             let (result, tally, _) = run(&scenario, &choices);
             if is_sampled {
@@ -187,7 +196,8 @@ pub(super) fn sampled_for<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapp
                 Err(failure) if failure.what.contains(wanted) => Err(failure.check()),
                 _ => Ok(()),
             }
-        });
+        })
+    });
     let failure = failing.map(|(scenario, choices)| {
         let failure = run(&scenario, &choices).0.err();
         (scenario, choices, failure.expect("a schedule that fails does so again"))
