@@ -30,6 +30,8 @@ mod entry;
 mod evidence;
 #[path = "../src/exclusion.rs"]
 mod exclusion;
+#[path = "../src/real_threads/mod.rs"]
+mod real_threads;
 #[path = "../src/simulation/mod.rs"]
 mod simulation;
 #[path = "../src/store_clients/mod.rs"]

@@ -21,6 +21,7 @@ mod consensus;
 mod entry;
 pub mod evidence;
 mod exclusion;
+mod real_threads;
 pub mod simulation;
 mod store_clients;
 mod ties;

@@ -5,3 +5,5 @@ pub mod rendezvous;
 pub mod select;
 pub mod fifo;
 pub mod blocking_queue;
+
+mod timeouts;

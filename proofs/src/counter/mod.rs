@@ -13,4 +13,3 @@ pub mod simulation;
 
 mod edges;
 mod gossip_amounts;
-mod real_threads;

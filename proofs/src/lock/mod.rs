@@ -12,6 +12,7 @@ pub mod lease_lock;
 
 mod raw_lock;
 mod spurious;
+mod timeouts;
 
 use crate::exclusion::REFUSED;
 pub use crate::exclusion::excluded;

@@ -9,8 +9,8 @@ const CONFORMANCE: &str = "progress panics cases rng evidence refinement sequenc
     cluster sampling simulator service simulation target nodes recovery testing one_step";
 
 /// The modules of `bisim-proofs`, likewise. A family stands at the position of `FAMILY`.
-const PROOFS: &str = "evidence exclusion cluster simulation ties store_clients consensus entry \
-    FAMILY catalogue targets theorems cli";
+const PROOFS: &str = "evidence exclusion cluster simulation real_threads ties store_clients \
+    consensus entry FAMILY catalogue targets theorems cli";
 
 /// Returns the top-level modules that a source names after `crate::`, outside of comments.
 fn imports(source: &str) -> BTreeSet<&str> {

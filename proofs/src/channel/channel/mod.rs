@@ -7,6 +7,7 @@ mod scenarios;
 use bisim_models::channel::channel::Channel;
 
 use crate::channel::fifo::ChannelRefinesFifo;
+use crate::channel::timeouts;
 use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
@@ -42,6 +43,7 @@ pub fn target() -> Target {
             Threads::<TokenLockAlgorithm>::boxed(),
             ShippedConstants::<ChannelAlgorithm<Channel>>::boxed(),
             Edges::<ChannelRefinesFifo>::boxed(),
+            Box::new(timeouts::CHANNEL),
         ],
         bugs: bugs::bugs(),
         deferred: bugs::DEFERRED,

@@ -6,6 +6,7 @@ mod bugs;
 use bisim_models::channel::rendezvous::Rendezvous;
 
 use crate::channel::channel::ChannelAlgorithm;
+use crate::channel::timeouts;
 use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::{ShippedConstants, Threads};
@@ -25,6 +26,7 @@ pub fn target() -> Target {
         systems: vec![
             Threads::<ChannelAlgorithm<Rendezvous>>::boxed(),
             ShippedConstants::<ChannelAlgorithm<Rendezvous>>::boxed(),
+            Box::new(timeouts::RENDEZVOUS),
         ],
         bugs: bugs::bugs(),
         ..Target::of::<Rendezvous>("channel")

@@ -6,6 +6,7 @@ mod scenarios;
 
 use bisim_models::channel::select::Select;
 
+use crate::channel::timeouts;
 use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::threads::Threads;
@@ -24,7 +25,7 @@ pub fn target() -> Target {
             "Vyukov, Go channels on steroids, 2014",
         ],
         files: &["models/src/channel/select.rs", "impls/src/channel/select.rs"],
-        systems: vec![Threads::<Selecting>::boxed()],
+        systems: vec![Threads::<Selecting>::boxed(), Box::new(timeouts::SELECT)],
         bugs: bugs::bugs(),
         ..Target::of::<Select>("channel")
     }

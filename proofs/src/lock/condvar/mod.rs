@@ -8,6 +8,7 @@ use bisim_models::lock::condvar::Condvar;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::lock::timeouts;
 use crate::threads::{ShippedConstants, Threads};
 
 use scenarios::CondvarAlgorithm;
@@ -32,6 +33,7 @@ fn target() -> Target {
         systems: vec![
             Threads::<CondvarAlgorithm>::boxed(),
             ShippedConstants::<CondvarAlgorithm>::boxed(),
+            Box::new(timeouts::CONDVAR),
         ],
         bugs: bugs::bugs(),
         ..Target::of::<Condvar>("lock")

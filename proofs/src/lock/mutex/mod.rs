@@ -9,6 +9,7 @@ use bisim_models::lock::mutex::Mutex;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::lock::timeouts;
 use crate::threads::{ShippedConstants, Threads};
 
 pub use mapping::MutexMapping;
@@ -33,6 +34,7 @@ pub fn target() -> Target {
         systems: vec![
             Threads::<MutexAlgorithm>::boxed(),
             ShippedConstants::<MutexAlgorithm>::boxed(),
+            Box::new(timeouts::MUTEX),
         ],
         bugs: bugs::bugs(),
         ..Target::of::<Mutex>("lock")

@@ -8,6 +8,7 @@ use bisim_models::lock::permits::Permits;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::lock::timeouts;
 use crate::threads::{ShippedConstants, Threads};
 
 use scenarios::PermitsAlgorithm;
@@ -30,6 +31,7 @@ fn target() -> Target {
         systems: vec![
             Threads::<PermitsAlgorithm>::boxed(),
             ShippedConstants::<PermitsAlgorithm>::boxed(),
+            Box::new(timeouts::PERMITS),
         ],
         bugs: bugs::bugs(),
         ..Target::of::<Permits>("lock")

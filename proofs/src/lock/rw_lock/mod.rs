@@ -9,6 +9,7 @@ use bisim_models::lock::rw_lock::RwLock;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::lock::timeouts;
 use crate::threads::{ShippedConstants, Threads};
 
 pub use mapping::RwLockMapping;
@@ -29,6 +30,7 @@ pub fn target() -> Target {
         systems: vec![
             Threads::<RwLockAlgorithm>::boxed(),
             ShippedConstants::<RwLockAlgorithm>::boxed(),
+            Box::new(timeouts::RW_LOCK),
         ],
         bugs: bugs::bugs(),
         ..Target::of::<RwLock>("lock")

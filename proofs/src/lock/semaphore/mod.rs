@@ -8,6 +8,7 @@ use bisim_models::lock::semaphore::Semaphore;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::lock::timeouts;
 use crate::threads::Threads;
 
 pub use mapping::SemaphoreMapping;
@@ -21,7 +22,7 @@ pub fn target() -> Target {
         title: "permits that threads take and return: P and V",
         papers: &["Dijkstra, Cooperating Sequential Processes (EWD 123), 1965"],
         files: &["models/src/lock/semaphore.rs", "impls/src/lock/semaphore.rs"],
-        systems: vec![Threads::<SemaphoreAlgorithm>::boxed()],
+        systems: vec![Threads::<SemaphoreAlgorithm>::boxed(), Box::new(timeouts::SEMAPHORE)],
         bugs: bugs::bugs(),
         ..Target::of::<Semaphore>("lock")
     }

@@ -8,6 +8,7 @@ use bisim_models::lock::wait_group::WaitGroup;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::lock::timeouts;
 use crate::threads::Threads;
 
 pub use mapping::WaitGroupMapping;
@@ -21,7 +22,7 @@ pub fn target() -> Target {
         title: "waiting until others are done",
         papers: &["Go, package sync, WaitGroup"],
         files: &["models/src/lock/wait_group.rs", "impls/src/lock/wait_group.rs"],
-        systems: vec![Threads::<WaitGroupAlgorithm>::boxed()],
+        systems: vec![Threads::<WaitGroupAlgorithm>::boxed(), Box::new(timeouts::WAIT_GROUP)],
         bugs: bugs::bugs(),
         ..Target::of::<WaitGroup>("lock")
     }

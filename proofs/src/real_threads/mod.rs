@@ -3,6 +3,8 @@
 //! The seed decides the calls, and the operating system decides their schedule. So a failure has no
 //! trace to replay: its report prints the results that the model does not allow.
 
+mod timeouts;
+
 use std::sync::atomic::AtomicUsize;
 use std::sync::atomic::Ordering::Relaxed;
 use std::{panic, thread};
@@ -12,17 +14,19 @@ use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, stal
 use crate::report::{Replayed, TraceError, TraceFile};
 use crate::simulation::Rng;
 
+pub(crate) use timeouts::{HOUR, Timed};
+
 /// One case on real threads costs about as much as this many in lockstep.
 const COST: u32 = 10;
 
 /// A system whose results on real threads the model must allow.
-pub(super) struct RealThreads {
+pub(crate) struct RealThreads {
     /// The name of the target.
-    pub(super) target: &'static str,
+    pub(crate) target: &'static str,
     /// The cases in words.
-    pub(super) scope: &'static str,
+    pub(crate) scope: &'static str,
     /// Runs the case with this number. Returns its calls, or the results that the model refuses.
-    pub(super) case: fn(u32, &mut Rng) -> Result<usize, String>,
+    pub(crate) case: fn(u32, &mut Rng) -> Result<usize, String>,
 }
 
 impl Conformance for RealThreads {
@@ -65,7 +69,7 @@ impl Conformance for RealThreads {
 
 /// Runs `body` on so many threads, and returns their results in order. The threads start together:
 /// they yield instead of sleeping, so that their first calls can overlap.
-pub(super) fn together<T: Send>(threads: usize, body: impl Fn(usize) -> T + Sync) -> Vec<T> {
+pub(crate) fn together<T: Send>(threads: usize, body: impl Fn(usize) -> T + Sync) -> Vec<T> {
     let arrived = AtomicUsize::new(0);
     let run = |number| {
         arrived.fetch_add(1, Relaxed);
