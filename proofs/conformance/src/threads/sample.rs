@@ -132,8 +132,11 @@ fn schedule(choices: &Choices, body: Arc<dyn Fn() + Send + Sync>) -> Result<(), 
     config.silence_warnings = true;
     config.ungraceful_shutdown_config.immediately_return_on_panic = true;
     config.max_steps = MaxSteps::FailAfter(100_000);
-    let scheduler =
-        Chosen { choices: choices.0.clone().into_iter(), started: false, stalls: Stalls::default() };
+    let scheduler = Chosen {
+        choices: choices.0.clone().into_iter(),
+        started: false,
+        stalls: Stalls::default(),
+    };
     let result = catch(Box::new(move || _ = Runner::new(scheduler, config).run(body)));
     Shuttle::end();
     // shuttle may have ended the execution before the scheduler could raise the panic.

@@ -45,7 +45,7 @@ impl CondvarMapping {
             Load { .. } | Look { .. } => Action::Peek { thread },
             Swap { old, new } if new > old => {
                 self.waits.push(thread);
-                Action::Enqueue { thread, timed: call != Call::Take }
+                Action::Enqueue { thread, timed: call.is_timed() }
             }
             Swap { .. } if call.tokens() > 0 => Action::Choose { thread },
             Swap { .. } => Action::Withdraw { thread },

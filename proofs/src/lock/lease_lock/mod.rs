@@ -8,6 +8,7 @@ mod tie;
 
 use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::sequences::Sequences;
 use crate::store_clients::LateErrors as _;
 
 pub use mapping::LeaseLockNodes;
@@ -18,6 +19,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 /// The target.
 pub fn target() -> Target {
     let mut nodes = LeaseLockNodes::target("lock");
+    nodes.systems.push(Sequences::<scenarios::Crowded>::boxed());
     nodes.systems.push(recovery::Check::boxed());
     Target {
         title: "a distributed lock with leases, and a resource with fencing tokens",

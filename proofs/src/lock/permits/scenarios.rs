@@ -80,6 +80,7 @@ impl Algorithm for PermitsAlgorithm {
     const CALLS: &'static [Call] = &[Acquire(1), Acquire(2), Try(1), Try(2), Timed(1), Timed(2)];
     const SOURCE: &'static str = "lock/eventcount.rs";
     const SCRIPTED: bool = true;
+    const STALLED_CASES: u32 = 2;
 
     /// All scenarios of a group have one total.
     fn constants(scenarios: &[Scenario<Call, Total>]) -> Vec<(&'static str, usize)> {
@@ -207,21 +208,25 @@ macro_rules! implemented {
 
             /// Every other thread takes owned guards.
             fn holding(&self, thread: usize, call: Call, section: &dyn Fn() -> u8) -> Option<u8> {
-                let count = call.count().into();
+                let count: u64 = call.count().into();
+                let section = |held: u64| {
+                    assert!(held == count, "count: the guard of {count} permits holds {held}");
+                    section()
+                };
                 if thread % 2 == 1 {
                     let guard = match call {
                         Acquire(_) => self.acquire_owned(count),
                         Try(_) => self.try_acquire_owned(count),
                         Timed(_) => self.acquire_owned_for(count, TIMEOUT),
                     };
-                    return guard.ok().map(|_guard| section());
+                    return guard.ok().map(|guard| section(guard.count()));
                 }
                 let guard = match call {
                     Acquire(_) => self.acquire(count),
                     Try(_) => self.try_acquire(count),
                     Timed(_) => self.acquire_for(count, TIMEOUT),
                 };
-                guard.ok().map(|_guard| section())
+                guard.ok().map(|guard| section(guard.count()))
             }
         }
     )*};

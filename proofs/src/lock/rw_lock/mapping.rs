@@ -140,6 +140,10 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
         taken: bool,
     ) -> Result<(), String> {
         same("the thread is", Pc::Idle, at.state.thread(at.number()).pc)?;
+        // The last step of `try_write` reads the word, so the model's word is the one that it saw.
+        if at.call == Some(Call::TryLock) && !taken && at.state.word.is_free() {
+            return Err("try_write fails, but in the model the lock is free".to_owned());
+        }
         // A call that has had the lock ends by leaving it, and one that has not by giving up. Both
         // may have found readers to be woken.
         let last = last.map(|(_, action)| action);

@@ -1,13 +1,18 @@
 //! The shipped readers-writer lock as a system under test, and the scenarios that are run on it.
 
+use std::time::Duration;
+
 use bisim_models::lock::rw_lock::{Action, Pc, RwLock, State};
+use proptest::collection::vec;
+use proptest::prelude::Strategy;
+use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
 use super::RwLockMapping;
 use crate::lock::{REFUSED, excluded};
 use crate::threads::{
-    Algorithm, Atomic, Compared, Group, Loom, Scenario, Shuttle, Std, Survivor, System, TIMEOUT,
-    Tell, pairs, trios,
+    Algorithm, Atomic, Compared, Group, Loom, Samples, Scenario, Shuttle, Std, Survivor, System,
+    TIMEOUT, Tell, pairs, trios,
 };
 
 use Call::{Downgrade, Lock, Read, TimedLock, TimedRead, TryLock, TryRead};
@@ -58,6 +63,7 @@ impl Algorithm for RwLockAlgorithm {
     type OnShuttle = bisim_shuttle::lock::RwLock<u32>;
 
     const CALLS: &'static [Call] = &[Lock, TryLock, TimedLock, Read, TryRead, TimedRead, Downgrade];
+    const STALLED_CASES: u32 = 1;
     const SURVIVORS: &'static [Survivor] = &[
         ("Acquire of events.fetch_add in read, lock/eventcount.rs", LATEST),
         ("Release of events.fetch_add in advance, lock/eventcount.rs", LATEST),
@@ -67,13 +73,26 @@ impl Algorithm for RwLockAlgorithm {
         let waiting = [Lock, TimedLock, Read, TimedRead];
         let pairs = Group::new("pairs", pairs(Self::CALLS));
         let trios = Group::new("trios", trios(&waiting)).compared(Compared::Steps);
+        // The last writer that gives up wakes a reader only after two preemptions, and only after
+        // three does the other reader still hold the lock then. The samples reach that too.
+        let gives_up = vec![Scenario::new([&[Read], &[TimedLock], &[Read]])];
+        let gives_up = Group::new("a writer gives up", gives_up).compared(Compared::Steps);
         if quick {
-            // The last writer that gives up wakes a reader only after two preemptions.
-            let gives_up = vec![Scenario::new([&[Read], &[TimedLock], &[Read]])];
-            let gives_up = Group::new("a writer gives up", gives_up).compared(Compared::Steps);
             return vec![pairs.bounded(2), trios.bounded(1), gives_up.bounded(2)];
         }
-        vec![pairs.bounded(4), trios.bounded(2)]
+        vec![pairs.bounded(4), trios.bounded(2), gives_up.bounded(3)]
+    }
+
+    /// The second sample has only calls that wait, so that readers and writers queue together.
+    fn sampled() -> Vec<Samples<Self>> {
+        let script = |calls| Scenario { setup: (), calls };
+        let any = vec(vec(select(Self::CALLS), 1..=4), 2..=4).prop_map(script);
+        let waits = select(&[Read, Read, TimedRead, TimedLock, TimedLock, Lock, Downgrade][..]);
+        let waiting = vec(vec(waits, 1..=2), 4..=5).prop_map(script);
+        vec![
+            Samples::new("2 to 4 threads, 1 to 4 calls each", any),
+            Samples::new("4 or 5 threads, 1 or 2 calls each that wait", waiting),
+        ]
     }
 
     fn weakened_in() -> Vec<Group<Self>> {
@@ -98,8 +117,14 @@ pub(super) fn written(count: u32, results: &[(Call, bool)]) -> Result<(), String
     excluded(count, writers.map(|(_, taken)| *taken))
 }
 
+/// Takes some steps that change nothing, so that a schedule is likely to switch threads while this
+/// one holds the lock. loom tries that switch anyway.
+fn linger() {
+    (0..3).for_each(|_| shuttle::thread::sleep(Duration::ZERO));
+}
+
 macro_rules! shipped {
-    ($($copy:ident $runtime:ident)*) => {$(
+    ($($copy:ident $runtime:ident $linger:expr;)*) => {$(
         impl System<RwLockAlgorithm> for $copy::lock::RwLock<u32> {
             type Runtime = $runtime;
 
@@ -108,7 +133,10 @@ macro_rules! shipped {
             }
 
             fn call(&self, _thread: usize, call: Call) -> bool {
-                let read = |count: u32| count < u32::MAX;
+                let read = |count: u32| {
+                    $linger;
+                    count < u32::MAX
+                };
                 let writer = match call {
                     Read => return read(*self.read()),
                     TryRead => return self.try_read().is_some_and(|count| read(*count)),
@@ -119,15 +147,22 @@ macro_rules! shipped {
                 };
                 let Some(mut writer) = writer else { return false };
                 *writer += 1;
+                $linger;
                 if call == Downgrade {
                     let written = *writer;
-                    let read = *writer.downgrade();
+                    let reader = writer.downgrade();
+                    $linger;
+                    let read = *reader;
                     assert!(read == written, "mutual exclusion: {written} became {read}");
                 }
                 true
             }
 
             fn end(self, results: &[(Call, bool)]) -> Result<(), String> {
+                // A read may fail only because of a writer, and not because of another reader.
+                if results.iter().all(|(call, _)| call.reads()) {
+                    results.iter().all(|(_, taken)| *taken).then_some(()).ok_or(REFUSED)?;
+                }
                 drop(self.try_write().ok_or(REFUSED)?);
                 let _other_reader = self.try_read().ok_or(REFUSED)?;
                 written(*self.try_read().ok_or(REFUSED)?, results)
@@ -136,4 +171,4 @@ macro_rules! shipped {
     )*};
 }
 
-shipped!(bisim Std bisim_loom Loom bisim_shuttle Shuttle);
+shipped!(bisim Std {}; bisim_loom Loom {}; bisim_shuttle Shuttle linger(););

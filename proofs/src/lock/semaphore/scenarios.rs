@@ -4,12 +4,16 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 use bisim_models::lock::mutex::Call;
 use bisim_models::lock::semaphore::{Action, Pc, Semaphore, State};
+use proptest::collection::vec;
+use proptest::prelude::Strategy;
+use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
 use super::SemaphoreMapping;
 use crate::lock::{RawLock, excluded};
 use crate::threads::{
-    Algorithm, Atomic, Group, Loom, Plain, Runtime, Scenario, Setup, Shuttle, System, TIMEOUT, Tell,
+    Algorithm, Atomic, Group, Loom, Plain, Runtime, Samples, Scenario, Setup, Shuttle, System,
+    TIMEOUT, Tell,
 };
 
 use Call::{Lock, TimedLock};
@@ -46,6 +50,7 @@ impl Algorithm for SemaphoreAlgorithm {
     type OnShuttle = Guarded<Shuttle, bisim_shuttle::lock::Semaphore>;
 
     const CALLS: &'static [Call] = &Call::ALL;
+    const STALLED_CASES: u32 = 1;
 
     fn constants(scenarios: &[Scenario<Call, Permits>]) -> Vec<(&'static str, usize)> {
         let most = |of: fn(&Scenario<Call, Permits>) -> usize| scenarios.iter().map(of).max();
@@ -60,6 +65,16 @@ impl Algorithm for SemaphoreAlgorithm {
         let two = Scenario::with(Permits(2), [&[Lock], &[Lock], &[Lock], &[Lock]]);
         let two = Group::new("two permits", vec![two]).bounded(if quick { 1 } else { 2 });
         Group::usual(rounds, quick).into_iter().chain([two]).collect()
+    }
+
+    fn sampled() -> Vec<Samples<Self>> {
+        let script = |(permits, calls)| Scenario { setup: Permits(permits), calls };
+        let one = (1..=1_u8, vec(vec(select(Self::CALLS), 1..=4), 2..=4));
+        let several = (2..=3_u8, vec(vec(select(Self::CALLS), 1..=3), 4..=5));
+        vec![
+            Samples::new("2 to 4 threads, 1 to 4 calls each", one.prop_map(script)),
+            Samples::new("2 or 3 permits, 4 or 5 threads, 1 to 3 calls", several.prop_map(script)),
+        ]
     }
 
     fn reason(_: &Group<Self>, state: &State, action: &Action) -> Option<&'static str> {

@@ -11,7 +11,7 @@ use bisim_models::channel::rendezvous::Rendezvous;
 use bisim_models::common::Spec;
 use proptest::collection::vec;
 use proptest::option;
-use proptest::prelude::{BoxedStrategy, Just, Strategy, prop_oneof};
+use proptest::prelude::{BoxedStrategy, Just, Strategy, any, prop_oneof};
 use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
@@ -123,6 +123,7 @@ impl<M: Buffered> Algorithm for ChannelAlgorithm<M> {
 
     const CALLS: &'static [Call] = &[Send, TrySend, TimedSend, Recv, TryRecv, TimedRecv, Close];
     const SCRIPTED: bool = true;
+    const STALLED_CASES: u32 = 1;
 
     /// A buffer without a bound is one that all values fit into.
     fn constants(scenarios: &[Scenario<Call, Capacity>]) -> Vec<(&'static str, usize)> {
@@ -162,7 +163,10 @@ impl<M: Buffered> Algorithm for ChannelAlgorithm<M> {
             calls.push(vec![Close]);
             Scenario { setup: Capacity(capacity), calls }
         });
-        vec![Samples::new("3 or 4 threads, 1 to 4 calls each, the last one closes", scenarios)]
+        vec![
+            Samples::new("3 or 4 threads, 1 to 4 calls each, the last one closes", scenarios),
+            Samples::new("3 threads that queue, and one that serves and closes", queues::<M>()),
+        ]
     }
 
     fn begins(state: &State, action: &Action) -> Option<usize> {
@@ -184,6 +188,25 @@ impl<M: Buffered> Algorithm for ChannelAlgorithm<M> {
             Action::Expire { .. } | Action::Return { .. } => false,
         }
     }
+}
+
+/// Three senders or three receivers, and one thread that serves some of them before it closes the
+/// channel. So the buffer fills, the queue grows, and a waiter may time out in the middle of it.
+fn queues<M: Buffered>() -> impl Strategy<Value = Scenario<Call, Capacity>> {
+    let waiters = vec(vec(any::<bool>(), 1..=3), 3);
+    let parts = (M::sampled(), any::<bool>(), waiters, vec(any::<bool>(), 2..=3));
+    parts.prop_map(|(capacity, sends, waiters, server)| {
+        let (own, other) = match sends {
+            true => ([Send, TimedSend], [TryRecv, TimedRecv]),
+            false => ([Recv, TimedRecv], [TrySend, TimedSend]),
+        };
+        let calls = |kinds: [Call; 2], timed: &[bool]| -> Vec<_> {
+            timed.iter().map(|timed| kinds[usize::from(*timed)]).collect()
+        };
+        let server = [calls(other, &server), vec![Close]].concat();
+        let calls = waiters.iter().map(|timed| calls(own, timed)).chain([server]).collect();
+        Scenario { setup: Capacity(capacity), calls }
+    })
 }
 
 /// A group of the scenarios in which no thread waits for ever.

@@ -13,13 +13,15 @@ use crate::threads::{Algorithm, Atomic, Compared, Group, Samples, Scenario, Setu
 
 pub(super) use monitor::{Monitor, Tokens};
 
-use Call::{Give, GiveTwo, Take, TimedTake, TimedTakeWhile};
+use Call::{Give, GiveTwo, Take, TakeWhile, TimedTake, TimedTakeWhile};
 
 /// A call on a monitor that counts tokens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Call {
     /// Takes a token, with `wait` in a loop.
     Take,
+    /// The same with `wait_while`.
+    TakeWhile,
     /// The same with `wait_for`. It gives up at the first time-out, also beside a token.
     TimedTake,
     /// The same with `wait_while_for`, which tests once more after a time-out.
@@ -34,10 +36,15 @@ impl Call {
     /// The tokens that it adds.
     pub(super) fn tokens(self) -> u32 {
         match self {
-            Take | TimedTake | TimedTakeWhile => 0,
+            Take | TakeWhile | TimedTake | TimedTakeWhile => 0,
             Give => 1,
             GiveTwo => 2,
         }
+    }
+
+    /// Returns whether its waits have a deadline.
+    pub(super) fn is_timed(self) -> bool {
+        matches!(self, TimedTake | TimedTakeWhile)
     }
 }
 
@@ -90,8 +97,9 @@ impl Algorithm for CondvarAlgorithm {
     type OnLoom = Tokens<monitor::OnLoom>;
     type OnShuttle = Tokens<monitor::OnShuttle>;
 
-    const CALLS: &'static [Call] = &[Take, TimedTake, TimedTakeWhile, Give, GiveTwo];
+    const CALLS: &'static [Call] = &[Take, TakeWhile, TimedTake, TimedTakeWhile, Give, GiveTwo];
     const SOURCE: &'static str = "lock/condvar";
+    const STALLED_CASES: u32 = 1;
 
     /// Two locks and a word multiply the interleavings, so only the simplest pair has them all.
     fn groups(quick: bool) -> Vec<Group<Self>> {
@@ -101,6 +109,9 @@ impl Algorithm for CondvarAlgorithm {
             Scenario::new([&[TimedTake], &[Take], &[Give, Give]]),
             Scenario::new([&[Take, Take], &[Give], &[Give]]),
             Scenario::with(SPURIOUS, [&[Take], &[Give, TimedTake, Give]]),
+            // The notifier takes the token back, so the notified thread finds none.
+            Scenario::new([&[TakeWhile], &[Give, TimedTake, Give]]),
+            Scenario::new([&[TimedTakeWhile], &[Give, TimedTake]]),
         ];
         let groups = [
             Group::new("one wait", vec![Scenario::new([&[Take], &[Give]])]),

@@ -28,9 +28,10 @@ pub(crate) trait Monitor: Send + Sync + Sized + 'static {
     fn wake_spuriously();
 
     /// Waits while `condition` is true, and returns whether it has become false in time.
-    fn wait_while_for<'a>(
+    fn wait_while<'a>(
         &'a self,
         _guard: Self::Guard<'a>,
+        _timed: bool,
         _condition: impl FnMut(&WordOf<Self>) -> bool,
     ) -> (Self::Guard<'a>, bool) {
         unreachable!("the scenarios of a monitor with a bug do not make this call")
@@ -66,19 +67,39 @@ impl<M: Monitor> Tokens<M> {
         if self.conditions.spurious {
             M::wake_spuriously();
         }
-        let is_empty = |tokens: &WordOf<M>| tokens.load(Relaxed) == 0;
         let (mut tokens, mut in_time) = (self.monitor.lock(), true);
-        if call == Call::TimedTakeWhile {
-            (tokens, in_time) = self.monitor.wait_while_for(tokens, is_empty);
-        }
-        while in_time && is_empty(&tokens) {
-            (tokens, in_time) = self.wait(tokens, call != Call::Take);
+        if matches!(call, Call::TakeWhile | Call::TimedTakeWhile) {
+            (tokens, in_time) = self.wait_while(tokens, call.is_timed());
+        } else {
+            while in_time && tokens.load(Relaxed) == 0 {
+                (tokens, in_time) = self.wait(tokens, call.is_timed());
+            }
         }
         if !in_time {
             return Outcome::TimedOut;
         }
         tokens.fetch_add(1_u32.wrapping_neg(), Relaxed);
         Outcome::Taken
+    }
+
+    /// Lets the condition variable wait for a token, and checks its result. No loop surrounds this
+    /// call, because a loop would repair a wait that ends too early.
+    fn wait_while<'a>(&'a self, tokens: M::Guard<'a>, timed: bool) -> (M::Guard<'a>, bool) {
+        let mut tests = 0_usize;
+        let (tokens, in_time) = self.monitor.wait_while(tokens, timed, |tokens| {
+            tests += 1;
+            tokens.load(Relaxed) == 0
+        });
+        let (found, ends) = (tokens.load(Relaxed), if in_time { "succeeds" } else { "times out" });
+        assert!(
+            in_time == (found > 0),
+            "divergence: a wait for a token {ends} with {found} tokens"
+        );
+        if !timed {
+            // Each test but the first follows a notification.
+            self.received.fetch_add(tests.saturating_sub(1), Relaxed);
+        }
+        (tokens, in_time)
     }
 
     /// Waits once, and checks that a notification is a real one.
@@ -159,11 +180,16 @@ macro_rules! shipped {
                 $copy::sync::probe::wake_spuriously();
             }
 
-            fn wait_while_for<'a>(
+            fn wait_while<'a>(
                 &'a self,
                 mut guard: Self::Guard<'a>,
+                timed: bool,
                 mut condition: impl FnMut(&WordOf<Self>) -> bool,
             ) -> (Self::Guard<'a>, bool) {
+                if !timed {
+                    self.1.wait_while(&mut guard, |word| condition(word));
+                    return (guard, true);
+                }
                 let result = self.1.wait_while_for(&mut guard, |word| condition(word), TIMEOUT);
                 (guard, !result.timed_out())
             }

@@ -1,5 +1,6 @@
 //! The clients and stores that are explored, sampled and simulated.
 
+mod crowded;
 mod observer;
 
 use std::ops::RangeInclusive;
@@ -12,6 +13,7 @@ use super::mapping::held;
 use crate::cluster::{Bounds, Leaseholder, Role, client_or_store, store_of};
 use crate::simulation::{Answers, Follows, Local, Micros, Observer, Rng, Turn, lease_timer};
 
+pub(super) use crowded::Crowded;
 pub(super) use observer::{LOST_EARLY, WAITS_FOR_NOBODY};
 
 /// The name of the lock.
