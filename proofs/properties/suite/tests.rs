@@ -130,7 +130,7 @@ fn goes_to_a_file(outcome: Outcome, test: &Test) {
         path.unwrap_or_else(|| panic!("no file is named in:\n{text}")).to_owned()
     };
     let shown = text(outcome.clone(), test);
-    has_in_order(&shown, &["✗ late", "trace: 50 steps", "lines left out", "  49  ", "  50  ", "✗"]);
+    has_in_order(&shown, &["✗ late", "trace: 50 steps", "left out", "  49  ", "  50  ", "✗"]);
     let other = outcome.clone().map_err(|failure| failure.with_variables("A=1 ".to_owned()));
     assert_ne!(file(&text(other, test)), file(&shown), "another failure has another file");
     let whole = fs::read_to_string(file(&shown)).expect("the file exists");

@@ -14,6 +14,7 @@
 mod case;
 mod corpus;
 mod evidence;
+mod journal;
 mod prepared;
 mod run;
 mod swarm;

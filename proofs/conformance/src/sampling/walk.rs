@@ -3,6 +3,7 @@
 use bisim_models::common::{Expectation, Spec};
 use stateright::{Model, Property};
 
+use super::journal::Journal;
 use crate::cases::minimize;
 use crate::checker::Path;
 use crate::heartbeat;
@@ -19,6 +20,7 @@ pub struct Walk<'r, R: Refinement> {
     state: ConcreteState<R>,
     image: AbstractState<R>,
     actions: Vec<ConcreteAction<R>>,
+    journal: Option<Journal<ConcreteAction<R>>>,
     /// Steps that the model took.
     pub steps: u64,
     /// The same by class of the model's actions.
@@ -43,6 +45,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
             state,
             image,
             actions: Vec::new(),
+            journal: Journal::begin(),
             steps: 0,
             taken: vec![0; R::Abstract::ACTIONS.len()],
         })
@@ -56,6 +59,9 @@ impl<'r, R: Refinement> Walk<'r, R> {
     /// Continues from a state that an earlier walk has reached by these actions.
     pub(crate) fn resume(&mut self, state: ConcreteState<R>, actions: Vec<ConcreteAction<R>>) {
         self.image = self.refinement.map(&state);
+        if let Some(journal) = &self.journal {
+            journal.resume(&actions);
+        }
         (self.state, self.actions) = (state, actions);
     }
 
@@ -76,6 +82,9 @@ impl<'r, R: Refinement> Walk<'r, R> {
     pub fn take(&mut self, action: ConcreteAction<R>) -> Result<bool, (Failure, String)> {
         let refinement = self.refinement;
         heartbeat::beat();
+        if let Some(journal) = &self.journal {
+            journal.note(self.actions.len(), &action);
+        }
         let (next, label) = match guarded(|| refinement.edge(&self.state, &action)) {
             Ok(Some(edge)) => edge,
             Ok(None) => return Ok(false),

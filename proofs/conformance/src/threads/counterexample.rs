@@ -23,7 +23,7 @@ pub fn counterexample<A: Algorithm>(
 ) -> (String, Trace) {
     let panic = latest_panic().filter(|panic| has_ended(panic, failure));
     let events = &failure.events[..panic.as_ref().map_or(failure.events.len(), |it| it.events)];
-    let panic = panic.filter(|_| failure.check() == panics::CHECK && !is_deadlock(failure));
+    let panic = panic.filter(|_| failure.check() == panics::CHECK && !is_stuck(failure));
     let mut lines = vec![panic.as_ref().map_or_else(|| failure.what.clone(), Panic::to_string)];
     let mut trace = trace_of::<A>(scenario, events);
     if compared && let Some(followed) = follow::<A>(scenario, events) {
@@ -59,9 +59,9 @@ fn is_divergence<E>(failure: &Failure<E>) -> bool {
     failure.what.starts_with("divergence")
 }
 
-/// Returns whether the explorer itself has panicked, because no thread can run.
-fn is_deadlock<E>(failure: &Failure<E>) -> bool {
-    failure.what.starts_with("deadlock")
+/// Returns whether the explorer itself has panicked, because no thread can run or one never ends.
+fn is_stuck<E>(failure: &Failure<E>) -> bool {
+    ["deadlock", "exceeded max_steps"].iter().any(|words| failure.what.starts_with(words))
 }
 
 fn follow<A: Algorithm>(scenario: &ScenarioOf<A>, events: &[EventOf<A>]) -> Option<Followed<A>> {

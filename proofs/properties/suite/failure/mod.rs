@@ -16,6 +16,9 @@ use super::process::latest_panic;
 /// The words after which a message lists the actions that the model would allow instead.
 const ALTERNATIVES: [&str; 2] = ["; the model allows ", "; these are: "];
 
+/// The symbolic links through which loom and shuttle compile the implementations.
+const COPIES: [&str; 2] = ["proofs/loom/src/", "proofs/shuttle/src/"];
+
 /// A failed check.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Failure {
@@ -31,22 +34,34 @@ pub(super) struct Failure {
     last_step: String,
     /// The lines above the first step of the trace.
     heading: String,
-    /// The lines of each step of the trace. The last step has the mark.
-    steps: Vec<String>,
+    /// The steps of the trace. The last one has the mark.
+    steps: Vec<Step>,
     /// The variables of the environment that repeat the failure sooner than the user's.
     variables: Option<String>,
+}
+
+/// The lines of one step of a trace.
+#[derive(Clone, Serialize, Deserialize)]
+struct Step {
+    whole: String,
+    /// The action without the changes of the state.
+    short: String,
 }
 
 /// The first line of the text says what differed, and the others explain it.
 impl From<String> for Failure {
     fn from(text: String) -> Self {
+        let text = COPIES.iter().fold(text, |text, copy| text.replace(copy, "impls/src/"));
         let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
         let first = lines.next().unwrap_or_default();
-        let (what, context) = match ALTERNATIVES.into_iter().find_map(|it| first.split_once(it)) {
+        let (what, mut context) = match ALTERNATIVES.into_iter().find_map(|it| first.split_once(it))
+        {
             Some((what, allowed)) => (what, vec![format!("the model allows {allowed}")]),
             None => (first, Vec::new()),
         };
-        let details = lines.map(str::to_owned).collect();
+        let (scenario, details): (Vec<_>, _) =
+            lines.map(str::to_owned).partition(|line| line.starts_with("the scenario is"));
+        context.extend(scenario);
         Self { what: what.to_owned(), details, context, ..Self::default() }
     }
 }
@@ -119,14 +134,12 @@ impl Failure {
         let Some(trace) = trace else { return self };
         let last = trace.stem.iter().chain(&trace.cycle).last();
         self.last_step = last.map(|step| step.title()).unwrap_or_default();
-        self.heading = format!("  trace: {}\n", trace.extent());
-        for line in render(trace, "✗").split_inclusive('\n') {
-            // A step begins with its number. All other lines are indented further.
-            if !line.starts_with("      ") {
-                self.steps.push(String::new());
-            }
-            self.steps.last_mut().unwrap_or(&mut self.heading).push_str(line);
-        }
+        let mut actions = trace.clone();
+        actions.stem.iter_mut().chain(&mut actions.cycle).for_each(|step| step.changed.clear());
+        let ((lanes, whole), (_, short)) = (rendered(trace), rendered(&actions));
+        self.heading = format!("  trace: {}\n{lanes}", trace.extent());
+        self.steps =
+            whole.into_iter().zip(short).map(|(whole, short)| Step { whole, short }).collect();
         self
     }
 
@@ -136,9 +149,25 @@ impl Failure {
         *last = format!("{}  ✗", last.trim_end());
         self.heading = format!("  trace: {}\n", counted(lines.len(), "step"));
         let step = |(number, line): (usize, String)| {
-            fold(format!("{number:>4}  {line}").trim_end(), 10) + "\n"
+            let whole = fold(format!("{number:>4}  {line}").trim_end(), 10) + "\n";
+            Step { short: whole.clone(), whole }
         };
         self.steps = (1..).zip(lines).map(step).collect();
         self
     }
+}
+
+/// Returns the line that names the lanes of a trace, and the lines of its initial state and steps.
+fn rendered(trace: &Trace) -> (String, Vec<String>) {
+    let (mut lanes, mut steps) = (String::new(), Vec::new());
+    for line in render(trace, "✗").lines() {
+        // A step begins with its number. All other lines are indented further.
+        if !line.starts_with("      ") {
+            steps.push(String::new());
+        }
+        // The mark may stand just beyond the width.
+        let line = if line.chars().count() > 103 { &fold(line, 8) } else { line };
+        steps.last_mut().unwrap_or(&mut lanes).extend([line, "\n"]);
+    }
+    (lanes, steps)
 }

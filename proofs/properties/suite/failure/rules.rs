@@ -33,6 +33,7 @@ struct Rule {
     specification: Vec<String>,
     code: Vec<String>,
     tests: Vec<String>,
+    bugs: Vec<String>,
     /// The name of the target's folder.
     #[serde(skip)]
     target: String,
@@ -103,13 +104,12 @@ fn candidates(test: &Test) -> Vec<Rule> {
 fn panicking_function(root: &Path, failure: &Failure) -> Option<(PathBuf, String)> {
     let mut lines = std::iter::once(&failure.what).chain(&failure.details);
     let mut location = lines.find_map(|line| line.split_once("panicked at "))?.1.split(':');
-    // The copies for loom and shuttle reach the code through a symbolic link.
-    let file = root.join(location.next()?).canonicalize().ok()?;
-    let source = fs::read_to_string(&file).ok()?;
+    let file = PathBuf::from(location.next()?);
+    let source = fs::read_to_string(root.join(&file)).ok()?;
     let above = source.lines().take(location.next()?.parse().ok()?);
     let above = above.filter(|line| !line.trim_start().starts_with("//"));
     let name = above.filter_map(|line| words(line.split_once("fn ")?.1).next()).last()?;
-    Some((file.strip_prefix(root.canonicalize().ok()?).ok()?.to_owned(), name.to_owned()))
+    Some((file, name.to_owned()))
 }
 
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -137,9 +137,11 @@ impl Rule {
                 || failure.what.starts_with(name)
                 || failure.what.contains(&format!("\"{name}\""))
         });
+        let has_survived =
+            self.bugs.iter().any(|slug| failure.what.split(' ').next() == Some(slug));
         // The values that differ may be messages, which have names too. The step comes before them.
         let (step, values) = failure.what.split_once(", but ").unwrap_or((&failure.what, ""));
-        16 * u32::from(has_panicked || is_violated)
+        16 * u32::from(has_panicked || is_violated || has_survived)
             + 4 * self.mentions(step)
             + 2 * self.mentions(&failure.last_step)
             + 2 * self.mentions(&failure.details.join("\n"))
@@ -169,7 +171,7 @@ impl Rule {
         let is_of_model = test.name.ends_with("explored") || self.code.is_empty();
         let files = if is_of_model { links("- Model: ") } else { links("- Code: ") };
         let files = files.unwrap_or_else(|| self.sources.join(", "));
-        let title = format!("    {}  {chapter}", self.title);
+        let title = fold(&format!("    {}  {chapter}", self.title), 6);
         let files = fold(&format!("      {files}"), 8);
         format!("{}\n{files}", title.trim_end()).trim_end().to_owned() + "\n"
     }

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use bisim_proofs::checker::fingerprint;
 use bisim_proofs::report::{counted, fold, write_whole};
 
-use super::{Failure, rules};
+use super::{Failure, Step, rules};
 
 /// The most lines of a failure. With the 14 lines of the test harness around it, that makes 60.
 pub(crate) const MOST_LINES: usize = 46;
@@ -40,7 +40,7 @@ impl Failure {
         let rules = paragraph(rules::governing(test, self));
         let variables = self.variables.as_ref().unwrap_or(&test.variables);
         let again = format!("  again: {variables}{}", test.command);
-        let trace = paragraph(self.heading.clone() + &self.steps.concat());
+        let trace = paragraph(self.heading.clone() + &end_of(&self.steps, usize::MAX));
         let whole = format!("{what}{}{rules}{trace}\n{again}", remarks.concat());
 
         let remarks: String = remarks.iter().map(|lines| head(lines, REMARK_LINES.0)).collect();
@@ -80,24 +80,36 @@ fn head(text: &str, most: usize) -> String {
     if kept.len() == text.len() { kept } else { format!("{} …\n", kept.trim_end()) }
 }
 
-/// Returns the last steps that fit in `room` lines. The last step is cut if it does not fit alone.
-fn end_of(steps: &[String], room: usize) -> String {
-    if steps.iter().map(|step| lines(step)).sum::<usize>() <= room {
-        return steps.concat();
-    }
-    let Some((last, earlier)) = steps.split_last() else { return String::new() };
-    // One line says that steps are left out.
+/// Returns as much of a trace as fits in `room` lines: first the last step, then the actions before
+/// it, and then the changes of the latest ones.
+fn end_of(steps: &[Step], room: usize) -> String {
+    let all = steps.iter().map(|step| lines(&step.whole)).sum::<usize>();
+    let Some((last, earlier)) = steps.split_last().filter(|_| all > room) else {
+        return steps.iter().map(|step| step.whole.as_str()).collect();
+    };
+    // One line says how much is left out.
     let room = room.saturating_sub(1).max(1);
-    let mut shown = head(last, room);
-    if last.contains('✗') && !shown.contains('✗') {
-        shown = format!("{}  ✗\n", shown.trim_end());
+    let mut end = head(&last.whole, room);
+    if last.whole.contains('✗') && !end.contains('✗') {
+        end = format!("{}  ✗\n", end.trim_end());
     }
-    let mut omitted = earlier;
-    while let Some((step, rest)) = omitted.split_last()
-        && lines(step) + lines(&shown) <= room
-    {
-        (shown, omitted) = (format!("{step}{shown}"), rest);
+    let mut left = room - lines(&end);
+    let mut fits = |more: usize| left.checked_sub(more).map(|rest| left = rest).is_some();
+    let mut shown: Vec<_> = earlier
+        .iter()
+        .rev()
+        .map(|step| &step.short)
+        .take_while(|short| fits(lines(short)))
+        .collect();
+    let mut is_whole = true;
+    for (text, step) in shown.iter_mut().zip(earlier.iter().rev()) {
+        let more = lines(&step.whole).saturating_sub(lines(text));
+        is_whole = is_whole && fits(more);
+        if is_whole || more == 0 {
+            *text = &step.whole;
+        }
     }
-    let omitted = omitted.iter().map(|step| lines(step)).sum();
-    format!("      … {} left out\n{shown}", counted(omitted, "line"))
+    let shown = shown.into_iter().rev().map(String::as_str).collect::<String>() + &end;
+    let omitted = counted(all.saturating_sub(lines(&shown)), "line");
+    format!("      … {omitted} of earlier steps and changes left out\n{shown}")
 }
