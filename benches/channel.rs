@@ -1,242 +1,194 @@
-//! The channels beside those of the standard library, crossbeam, flume and kanal, in one run.
+//! The channels under load, beside those of the standard library and of crossbeam.
 //!
-//! `channel/same-thread-64`: one thread sends and receives; the time is that of both.
-//! `channel/1x1-C` and `channel/4x4-C`: as many threads send as receive through a channel of
-//! capacity C; the time is that of one value, all threads together. `channel/ping-pong-C`: two
-//! threads answer each other; the time is that of a round trip. The standard library has no channel
-//! for several receivers: they share one behind a mutex. `channel/select-beside-2000` is a
-//! ping-pong in which one thread also selects on a channel where 2,000 others wait. Contended
-//! figures vary from run to run: compare within one run.
+//! An operation is one message. [`bisim_benches::load`] explains the tables and the arguments.
+//!
+//! - *M to N*: M senders and N receivers each work for 5 µs on a message. The wait is the duration
+//!   of a send or a receive. The standard library has no channel for several receivers.
+//! - *Request and reply*: a client and a server each work for 5 µs in turn. The wait is the round
+//!   trip, which includes the server's work.
+//! - *A mostly idle receiver*: the sender sleeps for 200 µs before each message. The wait lasts
+//!   from the send until the receiver has the message.
 
-use std::convert::identity;
 use std::hint::black_box;
-use std::sync::{Arc, Barrier, Mutex, mpsc};
-use std::time::Duration;
+use std::sync::mpsc;
+use std::time::{Duration, Instant};
+use std::{iter, thread};
 
-use bisim_benches::{few_samples, together};
-use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
+use bisim::channel::{self, Select};
+use bisim_benches::load::{Figures, Subject, Thread, compare, empty_loop, run, work};
 
-/// Both ends of a channel of numbers.
-trait Channel: Clone + Send + 'static {
-    const NAME: &'static str;
+/// The microseconds that a thread works on one message.
+const WORK: u64 = 5;
 
-    /// A channel with room for so many values, or as many as there is memory.
-    fn new(capacity: Option<usize>) -> Self;
+/// The receiving end of a bounded channel. A message holds the time of its creation.
+trait Channel: Sized + Send {
+    type Sender: Clone + Send;
 
-    fn send(&self, value: u64);
+    fn bounded(capacity: usize) -> (Self::Sender, Self);
 
-    fn recv(&self) -> u64;
+    fn send(sender: &Self::Sender, message: Instant);
+
+    /// Receives a message, or returns `None` once all senders are dropped.
+    fn receive(&self) -> Option<Instant>;
+
+    /// Receives with a timeout of zero, and returns whether there was a message.
+    fn poll(&self) -> bool;
 }
 
-/// A peer whose two ends can be cloned.
-macro_rules! peer {
-    ($type:ident, $name:literal, $path:ident, $bounded:path, $unbounded:path) => {
-        #[derive(Clone)]
-        struct $type($path::Sender<u64>, $path::Receiver<u64>);
+/// Implements `Channel` for a library, given its names for a bounded channel and its sender.
+macro_rules! channel {
+    ($library:ident, $bounded:ident, $sender:ident) => {
+        impl Channel for $library::Receiver<Instant> {
+            type Sender = $library::$sender<Instant>;
 
-        impl Channel for $type {
-            const NAME: &'static str = $name;
-
-            fn new(capacity: Option<usize>) -> Self {
-                let (sender, receiver) = match capacity {
-                    Some(capacity) => $bounded(capacity),
-                    None => $unbounded(),
-                };
-                Self(sender, receiver)
+            fn bounded(capacity: usize) -> (Self::Sender, Self) {
+                $library::$bounded(capacity)
             }
 
-            #[inline]
-            fn send(&self, value: u64) {
-                self.0.send(value).expect("the receiver lives");
+            fn send(sender: &Self::Sender, message: Instant) {
+                sender.send(message).expect("the receivers outlive the senders");
             }
 
-            #[inline]
-            fn recv(&self) -> u64 {
-                self.1.recv().expect("the sender lives")
+            fn receive(&self) -> Option<Instant> {
+                self.recv().ok()
             }
-        }
-    };
-}
 
-use bisim::channel as ours;
-
-peer!(Bisim, "bisim", ours, ours::bounded, ours::unbounded);
-peer!(
-    Crossbeam,
-    "crossbeam",
-    crossbeam_channel,
-    crossbeam_channel::bounded,
-    crossbeam_channel::unbounded
-);
-peer!(Flume, "flume", flume, flume::bounded, flume::unbounded);
-peer!(Kanal, "kanal", kanal, kanal::bounded, kanal::unbounded);
-
-/// The standard library's two kinds of senders, and the receiver that threads share.
-#[derive(Clone)]
-enum StdSender {
-    Bounded(mpsc::SyncSender<u64>),
-    Unbounded(mpsc::Sender<u64>),
-}
-
-#[derive(Clone)]
-struct Std(StdSender, Arc<Mutex<mpsc::Receiver<u64>>>);
-
-impl Channel for Std {
-    const NAME: &'static str = "std";
-
-    fn new(capacity: Option<usize>) -> Self {
-        let (sender, receiver) = match capacity {
-            Some(capacity) => {
-                let (sender, receiver) = mpsc::sync_channel(capacity);
-                (StdSender::Bounded(sender), receiver)
-            }
-            None => {
-                let (sender, receiver) = mpsc::channel();
-                (StdSender::Unbounded(sender), receiver)
-            }
-        };
-        Self(sender, Arc::new(Mutex::new(receiver)))
-    }
-
-    #[inline]
-    fn send(&self, value: u64) {
-        match &self.0 {
-            StdSender::Bounded(sender) => sender.send(value),
-            StdSender::Unbounded(sender) => sender.send(value),
-        }
-        .expect("the receiver lives");
-    }
-
-    #[inline]
-    fn recv(&self) -> u64 {
-        let receiver = self.1.lock().expect("no thread panics under the lock");
-        receiver.recv().expect("the sender lives")
-    }
-}
-
-fn same_thread<C: Channel>(criterion: &mut Criterion) {
-    let channel = C::new(Some(64));
-    let mut group = criterion.benchmark_group("channel/same-thread-64");
-    group.bench_function(C::NAME, |bencher| {
-        bencher.iter(|| {
-            black_box(&channel).send(1);
-            channel.recv()
-        });
-    });
-}
-
-/// The time until this many values have passed from `threads` threads to as many others.
-fn values<C: Channel>(capacity: Option<usize>, threads: u64, values: u64) -> Duration {
-    let channel = C::new(capacity);
-    let each = values.div_ceil(threads);
-    let work = |number| {
-        let channel = channel.clone();
-        move || {
-            for value in 0..each {
-                if number < threads {
-                    channel.send(value);
-                } else {
-                    black_box(channel.recv());
-                }
+            fn poll(&self) -> bool {
+                self.recv_timeout(Duration::ZERO).is_ok()
             }
         }
     };
-    together((0..2 * threads).map(work).collect())
 }
 
-fn many<C: Channel>(criterion: &mut Criterion, capacity: Option<usize>, threads: u64) {
-    let room = capacity.map_or("unbounded".to_owned(), |capacity| capacity.to_string());
-    let mut group = criterion.benchmark_group(format!("channel/{threads}x{threads}-{room}"));
-    group.bench_function(BenchmarkId::from_parameter(C::NAME), |bencher| {
-        bencher.iter_custom(|iterations| values::<C>(capacity, threads, iterations));
-    });
-}
+channel!(channel, bounded, Sender);
+channel!(mpsc, sync_channel, SyncSender);
+channel!(crossbeam_channel, bounded, Sender);
 
-fn ping_pong<C: Channel>(criterion: &mut Criterion, capacity: usize) {
-    let (there, back) = (C::new(Some(capacity)), C::new(Some(capacity)));
-    let mut group = criterion.benchmark_group(format!("channel/ping-pong-{capacity}"));
-    let other = {
-        let (there, back) = (there.clone(), back.clone());
-        std::thread::spawn(move || {
-            while there.recv() > 0 {
-                back.send(1);
+/// Lets `senders` threads send to one thread for each of the `receivers`.
+fn stream<C: Channel>(sender: C::Sender, senders: usize, receivers: Vec<C>) -> Figures {
+    let senders = iter::repeat_n(sender, senders).map(|sender| -> Thread<'_> {
+        Box::new(move |meter| {
+            while meter.runs() {
+                work(WORK);
+                meter.time(|| C::send(&sender, Instant::now()));
             }
         })
-    };
-    group.bench_function(C::NAME, |bencher| {
-        bencher.iter(|| {
-            there.send(1);
-            back.recv()
-        });
     });
-    there.send(0);
-    other.join().expect("the other thread only answers");
-}
-
-/// A round trip to a thread that receives by `either`, from its own channel or from a crowded one.
-fn select_beside<C: Channel + Sync>(criterion: &mut Criterion, either: fn(&C, &C) -> u64) {
-    const WAITERS: usize = 2_000;
-    let [there, back, crowded] = [(); 3].map(|()| C::new(Some(0)));
-    let started = Barrier::new(WAITERS + 1);
-    let mut group = criterion.benchmark_group(format!("channel/select-beside-{WAITERS}"));
-    std::thread::scope(|scope| {
-        for _ in 0..WAITERS {
-            let waiter =
-                std::thread::Builder::new().stack_size(64 << 10).spawn_scoped(scope, || {
-                    started.wait();
-                    crowded.recv()
-                });
-            waiter.expect("the system has enough threads");
-        }
-        scope.spawn(|| {
-            while either(&there, &crowded) > 0 {
-                back.send(1);
+    let receivers = receivers.into_iter().map(|receiver| -> Thread<'_> {
+        Box::new(move |meter| {
+            while meter.time(|| receiver.receive()).is_some() {
+                work(WORK);
+                meter.count(1);
             }
-        });
-        // They come to wait during the warm-up.
-        started.wait();
-        group.bench_function(C::NAME, |bencher| {
-            bencher.iter(|| {
-                there.send(1);
-                back.recv()
-            });
-        });
-        there.send(0);
-        // The selecting thread has ended, so it takes none of these.
-        (0..WAITERS).for_each(|_| crowded.send(0));
+        })
     });
+    run(senders.chain(receivers).collect())
 }
 
-fn all<C: Channel>(criterion: &mut Criterion) {
-    same_thread::<C>(criterion);
-    for threads in [1, 4] {
-        for capacity in [Some(0), Some(1), Some(64), None] {
-            many::<C>(criterion, capacity, threads);
+fn to_one<C: Channel>(senders: usize, capacity: usize) -> Figures {
+    let (sender, receiver) = C::bounded(capacity);
+    stream(sender, senders, vec![receiver])
+}
+
+fn four_to_four<C: Channel + Clone>() -> Figures {
+    let (sender, receiver) = C::bounded(64);
+    stream(sender, 4, vec![receiver; 4])
+}
+
+fn request_and_reply<C: Channel>() -> Figures {
+    let ((request, requests), (reply, replies)) = (C::bounded(1), C::bounded(1));
+    let client: Thread<'_> = Box::new(move |meter| {
+        while meter.runs() {
+            work(WORK);
+            C::send(&request, Instant::now());
+            meter.waited(replies.receive().expect("the server replies").elapsed());
+            meter.count(1);
         }
-    }
-    for capacity in [0, 1] {
-        ping_pong::<C>(criterion, capacity);
-    }
+    });
+    let server: Thread<'_> = Box::new(move |_| {
+        while let Some(message) = requests.receive() {
+            work(WORK);
+            C::send(&reply, message);
+        }
+    });
+    run(vec![client, server])
 }
 
-fn channel(criterion: &mut Criterion) {
-    all::<Bisim>(criterion);
-    all::<Std>(criterion);
-    all::<Crossbeam>(criterion);
-    all::<Flume>(criterion);
-    all::<Kanal>(criterion);
-    select_beside::<Bisim>(criterion, |one, other| {
-        let select = ours::Select::new().recv(&one.1, identity).recv(&other.1, identity);
-        select.wait().expect("the senders live")
+fn mostly_idle<C: Channel>() -> Figures {
+    let (sender, receiver) = C::bounded(64);
+    let sender: Thread<'_> = Box::new(move |meter| {
+        while meter.runs() {
+            thread::sleep(Duration::from_micros(200));
+            C::send(&sender, Instant::now());
+        }
     });
-    select_beside::<Crossbeam>(criterion, |one, other| {
-        let value = crossbeam_channel::select! {
-            recv(one.1) -> value => value,
-            recv(other.1) -> value => value,
-        };
-        value.expect("the senders live")
+    let receiver: Thread<'_> = Box::new(move |meter| {
+        while let Some(sent) = receiver.receive() {
+            meter.waited(sent.elapsed());
+            work(WORK);
+            meter.count(1);
+        }
     });
+    run(vec![sender, receiver])
 }
 
-criterion_group!(name = benches; config = few_samples(); targets = channel);
-criterion_main!(benches);
+fn cases<C: Channel>(name: &'static str) -> Subject {
+    Subject::new(name)
+        .load("1 to 1, capacity 0", || to_one::<C>(1, 0))
+        .load("1 to 1, capacity 64", || to_one::<C>(1, 64))
+        .load("4 to 1, capacity 64", || to_one::<C>(4, 64))
+        .load("request and reply", request_and_reply::<C>)
+        .load("a mostly idle receiver", mostly_idle::<C>)
+        .overhead("send and receive", || {
+            let ((sender, receiver), message) = (C::bounded(64), Instant::now());
+            empty_loop(|| {
+                C::send(black_box(&sender), message);
+                receiver.receive()
+            })
+        })
+        .overhead("receive with a zero timeout", || {
+            let (_open, receiver) = C::bounded(1);
+            empty_loop(|| receiver.poll())
+        })
+}
+
+/// Times a call with a zero timeout on a library's channel without room and without a partner.
+macro_rules! refused {
+    ($library:ident, |$sender:pat_param, $receiver:pat_param| $fails:expr) => {
+        || {
+            let ($sender, $receiver) = $library::bounded::<u64>(0);
+            empty_loop(|| assert!($fails))
+        }
+    };
+}
+
+fn main() {
+    const ZERO: Duration = Duration::ZERO;
+    const MANY: &str = "4 to 4, capacity 64";
+    const SEND: &str = "send with a zero timeout";
+    const SELECT: &str = "select with a zero timeout";
+    let ours = cases::<channel::Receiver<_>>("bisim")
+        .load(MANY, four_to_four::<channel::Receiver<_>>)
+        .overhead(SEND, refused!(channel, |sender, _open| sender.send_timeout(1, ZERO).is_err()))
+        .overhead(
+            SELECT,
+            refused!(channel, |_open, receiver| {
+                Select::new().recv(&receiver, drop).wait_timeout(ZERO).is_none()
+            }),
+        );
+    let crossbeam = cases::<crossbeam_channel::Receiver<_>>("crossbeam")
+        .load(MANY, four_to_four::<crossbeam_channel::Receiver<_>>)
+        .overhead(
+            SEND,
+            refused!(crossbeam_channel, |sender, _open| sender.send_timeout(1, ZERO).is_err()),
+        )
+        .overhead(
+            SELECT,
+            refused!(crossbeam_channel, |_open, receiver| {
+                let mut select = crossbeam_channel::Select::new();
+                select.recv(&receiver);
+                select.select_timeout(ZERO).is_err()
+            }),
+        );
+    compare("channel", &[ours, cases::<mpsc::Receiver<_>>("std"), crossbeam]);
+}

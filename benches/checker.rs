@@ -14,7 +14,6 @@ use std::process::Command;
 use std::sync::Arc;
 use std::time::Instant;
 
-use bisim_benches::store;
 use bisim_checker::{Check, Classes, Options, PlainAction, check};
 use bisim_models::classics::two_phase_commit::TwoPhaseCommit;
 use bisim_models::common::{Params, Plain, Preset, Spec};
@@ -73,9 +72,8 @@ const SUBJECTS: [(&str, Subject); 8] = [
     ("bisim-depth-first-2-workers", Subject::Bisim(Order::Depth, 2)),
 ];
 
-/// For each of these pairs, its name in the table and the end of its name in the summary.
-const PAIRS: [(&str, &str); 4] =
-    [("bfs, 1", ""), ("bfs, 2", "-2"), ("dfs, 1", "-dfs"), ("dfs, 2", "-dfs-2")];
+/// The names of these pairs in the table.
+const PAIRS: [&str; 4] = ["bfs, 1", "bfs, 2", "dfs, 1", "dfs, 2"];
 
 const TURNS: usize = 3;
 
@@ -172,16 +170,12 @@ fn compare(model: &str, with_depth_first: bool) {
         values.sort_by(f64::total_cmp);
         values[TURNS / 2]
     };
-    for (first, (threads, ending)) in (0..subjects.len()).step_by(2).zip(PAIRS) {
+    for (first, threads) in (0..subjects.len()).step_by(2).zip(PAIRS) {
         let pair = [first, first + 1];
         let [theirs, ours] = pair.map(|subject| median(subject, 1));
         let seconds = format!("{theirs:>10.2} {ours:>7.2} {:>7.1}", theirs / ours);
         let [theirs, ours] = pair.map(|subject| median(subject, 2) / states);
         let bytes = format!("{theirs:>10.0} {ours:>7.0} {:>7.1}", theirs / ours);
         println!("{model:<16} {states:>10} {threads:>7} {seconds} {bytes}");
-        let case = format!("checker/{model}{ending}");
-        for subject in pair {
-            store(&case, SUBJECTS[subject].0, median(subject, 1) * 1e9);
-        }
     }
 }

@@ -1,73 +1,60 @@
-//! The condition variable beside those of the standard library and of parking_lot, in one run.
+//! The condition variable under load, beside those of the standard library and of parking_lot.
 //!
-//! Each waits with the mutex of its own library, and notifies under the lock.
+//! Each waits with the mutex of its own library, and notifies while it holds the lock. The wait is
+//! the time that a thread needs to get the lock with its condition true.
+//! [`bisim_benches::load`] explains the tables and the arguments.
 //!
-//! | case | one iteration |
-//! |---|---|
-//! | `no-waiter` | a `notify_one` that finds no thread |
-//! | `ping-pong` | one of two threads takes its turn, and notifies the other |
-//! | `ping-pong-crowded` | the same, while other threads keep every core busy |
-//! | `notify-all-N` | a barrier of N + 1 threads: the last one notifies the N others |
-//! | `buffer-C-PxP` | a value passes a buffer of capacity C, between P producers and P consumers |
+//! An operation passes one value from a producer to a consumer, as in `BlockingQueue`. Each of them
+//! works for 1 µs inside the lock.
 //!
-//! Contended figures vary from run to run: compare within one run.
+//! - *Ping-pong*: the buffer holds one value, so two threads take turns. Each works for 3 µs
+//!   outside the lock.
+//! - *4 to 4*: four producers and four consumers share a buffer of 4. Each works for 5 µs outside.
 
-use std::collections::VecDeque;
 use std::hint::black_box;
 use std::ops::DerefMut;
-use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
-use std::thread;
-use std::time::Duration;
 
-use bisim::channel::BlockingQueue;
-use bisim_benches::{few_samples, together};
-use criterion::{Criterion, criterion_group, criterion_main};
+use bisim_benches::load::{Figures, Subject, compare, empty_loop, run_each, work};
+
+/// The data under the mutex.
+#[derive(Default)]
+struct Buffer {
+    values: usize,
+    /// Whether a thread has seen the end of the round. No thread waits after that.
+    is_closed: bool,
+}
 
 /// A condition variable, with the mutex of its library.
 trait Condition: Default + Sync {
-    const NAME: &'static str;
-    type Mutex<T: Default + Send>: Default + Sync;
-    type Guard<'a, T: 'a>: DerefMut<Target = T>;
+    type Mutex: Default + Sync;
 
-    fn lock<T: Default + Send>(mutex: &Self::Mutex<T>) -> Self::Guard<'_, T>;
-
-    fn wait<'a, T>(&self, guard: Self::Guard<'a, T>) -> Self::Guard<'a, T>;
+    /// Locks the mutex, and waits while `blocked` returns `true`.
+    fn lock_when<'a>(
+        &self,
+        mutex: &'a Self::Mutex,
+        blocked: impl FnMut(&mut Buffer) -> bool,
+    ) -> impl DerefMut<Target = Buffer> + 'a;
 
     fn one(&self);
 
     fn all(&self);
-
-    /// Locks the mutex, and waits while `condition` is true.
-    fn lock_unless<'a, T: Default + Send>(
-        &self,
-        mutex: &'a Self::Mutex<T>,
-        condition: impl Fn(&T) -> bool,
-    ) -> Self::Guard<'a, T> {
-        let mut guard = Self::lock(mutex);
-        while condition(&guard) {
-            guard = self.wait(guard);
-        }
-        guard
-    }
 }
 
+/// Implements `Condition` for a library, given its way to wait.
 macro_rules! condition {
-    ($name:literal, $($library:ident)::+, |$mutex:ident| $lock:expr, $wait:expr) => {
+    ($($library:ident)::+, |$condvar:ident, $mutex:ident, $blocked:ident| $wait:expr) => {
         impl Condition for $($library)::+::Condvar {
-            const NAME: &'static str = $name;
-            type Mutex<T: Default + Send> = $($library)::+::Mutex<T>;
-            type Guard<'a, T: 'a> = $($library)::+::MutexGuard<'a, T>;
+            type Mutex = $($library)::+::Mutex<Buffer>;
 
-            fn lock<T: Default + Send>($mutex: &Self::Mutex<T>) -> Self::Guard<'_, T> {
-                $lock
+            fn lock_when<'a>(
+                &self,
+                $mutex: &'a Self::Mutex,
+                $blocked: impl FnMut(&mut Buffer) -> bool,
+            ) -> impl DerefMut<Target = Buffer> + 'a {
+                let $condvar = self;
+                $wait
             }
 
-            fn wait<'a, T>(&self, guard: Self::Guard<'a, T>) -> Self::Guard<'a, T> {
-                let wait: fn(&Self, Self::Guard<'a, T>) -> Self::Guard<'a, T> = $wait;
-                wait(self, guard)
-            }
-
-            #[inline]
             fn one(&self) {
                 self.notify_one();
             }
@@ -79,113 +66,60 @@ macro_rules! condition {
     };
 }
 
-const NO_PANIC: &str = "no thread panics under the lock";
-
-condition!("bisim", bisim::lock, |mutex| mutex.lock(), |condvar, mut guard| {
-    condvar.wait(&mut guard);
+condition!(bisim::lock, |condvar, mutex, blocked| {
+    let mut guard = mutex.lock();
+    condvar.wait_while(&mut guard, blocked);
     guard
 });
-condition!("parking_lot", parking_lot, |mutex| mutex.lock(), |condvar, mut guard| {
-    condvar.wait(&mut guard);
+condition!(parking_lot, |condvar, mutex, blocked| {
+    let mut guard = mutex.lock();
+    condvar.wait_while(&mut guard, blocked);
     guard
 });
-condition!("std", std::sync, |mutex| mutex.lock().expect(NO_PANIC), |condvar, guard| {
-    condvar.wait(guard).expect(NO_PANIC)
+condition!(std::sync, |condvar, mutex, blocked| {
+    let guard = mutex.lock().and_then(|guard| condvar.wait_while(guard, blocked));
+    guard.expect("no thread panics under the lock")
 });
 
-/// The time in which each of these threads, given its number, makes so many calls.
-fn each(threads: u64, calls: u64, call: impl Fn(u64) + Sync) -> Duration {
-    let call = &call;
-    together((0..threads).map(|thread| move || (0..calls).for_each(|_| call(thread))).collect())
-}
-
-fn ping_pong<C: Condition>(turns: u64) -> Duration {
-    let (turn, changed) = (C::Mutex::<u64>::default(), C::default());
-    each(2, turns.div_ceil(2), |thread| {
-        let mut turn = changed.lock_unless(&turn, |turn| *turn != thread);
-        *turn = 1 - thread;
-        changed.one();
-    })
-}
-
-/// Runs a case beside one busy thread for each core. A waiter that yields then loses a time slice.
-fn crowded(run: impl FnOnce() -> Duration) -> Duration {
-    let is_over = AtomicBool::new(false);
-    thread::scope(|scope| {
-        for _ in 0..thread::available_parallelism().map_or(1, usize::from) {
-            scope.spawn(|| while !black_box(is_over.load(Relaxed)) {});
-        }
-        let time = run();
-        is_over.store(true, Relaxed);
-        time
-    })
-}
-
-fn barrier<C: Condition>(threads: u64, rounds: u64) -> Duration {
-    let (arrivals, complete) = (C::Mutex::<u64>::default(), C::default());
-    each(threads, rounds, |_| {
-        let mut arrivals = C::lock(&arrivals);
-        *arrivals += 1;
-        let end = arrivals.next_multiple_of(threads);
-        if *arrivals == end {
-            complete.all();
-        }
-        while *arrivals < end {
-            arrivals = complete.wait(arrivals);
+/// Runs `pairs` producers and as many consumers. Each value counts as one operation.
+fn buffer<C: Condition>(capacity: usize, pairs: usize, outside: u64) -> Figures {
+    let (mutex, not_full, not_empty) = (C::Mutex::default(), C::default(), C::default());
+    run_each(2 * pairs, |thread, meter| {
+        let produces = thread < pairs;
+        let (own, other, limit) =
+            if produces { (&not_full, &not_empty, capacity) } else { (&not_empty, &not_full, 0) };
+        loop {
+            let blocked = |buffer: &mut Buffer| buffer.values == limit && !buffer.is_closed;
+            let mut buffer = meter.time(|| own.lock_when(&mutex, blocked));
+            if buffer.is_closed || !meter.runs() {
+                buffer.is_closed = true;
+                return [own, other].into_iter().for_each(C::all);
+            }
+            work(1);
+            buffer.values = if produces { buffer.values + 1 } else { buffer.values - 1 };
+            other.one();
+            drop(buffer);
+            work(outside);
+            meter.count(produces.into());
         }
     })
 }
 
-fn our_buffer(capacity: usize, pairs: u64, values: u64) -> Duration {
-    let queue = BlockingQueue::new(capacity);
-    each(2 * pairs, values.div_ceil(pairs), |thread| match thread < pairs {
-        true => queue.put(thread),
-        false => _ = black_box(queue.get()),
-    })
+fn cases<C: Condition>(name: &'static str) -> Subject {
+    Subject::new(name)
+        .load("ping-pong", || buffer::<C>(1, 1, 3))
+        .load("4 to 4", || buffer::<C>(4, 4, 5))
+        .overhead("a notification without a waiter", || {
+            let condvar = C::default();
+            empty_loop(|| black_box(&condvar).one())
+        })
 }
 
-/// The algorithm of `BlockingQueue` on the types of a peer.
-fn buffer<C: Condition>(capacity: usize, pairs: u64, values: u64) -> Duration {
-    let buffer = C::Mutex::<VecDeque<u64>>::default();
-    let (not_full, not_empty) = (C::default(), C::default());
-    each(2 * pairs, values.div_ceil(pairs), |thread| {
-        if thread < pairs {
-            let mut buffer = not_full.lock_unless(&buffer, |buffer| buffer.len() == capacity);
-            buffer.push_back(thread);
-            not_empty.one();
-        } else {
-            let mut buffer = not_empty.lock_unless(&buffer, VecDeque::is_empty);
-            black_box(buffer.pop_front());
-            not_full.one();
-        }
-    })
+fn main() {
+    let subjects = [
+        cases::<bisim::lock::Condvar>("bisim"),
+        cases::<std::sync::Condvar>("std"),
+        cases::<parking_lot::Condvar>("parking_lot"),
+    ];
+    compare("`Condvar`", &subjects);
 }
-
-fn cases<C: Condition>(criterion: &mut Criterion, buffer: fn(usize, u64, u64) -> Duration) {
-    let condvar = C::default();
-    let mut group = criterion.benchmark_group("condvar/no-waiter");
-    group.bench_function(C::NAME, |bencher| bencher.iter(|| black_box(&condvar).one()));
-    group.finish();
-    let mut measure = |case: &str, run: &dyn Fn(u64) -> Duration| {
-        let mut group = criterion.benchmark_group(format!("condvar/{case}"));
-        group.bench_function(C::NAME, |bencher| bencher.iter_custom(run));
-    };
-    measure("ping-pong", &ping_pong::<C>);
-    measure("ping-pong-crowded", &|turns| crowded(|| ping_pong::<C>(turns)));
-    for waiters in [3, 15] {
-        measure(&format!("notify-all-{waiters}"), &|rounds| barrier::<C>(waiters + 1, rounds));
-    }
-    for (capacity, pairs) in [(64, 1), (4, 4)] {
-        let case = format!("buffer-{capacity}-{pairs}x{pairs}");
-        measure(&case, &|values| buffer(capacity, pairs, values));
-    }
-}
-
-fn condvar(criterion: &mut Criterion) {
-    cases::<bisim::lock::Condvar>(criterion, our_buffer);
-    cases::<parking_lot::Condvar>(criterion, buffer::<parking_lot::Condvar>);
-    cases::<std::sync::Condvar>(criterion, buffer::<std::sync::Condvar>);
-}
-
-criterion_group!(name = benches; config = few_samples(); targets = condvar);
-criterion_main!(benches);

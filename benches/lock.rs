@@ -1,309 +1,205 @@
-//! The locks beside those of the standard library and of parking_lot, in one run.
+//! The mutex, the readers-writer lock and the permits under load, beside their peers.
 //!
-//! `lock/uncontended`: one thread takes the lock, adds one, and frees it. `lock/2-threads` and
-//! `lock/8-threads`: each thread does so again and again; the time is that of one addition, all
-//! threads together. The ticket lock is measured there too: served in turn, it waits for threads
-//! that do not run.
+//! An operation acquires the lock, works, and releases it. The wait lasts from the call until the
+//! thread has the lock. [`bisim_benches::load`] explains the tables and the arguments.
 //!
-//! `rw-lock/uncontended-read`, `-write`: the same with a readers-writer lock. `rw-lock/N-threads`:
-//! of twenty calls nineteen read and one writes.
+//! - *N threads*: each works for 3 µs inside the lock, alone, and for 5 µs outside.
+//! - *9 of 10 shared*: the same, but only every tenth operation is exclusive.
+//! - *A writer behind 3 readers*: each reader works for 10 µs inside and for 1 µs outside. The
+//!   writer comes once a millisecond, and only its waits count.
 //!
-//! `permits/uncontended`, `permits/N-threads`: each thread takes three permits and returns them,
-//! and there are enough for all. `permits/N-threads-scarce`: there are enough for one. The peers
-//! are tokio's semaphore, which is FIFO like ours, and a count under parking_lot's mutex with its
-//! condition variable, which lets a running thread overtake the waiters.
-//!
-//! Contended figures vary from run to run: compare within one run.
+//! A semaphore has three permits: a shared operation takes one, and an exclusive one takes all. The
+//! mutexes treat both kinds alike.
 
 use std::hint::black_box;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
+use std::time::Duration;
 
-use bisim_benches::{few_samples, shared_out};
-use criterion::{BenchmarkId, Criterion, criterion_group, criterion_main};
+use bisim::lock::{Mutex, Permits, RwLock, TicketLock};
+use bisim_benches::load::{Figures, Subject, compare, empty_loop, run_each, work};
 
-/// A mutex around a counter.
-trait Counter: Sync {
-    const NAME: &'static str;
+/// A lock without data. Dropping a guard releases it.
+trait Lock: Sync {
+    fn create() -> Self;
 
-    fn new() -> Self;
+    fn exclusive(&self) -> impl Sized;
 
-    fn add_one(&self);
-}
-
-impl Counter for bisim::lock::Mutex<u64> {
-    const NAME: &'static str = "bisim";
-
-    fn new() -> Self {
-        Self::new(0)
-    }
-
-    #[inline]
-    fn add_one(&self) {
-        *self.lock() += 1;
+    fn shared(&self) -> impl Sized {
+        self.exclusive()
     }
 }
 
-impl Counter for std::sync::Mutex<u64> {
-    const NAME: &'static str = "std";
-
-    fn new() -> Self {
-        Self::new(0)
-    }
-
-    #[inline]
-    fn add_one(&self) {
-        *self.lock().expect("no thread panics under the lock") += 1;
-    }
-}
-
-impl Counter for parking_lot::Mutex<u64> {
-    const NAME: &'static str = "parking_lot";
-
-    fn new() -> Self {
-        Self::new(0)
-    }
-
-    #[inline]
-    fn add_one(&self) {
-        *self.lock() += 1;
-    }
-}
-
-fn uncontended<C: Counter>(criterion: &mut Criterion) {
-    let counter = C::new();
-    let mut group = criterion.benchmark_group("lock/uncontended");
-    group.bench_function(C::NAME, |bencher| bencher.iter(|| black_box(&counter).add_one()));
-}
-
-fn contended<C: Counter>(criterion: &mut Criterion, threads: u64) {
-    let mut group = criterion.benchmark_group(format!("lock/{threads}-threads"));
-    group.bench_function(BenchmarkId::from_parameter(C::NAME), |bencher| {
-        let counter = C::new();
-        bencher.iter_custom(|calls| shared_out(threads, calls, || black_box(&counter).add_one()));
-    });
-}
-
-fn mutex(criterion: &mut Criterion) {
-    uncontended::<bisim::lock::Mutex<u64>>(criterion);
-    uncontended::<std::sync::Mutex<u64>>(criterion);
-    uncontended::<parking_lot::Mutex<u64>>(criterion);
-    for threads in [2, 8] {
-        contended::<bisim::lock::Mutex<u64>>(criterion, threads);
-        contended::<std::sync::Mutex<u64>>(criterion, threads);
-        contended::<parking_lot::Mutex<u64>>(criterion, threads);
-    }
-}
-
-impl Counter for bisim::lock::TicketLock<u64> {
-    const NAME: &'static str = "bisim-ticket";
-
-    fn new() -> Self {
-        Self::new(0)
-    }
-
-    #[inline]
-    fn add_one(&self) {
-        *self.lock() += 1;
-    }
-}
-
-/// A readers-writer lock around a counter: to add is to write, and every twentieth call does.
-struct Mixed<L>(L);
-
-/// A readers-writer lock around a counter.
-trait ReadersWriter: Sync {
-    const NAME: &'static str;
-
-    fn new() -> Self;
-
-    fn read(&self) -> u64;
-
-    fn write(&self);
-}
-
-macro_rules! readers_writer {
-    ($type:ty, $name:literal, $read:expr, $write:expr) => {
-        impl ReadersWriter for $type {
-            const NAME: &'static str = $name;
-
-            fn new() -> Self {
-                Self::new(0)
+/// Implements `Lock` with the methods of these names.
+macro_rules! lock {
+    ($type:ty, $exclusive:ident $(, $shared:ident)?) => {
+        impl Lock for $type {
+            fn create() -> Self {
+                Self::default()
             }
 
-            #[inline]
-            fn read(&self) -> u64 {
-                let read: fn(&Self) -> u64 = $read;
-                read(self)
+            fn exclusive(&self) -> impl Sized {
+                self.$exclusive()
             }
 
-            #[inline]
-            fn write(&self) {
-                let write: fn(&Self) = $write;
-                write(self);
-            }
+            $(fn shared(&self) -> impl Sized {
+                self.$shared()
+            })?
         }
     };
 }
 
-const NO_PANIC: &str = "no thread panics under the lock";
+lock!(Mutex<()>, lock);
+lock!(TicketLock<()>, lock);
+lock!(std::sync::Mutex<()>, lock);
+lock!(parking_lot::Mutex<()>, lock);
+lock!(RwLock<()>, write, read);
+lock!(std::sync::RwLock<()>, write, read);
+lock!(parking_lot::RwLock<()>, write, read);
 
-readers_writer!(bisim::lock::RwLock<u64>, "bisim", |l| *l.read(), |l| *l.write() += 1);
-readers_writer!(parking_lot::RwLock<u64>, "parking_lot", |l| *l.read(), |l| *l.write() += 1);
-readers_writer!(std::sync::RwLock<u64>, "std", |l| *l.read().expect(NO_PANIC), |l| *l
-    .write()
-    .expect(NO_PANIC) +=
-    1);
+const PERMITS: u32 = 3;
 
-impl<L: ReadersWriter> Counter for Mixed<L> {
-    const NAME: &'static str = L::NAME;
-
-    fn new() -> Self {
-        Self(L::new())
+impl Lock for Permits {
+    fn create() -> Self {
+        Self::new(PERMITS.into())
     }
 
-    #[inline]
-    fn add_one(&self) {
-        (0..19).for_each(|_| {
-            black_box(self.0.read());
-        });
-        self.0.write();
+    fn exclusive(&self) -> impl Sized {
+        self.acquire(PERMITS.into())
     }
-}
 
-fn readers_writer<L: ReadersWriter>(criterion: &mut Criterion) {
-    let lock = L::new();
-    let mut group = criterion.benchmark_group("rw-lock/uncontended-read");
-    group.bench_function(L::NAME, |bencher| bencher.iter(|| black_box(&lock).read()));
-    group.finish();
-    let mut group = criterion.benchmark_group("rw-lock/uncontended-write");
-    group.bench_function(L::NAME, |bencher| bencher.iter(|| black_box(&lock).write()));
-    group.finish();
-    for threads in [2, 8] {
-        let mut group = criterion.benchmark_group(format!("rw-lock/{threads}-threads"));
-        group.bench_function(BenchmarkId::from_parameter(L::NAME), |bencher| {
-            // Twenty calls are one step of the mix.
-            let lock = Mixed(L::new());
-            bencher.iter_custom(|calls| {
-                shared_out(threads, calls.div_ceil(20), || black_box(&lock).add_one())
-            });
-        });
+    fn shared(&self) -> impl Sized {
+        self.acquire(1)
     }
 }
 
-fn rw_lock(criterion: &mut Criterion) {
-    readers_writer::<bisim::lock::RwLock<u64>>(criterion);
-    readers_writer::<std::sync::RwLock<u64>>(criterion);
-    readers_writer::<parking_lot::RwLock<u64>>(criterion);
-}
-
-fn ticket(criterion: &mut Criterion) {
-    uncontended::<bisim::lock::TicketLock<u64>>(criterion);
-    contended::<bisim::lock::TicketLock<u64>>(criterion, 2);
-}
-
-/// A semaphore from which a thread takes several permits at once.
-trait Weighted: Sync {
-    const NAME: &'static str;
-
-    fn new(total: u32) -> Self;
-
-    fn take_and_return(&self, count: u32);
-}
-
-impl Weighted for bisim::lock::Permits {
-    const NAME: &'static str = "bisim";
-
-    fn new(total: u32) -> Self {
-        Self::new(total.into())
+/// tokio's semaphore is FIFO too. It needs no runtime, so the same threads can wait for it.
+impl Lock for tokio::sync::Semaphore {
+    fn create() -> Self {
+        Self::new(PERMITS as usize)
     }
 
-    #[inline]
-    fn take_and_return(&self, count: u32) {
-        drop(self.acquire(count.into()).expect("the request is within the total"));
+    fn exclusive(&self) -> impl Sized {
+        block_on(self.acquire_many(PERMITS))
+    }
+
+    fn shared(&self) -> impl Sized {
+        block_on(self.acquire())
     }
 }
 
-/// Wakes a thread that waits for a future. It costs less than a runtime's `block_on`.
-struct Unpark(Thread);
+/// Parks this thread until a future is ready. That costs less than a runtime's `block_on`.
+fn block_on<T>(future: impl Future<Output = T>) -> T {
+    struct Unpark(Thread);
 
-impl Wake for Unpark {
-    fn wake(self: Arc<Self>) {
-        self.0.unpark();
+    impl Wake for Unpark {
+        fn wake(self: Arc<Self>) {
+            self.0.unpark();
+        }
+    }
+
+    thread_local!(static WAKER: Waker = Arc::new(Unpark(thread::current())).into());
+    let mut future = pin!(future);
+    loop {
+        match WAKER.with(|waker| future.as_mut().poll(&mut Context::from_waker(waker))) {
+            Poll::Ready(output) => return output,
+            Poll::Pending => thread::park(),
+        }
     }
 }
 
-impl Weighted for tokio::sync::Semaphore {
-    const NAME: &'static str = "tokio";
+/// Works while it holds a guard.
+fn hold(guard: impl Sized, microseconds: u64) {
+    work(microseconds);
+    drop(guard);
+}
 
-    fn new(total: u32) -> Self {
-        Self::new(total as usize)
-    }
-
-    #[inline]
-    fn take_and_return(&self, count: u32) {
-        thread_local!(static WAKER: Waker = Arc::new(Unpark(thread::current())).into());
-        let mut request = pin!(self.acquire_many(count));
-        loop {
-            match WAKER.with(|waker| request.as_mut().poll(&mut Context::from_waker(waker))) {
-                Poll::Ready(permits) => return drop(permits.expect("the semaphore is open")),
-                Poll::Pending => thread::park(),
+/// Lets `threads` threads compete. One of `period` operations is exclusive.
+fn contended<L: Lock>(threads: usize, period: usize) -> Figures {
+    let lock = L::create();
+    run_each(threads, |mut turn, meter| {
+        while meter.runs() {
+            if turn % period == 0 {
+                hold(meter.time(|| lock.exclusive()), 3);
+            } else {
+                hold(meter.time(|| lock.shared()), 3);
             }
+            work(5);
+            meter.count(1);
+            turn += 1;
         }
-    }
+    })
 }
 
-/// The free permits, and the condition that some have come back.
-struct Monitor(parking_lot::Mutex<u32>, parking_lot::Condvar);
-
-impl Weighted for Monitor {
-    const NAME: &'static str = "parking_lot";
-
-    fn new(total: u32) -> Self {
-        Self(total.into(), parking_lot::Condvar::new())
-    }
-
-    #[inline]
-    fn take_and_return(&self, count: u32) {
-        let mut free = self.0.lock();
-        while *free < count {
-            self.1.wait(&mut free);
+fn writer_behind_readers<L: Lock>() -> Figures {
+    let lock = L::create();
+    run_each(4, |thread, meter| {
+        while meter.runs() {
+            if thread == 0 {
+                thread::sleep(Duration::from_millis(1));
+                hold(meter.time(|| lock.exclusive()), 1);
+            } else {
+                hold(lock.shared(), 10);
+                work(1);
+            }
+            meter.count(1);
         }
-        *free -= count;
-        drop(free);
-        *self.0.lock() += count;
-        self.1.notify_all();
-    }
+    })
 }
 
-fn weighted<W: Weighted>(criterion: &mut Criterion) {
-    const COUNT: u32 = 3;
-    let permits = W::new(COUNT);
-    let mut group = criterion.benchmark_group("permits/uncontended");
-    group.bench_function(W::NAME, |bencher| {
-        bencher.iter(|| black_box(&permits).take_and_return(COUNT));
-    });
-    group.finish();
-    for (total, suffix) in [(8 * COUNT, ""), (COUNT, "-scarce")] {
-        for threads in [2, 8] {
-            let mut group = criterion.benchmark_group(format!("permits/{threads}-threads{suffix}"));
-            group.bench_function(BenchmarkId::from_parameter(W::NAME), |bencher| {
-                let permits = W::new(total);
-                bencher.iter_custom(|calls| {
-                    shared_out(threads, calls, || black_box(&permits).take_and_return(COUNT))
-                });
-            });
-        }
-    }
+/// Returns the cases that all locks have.
+fn exclusive<L: Lock>(name: &'static str) -> Subject {
+    Subject::new(name)
+        .load("2 threads", || contended::<L>(2, 1))
+        .load("8 threads", || contended::<L>(8, 1))
+        .load("a writer behind 3 readers", writer_behind_readers::<L>)
+        .overhead("acquire and release", || {
+            let lock = L::create();
+            empty_loop(|| drop(black_box(&lock).exclusive()))
+        })
 }
 
-fn permits(criterion: &mut Criterion) {
-    weighted::<bisim::lock::Permits>(criterion);
-    weighted::<tokio::sync::Semaphore>(criterion);
-    weighted::<Monitor>(criterion);
+/// Returns the cases of a lock that threads can share.
+fn shared<L: Lock>(name: &'static str) -> Subject {
+    exclusive::<L>(name).load("4 threads, 9 of 10 shared", || contended::<L>(4, 10))
 }
 
-criterion_group!(name = benches; config = few_samples(); targets = mutex, rw_lock, ticket, permits);
-criterion_main!(benches);
+/// Times an `attempt` that fails, because the lock is held.
+fn refused<L: Lock>(attempt: fn(&L) -> bool) -> f64 {
+    let lock = L::create();
+    let _held = lock.exclusive();
+    empty_loop(|| assert!(!attempt(black_box(&lock))))
+}
+
+fn main() {
+    const ZERO: Duration = Duration::ZERO;
+    const REFUSED: &str = "a zero timeout";
+    let mutexes = [
+        exclusive::<Mutex<()>>("bisim")
+            .overhead(REFUSED, || refused::<Mutex<()>>(|it| it.try_lock_for(ZERO).is_some())),
+        exclusive::<std::sync::Mutex<()>>("std"),
+        exclusive::<parking_lot::Mutex<()>>("parking_lot").overhead(REFUSED, || {
+            refused::<parking_lot::Mutex<()>>(|it| it.try_lock_for(ZERO).is_some())
+        }),
+        exclusive::<TicketLock<()>>("`TicketLock`"),
+    ];
+    compare("`Mutex`", &mutexes);
+
+    let rw_locks = [
+        shared::<RwLock<()>>("bisim"),
+        shared::<std::sync::RwLock<()>>("std"),
+        shared::<parking_lot::RwLock<()>>("parking_lot"),
+    ];
+    compare("`RwLock`", &rw_locks);
+
+    let semaphores = [
+        shared::<Permits>("bisim")
+            .overhead(REFUSED, || refused::<Permits>(|it| it.acquire_for(1, ZERO).is_ok())),
+        // tokio has no timeout without a runtime, and offers this call instead.
+        shared::<tokio::sync::Semaphore>("tokio")
+            .overhead(REFUSED, || refused::<tokio::sync::Semaphore>(|it| it.try_acquire().is_ok())),
+    ];
+    compare("`Permits`", &semaphores);
+}

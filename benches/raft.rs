@@ -29,7 +29,6 @@ use bisim::replica::Replica;
 use bisim::service::Member;
 use bisim::zab::Node as Zab;
 use bisim_benches::allocations::Counting;
-use bisim_benches::store;
 
 use consensus::CarriedOut;
 use consensus::driver::Driver;
@@ -72,7 +71,7 @@ fn keep_memory() {
     drop(black_box(Vec::<u8>::with_capacity(31 << 20)));
 }
 
-/// Measures one case, prints its rows, and stores its medians for the summary.
+/// Measures one case, and prints its rows.
 fn compare(case: Case) {
     let subjects = [
         Subject::new("bisim", Shared::<Raft<_>>::holding),
@@ -106,8 +105,6 @@ fn compare(case: Case) {
             measured.bytes,
             nanoseconds / ours,
         );
-        let group = format!("raft/batch-{}-{}-bytes", case.batch, case.payload);
-        store(&group, subject.name, *nanoseconds);
     }
 }
 

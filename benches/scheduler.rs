@@ -1,227 +1,182 @@
-//! The schedulers beside those that people would take instead, in one run, with two workers each.
+//! The executor under load, beside rayon and tokio, with two workers each.
 //!
-//! `scheduler/fib-30`: the 30th Fibonacci number by 1.3 million nested joins of nothing.
-//! `scheduler/tasks`: empty tasks that a worker spawns and waits for; the time is that of one task.
-//! `scheduler/outside`: the same from a thread that is no worker. Of crossbeam-deque a pool was
-//! made here that has nothing but two threads: one that fills its deque and takes, one that steals.
+//! An operation is one task with 5 µs of work. [`bisim_benches::load`] explains the tables and the
+//! arguments.
 //!
-//! `deque/push-take`, `deque/push-steal`: one task goes in and comes out, in one thread.
-//!
-//! Figures of two threads vary from run to run: compare within one run.
+//! - *Batches*: a thread that is no worker spawns 32 tasks, and waits for them. The wait is the
+//!   duration of a batch.
+//! - *Fork-join*: nested joins split a job into 256 tasks. The wait is the duration of a job. tokio
+//!   has no such call.
+//! - *Mostly idle workers*: a thread sleeps for 200 µs before it spawns each task. The wait lasts
+//!   from then until the task begins.
 
 use std::hint::black_box;
-use std::num::NonZero;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc;
+use std::thread;
 use std::time::{Duration, Instant};
 
-use bisim::scheduler::{Deque, Executor, Steal, TaskQueue};
-use bisim_benches::few_samples;
-use criterion::{Criterion, criterion_group, criterion_main};
+use bisim::scheduler::{Deque, Executor};
+use bisim_benches::load::{Figures, Subject, compare, empty_loop, run_each, work};
+use tokio::runtime::Runtime;
+use tokio::task::JoinSet;
 
 const WORKERS: usize = 2;
+/// The microseconds that a task works.
+const WORK: u64 = 5;
 
-fn ours(executor: &Executor, n: u32) -> u64 {
-    if n < 2 {
-        return n.into();
+/// A pool of worker threads.
+trait Pool: Sync {
+    fn start() -> Self;
+
+    /// Spawns a task, and does not wait for it.
+    fn detach(&self, task: impl FnOnce() + Send + 'static);
+
+    /// Spawns `task` this number of times, and waits for all of them.
+    fn batch(&self, tasks: u64, task: fn());
+}
+
+/// A pool with a fork-join call.
+trait Fork: Pool {
+    /// Runs `task` 2^`depth` times, as the leaves of nested joins.
+    fn tree(&self, depth: u32, task: fn());
+}
+
+impl Pool for Executor {
+    fn start() -> Self {
+        Self::new(WORKERS)
     }
-    let (a, b) = executor.join(|| ours(executor, n - 1), || ours(executor, n - 2));
-    a + b
-}
 
-fn rayons(n: u32) -> u64 {
-    if n < 2 {
-        return n.into();
+    fn detach(&self, task: impl FnOnce() + Send + 'static) {
+        assert!(self.spawn(task).is_ok(), "the executor runs");
     }
-    let (a, b) = rayon::join(|| rayons(n - 1), || rayons(n - 2));
-    a + b
-}
 
-fn chilis(scope: &mut chili::Scope<'_>, n: u32) -> u64 {
-    if n < 2 {
-        return n.into();
+    fn batch(&self, tasks: u64, task: fn()) {
+        self.scope(|scope| (0..tasks).for_each(|_| scope.spawn(task)));
     }
-    let (a, b) = scope.join(|scope| chilis(scope, n - 1), |scope| chilis(scope, n - 2));
-    a + b
 }
 
-fn rayon_pool() -> rayon::ThreadPool {
-    let pool = rayon::ThreadPoolBuilder::new().num_threads(WORKERS).build();
-    pool.expect("the system has two threads")
+impl Fork for Executor {
+    fn tree(&self, depth: u32, task: fn()) {
+        fn split(executor: &Executor, depth: u32, task: fn()) {
+            let Some(depth) = depth.checked_sub(1) else { return task() };
+            executor.join(|| split(executor, depth, task), || split(executor, depth, task));
+        }
+        self.run(|| split(self, depth, task));
+    }
 }
 
-fn tokio_runtime() -> tokio::runtime::Runtime {
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(WORKERS).build();
-    runtime.expect("the system has two threads")
+impl Pool for rayon::ThreadPool {
+    fn start() -> Self {
+        rayon::ThreadPoolBuilder::new().num_threads(WORKERS).build().expect("the workers start")
+    }
+
+    fn detach(&self, task: impl FnOnce() + Send + 'static) {
+        self.spawn(task);
+    }
+
+    fn batch(&self, tasks: u64, task: fn()) {
+        self.in_place_scope(|scope| (0..tasks).for_each(|_| scope.spawn(move |_| task())));
+    }
 }
 
-fn fib(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("scheduler/fib-30");
-    group.bench_function("bisim", |bencher| {
-        let executor = Executor::new(WORKERS);
-        bencher.iter(|| executor.run(|| ours(&executor, black_box(30))));
-    });
-    group.bench_function("rayon", |bencher| {
-        let pool = rayon_pool();
-        bencher.iter(|| pool.install(|| rayons(black_box(30))));
-    });
-    group.bench_function("chili", |bencher| {
-        let config = chili::Config { thread_count: NonZero::new(WORKERS), ..Default::default() };
-        let pool = chili::ThreadPool::with_config(config);
-        bencher.iter(|| chilis(&mut pool.scope(), black_box(30)));
-    });
+impl Fork for rayon::ThreadPool {
+    fn tree(&self, depth: u32, task: fn()) {
+        fn split(depth: u32, task: fn()) {
+            let Some(depth) = depth.checked_sub(1) else { return task() };
+            rayon::join(|| split(depth, task), || split(depth, task));
+        }
+        self.install(|| split(depth, task));
+    }
 }
 
-/// The time of so many tasks that all have run in the end.
-fn timed(run: impl FnOnce()) -> Duration {
-    let start = Instant::now();
-    run();
-    start.elapsed()
-}
+impl Pool for Runtime {
+    fn start() -> Self {
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(WORKERS).build();
+        runtime.expect("the workers start")
+    }
 
-/// Tasks on a deque of crossbeam, filled by one thread, which takes, while another one steals.
-fn with_crossbeam(tasks: u64) -> Duration {
-    type Task = Box<dyn FnOnce() + Send>;
-    let deque = crossbeam_deque::Worker::<Task>::new_lifo();
-    let (thief, over) = (deque.stealer(), AtomicBool::new(false));
-    std::thread::scope(|scope| {
-        scope.spawn(|| {
-            while !over.load(Ordering::Relaxed) {
-                if let crossbeam_deque::Steal::Success(task) = thief.steal() {
-                    task();
-                }
-            }
+    fn detach(&self, task: impl FnOnce() + Send + 'static) {
+        self.spawn(async { task() });
+    }
+
+    fn batch(&self, tasks: u64, task: fn()) {
+        self.block_on(async {
+            (0..tasks).map(|_| async move { task() }).collect::<JoinSet<()>>().join_all().await;
         });
-        timed(|| {
-            (0..tasks).for_each(|_| deque.push(Box::new(|| _ = black_box(1))));
-            std::iter::from_fn(|| deque.pop()).for_each(|task| task());
-            over.store(true, Ordering::Relaxed);
-        })
+    }
+}
+
+/// Runs `job` again and again from a thread that is no worker. Each job has `tasks` tasks.
+fn jobs<P: Pool>(tasks: u64, job: fn(&P)) -> Figures {
+    let pool = P::start();
+    run_each(1, |_, meter| {
+        while meter.runs() {
+            meter.time(|| job(&pool));
+            meter.count(tasks);
+        }
     })
 }
 
-/// Spawns tasks on a runtime of tokio from where it is called, and waits for their end.
-async fn with_tokio(tasks: u64) {
-    let handles: Vec<_> = (0..tasks).map(|_| tokio::spawn(async { black_box(1) })).collect();
-    for handle in handles {
-        handle.await.expect("no task panics");
-    }
+fn mostly_idle<P: Pool>() -> Figures {
+    let pool = P::start();
+    run_each(1, |_, meter| {
+        // Nothing receives before the end of the round, so a report wakes no thread.
+        let (report, waits) = mpsc::channel();
+        while meter.runs() {
+            thread::sleep(Duration::from_micros(200));
+            let (report, spawned) = (report.clone(), Instant::now());
+            pool.detach(move || {
+                report.send(spawned.elapsed()).expect("the receiver outlives the tasks");
+                work(WORK);
+            });
+            meter.count(1);
+        }
+        drop(report);
+        waits.into_iter().for_each(|wait| meter.waited(wait));
+    })
 }
 
-fn tasks(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("scheduler/tasks");
-    group.bench_function("bisim", |bencher| {
-        let executor = Executor::new(WORKERS);
-        let spawn = |tasks| {
-            executor.scope(|scope| (0..tasks).for_each(|_| scope.spawn(|| _ = black_box(1))));
-        };
-        bencher.iter_custom(|tasks| timed(|| executor.run(|| spawn(tasks))));
-    });
-    group.bench_function("rayon", |bencher| {
-        let pool = rayon_pool();
-        let spawn = |tasks| {
-            rayon::scope(|scope| (0..tasks).for_each(|_| scope.spawn(|_| _ = black_box(1))));
-        };
-        bencher.iter_custom(|tasks| timed(|| pool.install(|| spawn(tasks))));
-    });
-    group.bench_function("crossbeam-deque", |bencher| bencher.iter_custom(with_crossbeam));
-    group.bench_function("tokio", |bencher| {
-        let runtime = tokio_runtime();
-        bencher.iter_custom(|tasks| {
-            timed(|| {
-                let spawner = runtime.spawn(with_tokio(tasks));
-                runtime.block_on(spawner).expect("no task panics");
-            })
-        });
-    });
+fn cases<P: Pool>(name: &'static str) -> Subject {
+    Subject::new(name)
+        .load("batches", || jobs::<P>(32, |pool| pool.batch(32, || work(WORK))))
+        .load("mostly idle workers", mostly_idle::<P>)
+        .overhead("an empty task of a batch", || {
+            let pool = P::start();
+            empty_loop(|| pool.batch(10_000, || ())) / 10_000.0
+        })
 }
 
-fn outside(criterion: &mut Criterion) {
-    let mut group = criterion.benchmark_group("scheduler/outside");
-    group.bench_function("bisim", |bencher| {
-        let executor = Executor::new(WORKERS);
-        bencher.iter_custom(|tasks| {
-            timed(|| {
-                executor.scope(|scope| (0..tasks).for_each(|_| scope.spawn(|| _ = black_box(1))));
-            })
-        });
-    });
-    group.bench_function("bisim-queue", |bencher| {
-        let queue = TaskQueue::new(WORKERS, 1024);
-        let done = Arc::new(AtomicU64::new(0));
-        bencher.iter_custom(|tasks| {
-            let end = done.load(Ordering::Relaxed) + tasks;
-            timed(|| {
-                for _ in 0..tasks {
-                    let done = Arc::clone(&done);
-                    let task = queue.submit(move || done.fetch_add(1, Ordering::Relaxed));
-                    drop(task.expect("the queue is open"));
-                }
-                while done.load(Ordering::Relaxed) < end {
-                    std::thread::yield_now();
-                }
-            })
-        });
-    });
-    group.bench_function("rayon", |bencher| {
-        let pool = rayon_pool();
-        bencher.iter_custom(|tasks| {
-            timed(|| {
-                pool.in_place_scope(|scope| {
-                    (0..tasks).for_each(|_| scope.spawn(|_| _ = black_box(1)));
-                });
-            })
-        });
-    });
-    group.bench_function("tokio", |bencher| {
-        let runtime = tokio_runtime();
-        bencher.iter_custom(|tasks| timed(|| runtime.block_on(with_tokio(tasks))));
-    });
+fn forking<P: Fork>(name: &'static str) -> Subject {
+    cases::<P>(name)
+        .load("fork-join", || jobs::<P>(256, |pool| pool.tree(8, || work(WORK))))
+        .overhead("an empty join", || {
+            let pool = P::start();
+            empty_loop(|| pool.tree(17, || ())) / f64::from(1 << 17)
+        })
 }
 
-fn deques(criterion: &mut Criterion) {
-    static TASK: u64 = 1;
-    let mut group = criterion.benchmark_group("deque/push-take");
-    group.bench_function("bisim", |bencher| {
+fn main() {
+    const PUSH_AND_TAKE: &str = "push and take";
+    let pools = [
+        forking::<Executor>("bisim"),
+        forking::<rayon::ThreadPool>("rayon"),
+        cases::<Runtime>("tokio"),
+    ];
+    compare("`Executor`", &pools);
+
+    let ours = Subject::new("bisim").overhead(PUSH_AND_TAKE, || {
         let deque = Deque::<Option<&'static u64>>::new(256);
-        bencher.iter(|| {
-            deque.push(black_box(Some(&TASK)));
+        empty_loop(|| {
+            deque.push(black_box(Some(&1)));
             deque.take()
-        });
+        })
     });
-    group.bench_function("crossbeam-deque", |bencher| {
+    let crossbeam = Subject::new("crossbeam").overhead(PUSH_AND_TAKE, || {
         let deque = crossbeam_deque::Worker::<&'static u64>::new_lifo();
-        bencher.iter(|| {
-            deque.push(black_box(&TASK));
+        empty_loop(|| {
+            deque.push(black_box(&1));
             deque.pop()
-        });
+        })
     });
-    group.bench_function("st3", |bencher| {
-        let deque = st3::lifo::Worker::<&'static u64>::new(256);
-        bencher.iter(|| {
-            deque.push(black_box(&TASK)).expect("there is room");
-            deque.pop()
-        });
-    });
-    group.finish();
-    let mut group = criterion.benchmark_group("deque/push-steal");
-    group.bench_function("bisim", |bencher| {
-        let deque = Deque::<Option<&'static u64>>::new(256);
-        let thief = deque.stealer();
-        bencher.iter(|| {
-            deque.push(black_box(Some(&TASK)));
-            assert!(matches!(thief.steal(), Steal::Task(Some(1))));
-        });
-    });
-    group.bench_function("crossbeam-deque", |bencher| {
-        let deque = crossbeam_deque::Worker::<&'static u64>::new_lifo();
-        let thief = deque.stealer();
-        bencher.iter(|| {
-            deque.push(black_box(&TASK));
-            assert!(matches!(thief.steal(), crossbeam_deque::Steal::Success(1)));
-        });
-    });
+    compare("`Deque`", &[ours, crossbeam]);
 }
-
-criterion_group!(name = benches; config = few_samples(); targets = fib, tasks, outside, deques);
-criterion_main!(benches);
