@@ -6,6 +6,9 @@
 //! with the types of loom and shuttle. These *explorers* try many thread interleavings, and loom
 //! also tries weak memory behaviours.
 //!
+//! All primitives wait in the same way: they spin for a few microseconds, and then sleep. The file
+//! `sync/waiting.rs` holds that policy.
+//!
 //! Under an explorer, each atomic operation reports its values to `probe`, so that an execution can
 //! be replayed on a model. The operation also knows its source location, so that a check can weaken
 //! the memory ordering at that one call site.
@@ -24,10 +27,13 @@ pub mod probe;
 #[cfg(not(any(model_loom, model_shuttle)))]
 mod step;
 
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+pub(crate) mod pauses;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod tests;
 mod waiting;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 pub(crate) mod watchdog;
-mod yielding;
 
 use std::sync::atomic::AtomicU64 as Plain;
 
@@ -38,8 +44,6 @@ pub use step::{AtomicStep, Operation};
 
 pub use std::sync::atomic::Ordering;
 pub(crate) use waiting::{retry, spin_then_wait, spin_until};
-#[cfg(all(test, not(any(model_loom, model_shuttle))))]
-pub(crate) use world::yields;
 pub use world::{
     AtomicPtr, AtomicU32, AtomicU64, Deadline, UnsafeCell, fence, spin_loop, wait, wake_all,
     wake_one, yield_now,
@@ -48,7 +52,6 @@ pub(crate) use world::{
     Thread, ThreadId, has_room, local, note, random_below, set_local, thread_id, usual_stack,
     with_room,
 };
-pub(crate) use yielding::let_others_run;
 
 /// The backend that provides the synchronization primitives in a build of this crate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,36 +72,6 @@ pub const KIND: Kind = if cfg!(model_loom) {
 } else {
     Kind::Std
 };
-
-/// The number of times that a thread polls a held lock before it marks the lock and sleeps.
-const LOOKS: Tuning = Tuning::new(8, 1);
-/// The number of failed attempts before a thread starts to yield.
-const SHORT: u32 = 4;
-/// The number of spins in the first backoff. With fewer, the next load would take the cache line
-/// from an owner that has only just got it back.
-const FIRST_PAUSE: u32 = 8;
-
-/// Returns how many times a thread with this `deadline` polls a held lock before it sleeps.
-///
-/// A thread that yields may not run again until long after its deadline. So a thread with a
-/// deadline stops polling before `back_off` would yield. It sleeps instead, and the operating
-/// system wakes it on time.
-pub(crate) fn looks(deadline: Deadline) -> u32 {
-    if deadline.is_never() { LOOKS.get() } else { LOOKS.get().min(SHORT) }
-}
-
-/// Backs off after the failed attempt number `look`.
-///
-/// The first few attempts spin, twice as long each time, so that the core that owns the cache line
-/// can work undisturbed. Later attempts yield, because the lock's owner is probably not running and
-/// may need this core.
-pub(crate) fn back_off(look: u32) {
-    if look < SHORT {
-        (0..FIRST_PAUSE << look).for_each(|_| spin_loop());
-    } else {
-        yield_now();
-    }
-}
 
 /// The reason why a call of [`wait`] returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -137,26 +110,6 @@ pub(crate) const fn production_or_explored(production: u32, explored: u32) -> u3
     match KIND {
         Kind::Std => production,
         Kind::Loom | Kind::Shuttle => explored,
-    }
-}
-
-/// The iteration limit of a spin loop. loom and shuttle use the smaller `explored` limit, unless a
-/// run asks for the production constants.
-#[derive(Clone, Copy)]
-pub(crate) struct Tuning {
-    production: u32,
-    explored: u32,
-}
-
-impl Tuning {
-    pub(crate) const fn new(production: u32, explored: u32) -> Self {
-        Self { production, explored }
-    }
-
-    /// Returns the limit for the current execution. In production it is a constant.
-    #[inline]
-    pub(crate) fn get(self) -> u32 {
-        if world::has_shipped_constants() { self.production } else { self.explored }
     }
 }
 

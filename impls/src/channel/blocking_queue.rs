@@ -15,7 +15,8 @@ use crate::sync;
 /// ```
 ///
 /// It has no time-outs and cannot be closed, and a running thread may overtake a notified one. A
-/// [`bounded`](super::bounded) channel has none of these limits.
+/// [`bounded`](super::bounded) channel has timeouts, can be closed, and serves its queued calls in
+/// order.
 ///
 /// Sources: Hoare, "Monitors: An Operating System Structuring Concept", 1974, section 4; Markus
 /// Kuppe, `BlockingQueue.tla`.
@@ -70,23 +71,27 @@ mod tests {
     use std::panic::catch_unwind;
 
     use super::BlockingQueue;
+    use crate::sync::watchdog::watched;
 
     #[test]
     fn each_value_of_a_blocking_queue_arrives_once_and_in_order() {
-        let queue = &BlockingQueue::new(1);
-        let received = std::thread::scope(|scope| {
-            for producer in 0..3 {
-                scope.spawn(move || (0..50).for_each(|number| queue.put((producer, number))));
+        watched(|| {
+            let queue = &BlockingQueue::new(1);
+            let received = std::thread::scope(|scope| {
+                for producer in 0..3 {
+                    scope.spawn(move || (0..50).for_each(|number| queue.put((producer, number))));
+                }
+                let consumers = [(); 3].map(|()| scope.spawn(|| [(); 50].map(|()| queue.get())));
+                consumers.map(|consumer| consumer.join().unwrap())
+            });
+            for (values, producer) in received.iter().flat_map(|all| (0..3).map(move |p| (all, p)))
+            {
+                assert!(values.iter().filter(|value| value.0 == producer).is_sorted());
             }
-            let consumers = [(); 3].map(|()| scope.spawn(|| [(); 50].map(|()| queue.get())));
-            consumers.map(|consumer| consumer.join().unwrap())
+            let mut all = received.concat();
+            all.sort_unstable();
+            assert!(all.into_iter().eq((0..150).map(|number| (number / 50, number % 50))));
         });
-        for (values, producer) in received.iter().flat_map(|all| (0..3).map(move |p| (all, p))) {
-            assert!(values.iter().filter(|value| value.0 == producer).is_sorted());
-        }
-        let mut all = received.concat();
-        all.sort_unstable();
-        assert!(all.into_iter().eq((0..150).map(|number| (number / 50, number % 50))));
     }
 
     #[test]

@@ -5,14 +5,12 @@ mod blocking_queue;
 mod buffer;
 mod case;
 mod error;
-mod gate;
 mod queue;
 mod receiver;
 mod seat;
 mod select;
 mod sender;
 mod shared;
-mod spinning;
 mod state;
 #[cfg(not(any(model_loom, model_shuttle)))]
 mod step;

@@ -10,8 +10,8 @@ use super::{Closed, RecvTimeoutError, TryRecvError};
 /// Receives values from a channel. Clones receive from the same one, each value in one of them.
 /// When the last of them is dropped, the channel is closed and the values in it are dropped.
 ///
-/// A call that need not wait costs one lock; one that waits is served in its turn. See the
-/// [module](super) for the kinds of channels, fairness and memory orderings.
+/// A call that need not wait takes the channel's lock once. See the [module](super) for the kinds
+/// of channels, and for the order in which waiting calls are served.
 pub struct Receiver<T> {
     pub(super) shared: Arc<Shared<T>>,
 }
@@ -23,7 +23,7 @@ impl<T> Receiver<T> {
     /// [`Closed`], if the channel is closed and empty, or is closed while the call waits.
     #[inline]
     pub fn recv(&self) -> Result<T, Closed> {
-        self.shared.recv(None).map_err(|_| Closed)
+        self.shared.recv_or_wait(None).map_err(|_| Closed)
     }
 
     /// Receives the oldest value if there is one at this moment. In a rendezvous channel there is
@@ -36,14 +36,19 @@ impl<T> Receiver<T> {
         self.shared.try_recv()
     }
 
-    /// Receives the oldest value, but waits no longer than `timeout`. With a timeout of zero a
-    /// sender that comes at the same moment is still met; one that no clock reaches waits for
-    /// ever.
+    /// Receives the oldest value, but waits no longer than `timeout`. A zero timeout acts like
+    /// [`try_recv`](Self::try_recv). A timeout that overflows the clock never expires.
     ///
     /// # Errors
     /// When no value came in time, or the channel is closed and empty.
     pub fn recv_timeout(&self, timeout: Duration) -> Result<T, RecvTimeoutError> {
-        self.shared.recv(Some(timeout))
+        if !timeout.is_zero() {
+            return self.shared.recv_or_wait(Some(timeout));
+        }
+        self.try_recv().map_err(|error| match error {
+            TryRecvError::Empty => RecvTimeoutError::Timeout,
+            TryRecvError::Closed => RecvTimeoutError::Closed,
+        })
     }
 
     /// Closes the channel; see [`Sender::close`](super::Sender::close).

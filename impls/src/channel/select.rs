@@ -112,9 +112,10 @@ impl<'a, R: 'a> Select<'a, R> {
     }
 
     /// Waits for the first case that can take place, but no longer than `timeout`; `None` if none
-    /// could. Without a case, or if all are off, it waits for the whole time.
+    /// could. Without a case, or if all are off, it waits for the whole time. A zero timeout acts
+    /// like [`try_now`](Self::try_now).
     pub fn wait_timeout(mut self, timeout: Duration) -> Option<R> {
-        let chosen = self.choose(Some(Deadline::after(timeout)));
+        let chosen = self.choose((!timeout.is_zero()).then(|| Deadline::after(timeout)));
         chosen.map(|case| self.finish(case))
     }
 

@@ -10,8 +10,8 @@ use super::{SendError, SendTimeoutError, TrySendError, WeakSender};
 /// Sends values into a channel. Clones send into the same one, which is closed when the last of
 /// them is dropped.
 ///
-/// A call that need not wait costs one lock; one that waits is served in its turn. See the
-/// [module](super) for the kinds of channels, fairness and memory orderings.
+/// A call that need not wait takes the channel's lock once. See the [module](super) for the kinds
+/// of channels, and for the order in which waiting calls are served.
 pub struct Sender<T> {
     pub(super) shared: Arc<Shared<T>>,
 }
@@ -24,7 +24,7 @@ impl<T> Sender<T> {
     /// The value, if the channel is closed, or is closed while the call waits.
     #[inline]
     pub fn send(&self, value: T) -> Result<(), SendError<T>> {
-        self.shared.send(value, None).map_err(|error| SendError(error.into_inner()))
+        self.shared.send_or_wait(value, None).map_err(|error| SendError(error.into_inner()))
     }
 
     /// Sends a value if that is possible at this moment. Into a rendezvous channel it is when a
@@ -37,13 +37,19 @@ impl<T> Sender<T> {
         self.shared.try_send(value)
     }
 
-    /// Sends a value, but waits no longer than `timeout`. With a timeout of zero a receiver that
-    /// comes at the same moment is still met; one that no clock reaches waits for ever.
+    /// Sends a value, but waits no longer than `timeout`. A zero timeout acts like
+    /// [`try_send`](Self::try_send). A timeout that overflows the clock never expires.
     ///
     /// # Errors
     /// The value, if there was no room for it in time or the channel is closed.
     pub fn send_timeout(&self, value: T, timeout: Duration) -> Result<(), SendTimeoutError<T>> {
-        self.shared.send(value, Some(timeout))
+        if !timeout.is_zero() {
+            return self.shared.send_or_wait(value, Some(timeout));
+        }
+        self.try_send(value).map_err(|error| match error {
+            TrySendError::Full(value) => SendTimeoutError::Timeout(value),
+            TrySendError::Closed(value) => SendTimeoutError::Closed(value),
+        })
     }
 
     /// Closes the channel, for all its senders and receivers: no more values can be sent, and those

@@ -2,19 +2,18 @@
 
 use std::time::Duration;
 
-use super::gate::{Gate, Lack};
 use super::queue::{Queue, Sleeper};
 use super::seat::{Caller, Seat};
 use super::state::State;
 use super::waiter::{Outcome, Waiter};
 use super::{Note, Step};
 use super::{RecvTimeoutError, SendTimeoutError, TryRecvError, TrySendError};
-use crate::lock::MutexGuard;
+use crate::lock::{Mutex, MutexGuard};
 use crate::sync::{self, Deadline};
 
 /// The state that the handles of a channel share.
 pub(super) struct Shared<T> {
-    pub(super) gate: Gate<T>,
+    state: Mutex<State<T>>,
     /// A number that no other channel has. (Its address would do as well, but under an explorer it
     /// is another one in each execution.)
     pub(super) serial: u64,
@@ -22,12 +21,12 @@ pub(super) struct Shared<T> {
 
 impl<T> Shared<T> {
     pub(super) fn new(capacity: Option<usize>) -> Self {
-        Self { gate: Gate::new(capacity), serial: sync::serial() }
+        Self { state: Mutex::new(State::new(capacity)), serial: sync::serial() }
     }
 
     #[inline]
     pub(super) fn lock(&self) -> MutexGuard<'_, State<T>> {
-        self.gate.lock()
+        self.state.lock()
     }
 
     #[inline]
@@ -51,7 +50,7 @@ impl<T> Shared<T> {
         if let Err(TrySendError::Full(_)) = result {
             state.note(Step::Full);
         }
-        self.gate.unlock(state);
+        drop(state);
         result.map(wake)
     }
 
@@ -62,40 +61,23 @@ impl<T> Shared<T> {
         if let Err(TryRecvError::Empty) = result {
             state.note(Step::Empty);
         }
-        self.gate.unlock(state);
+        drop(state);
         let (value, woken) = result?;
         wake(woken);
         Ok(value)
     }
 
-    /// Sends, and waits for as long as it takes or as `timeout` says.
-    #[inline]
-    pub(super) fn send(
+    /// Sends a value, or else waits in the queue of senders: for at most `timeout`, if there is
+    /// one.
+    pub(super) fn send_or_wait(
         &self,
         value: T,
         timeout: Option<Duration>,
     ) -> Result<(), SendTimeoutError<T>> {
-        let mut state = self.gate.lock_after(Lack::Room, timeout.is_some());
-        match state.put(value) {
-            Ok(()) => {
-                self.gate.unlock(state);
-                Ok(())
-            }
-            Err(value) => self.send_or_wait(state, value, timeout),
-        }
-    }
-
-    /// The rest of a send that has more to do than to buffer its value.
-    #[inline(never)]
-    fn send_or_wait(
-        &self,
-        mut state: MutexGuard<'_, State<T>>,
-        value: T,
-        timeout: Option<Duration>,
-    ) -> Result<(), SendTimeoutError<T>> {
+        let mut state = self.lock();
         let value = match state.send(value) {
             Ok(woken) => {
-                self.gate.unlock(state);
+                drop(state);
                 wake(woken);
                 return Ok(());
             }
@@ -113,29 +95,13 @@ impl<T> Shared<T> {
         }
     }
 
-    /// Receives a value. Waits until `timeout`, or without limit if there is none.
-    #[inline]
-    pub(super) fn recv(&self, timeout: Option<Duration>) -> Result<T, RecvTimeoutError> {
-        let mut state = self.gate.lock_after(Lack::Values, timeout.is_some());
-        match state.take() {
-            Some(value) => {
-                self.gate.unlock(state);
-                Ok(value)
-            }
-            None => self.recv_or_wait(state, timeout),
-        }
-    }
-
-    /// The rest of a receive that has more to do than to take a value from the buffer.
-    #[inline(never)]
-    fn recv_or_wait(
-        &self,
-        mut state: MutexGuard<'_, State<T>>,
-        timeout: Option<Duration>,
-    ) -> Result<T, RecvTimeoutError> {
+    /// Receives a value, or else waits in the queue of receivers: for at most `timeout`, if there
+    /// is one.
+    pub(super) fn recv_or_wait(&self, timeout: Option<Duration>) -> Result<T, RecvTimeoutError> {
+        let mut state = self.lock();
         match state.recv() {
             Ok((value, woken)) => {
-                self.gate.unlock(state);
+                drop(state);
                 wake(woken);
                 return Ok(value);
             }
@@ -182,7 +148,7 @@ impl<T> Shared<T> {
         let mut state = self.lock();
         let was_open = !state.is_closed();
         let woken = state.close();
-        self.gate.unlock(state);
+        drop(state);
         woken.iter().for_each(|seat| seat.waiter().wake());
         was_open
     }

@@ -17,9 +17,7 @@ use crate::sync;
 /// - no receiver waits while there is a value in the buffer or a sender that waits;
 /// - no sender waits while there is room in the buffer;
 /// - none waits when the channel is closed.
-#[repr(C)]
 pub(super) struct State<T> {
-    /// It comes first, to be beside the lock.
     buffer: Buffer<T>,
     pub(super) senders: Queue<T>,
     pub(super) receivers: Queue<T>,
@@ -65,30 +63,8 @@ impl<T> State<T> {
     }
 
     /// Returns whether the buffer can take another value.
-    pub(super) fn has_room(&self) -> bool {
+    fn has_room(&self) -> bool {
         self.capacity.is_none_or(|capacity| self.buffer.len() < capacity)
-    }
-
-    /// Buffers the value if that is all there is to do, as it mostly is. Otherwise it comes back.
-    #[inline]
-    pub(super) fn put(&mut self, value: T) -> Result<(), T> {
-        if self.closed || self.receivers.len() > 0 || !self.has_room() {
-            return Err(value);
-        }
-        self.buffer.push(value);
-        self.note(Step::Put);
-        Ok(())
-    }
-
-    /// Takes the oldest value if that is all there is to do.
-    #[inline]
-    pub(super) fn take(&mut self) -> Option<T> {
-        if self.senders.len() > 0 {
-            return None;
-        }
-        let oldest = self.buffer.pop()?;
-        self.note(Step::Take);
-        Some(oldest)
     }
 
     /// Hands the value to the longest-waiting receiver, or else buffers it. Returns the receiver if
@@ -104,7 +80,12 @@ impl<T> State<T> {
             self.note(Step::Hand);
             return Ok(met.flatten());
         };
-        self.put(value).map(|()| None).map_err(TrySendError::Full)
+        if !self.has_room() {
+            return Err(TrySendError::Full(value));
+        }
+        self.buffer.push(value);
+        self.note(Step::Put);
+        Ok(None)
     }
 
     /// Takes the oldest value, and refills the buffer from the longest-waiting sender. Returns that

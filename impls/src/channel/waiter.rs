@@ -1,8 +1,7 @@
 //! A blocked call: how it sleeps, and how exactly one other thread ends its wait.
 
-use super::spinning;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{self, AtomicU32, Deadline, Tuning, Waited};
+use crate::sync::{self, AtomicU32, Deadline, Waited};
 
 /// The wait has not ended, and the thread is awake.
 const AWAKE: u32 = 0;
@@ -12,14 +11,6 @@ const ASLEEP: u32 = 1;
 const GIVEN_UP: u32 = 2;
 /// The smallest value of a word that says how the wait has ended.
 const ENDED: u32 = GIVEN_UP;
-
-/// The number of times that a thread looks at its word before it lets others run: as long as an
-/// answer from a distant core takes. If none comes, the thread that is to answer may need this
-/// core.
-const SPINS: Tuning = Tuning::new(48, 0);
-/// The number of times that a thread lets others run before it sleeps: about as long as it takes to
-/// fall asleep and to be woken. So a wait lasts at most twice as long as with the better choice.
-const YIELDS: u32 = sync::production_or_explored(64, 0);
 
 /// The reason why another thread has ended a wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -67,9 +58,8 @@ impl Waiter {
     /// Waits until another thread has ended the wait, and says how and with which case; `None`
     /// when the deadline has passed before.
     pub(super) fn sleep(&self, deadline: Deadline) -> Option<(usize, Outcome)> {
-        if !spinning::spin(SPINS.get(), 1, || !self.waits()) && deadline.is_never() {
-            sync::let_others_run(YIELDS, || !self.waits());
-        }
+        // A wait that ends while the word is AWAKE saves both threads a system call.
+        sync::spin_until(|| !self.waits());
         loop {
             if let Some(ended) = self.ended() {
                 return Some(ended);

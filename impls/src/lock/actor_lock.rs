@@ -133,39 +133,44 @@ mod tests {
     use std::thread;
 
     use super::ActorLock;
+    use crate::sync::watchdog::watched;
 
     #[test]
     fn a_client_that_panics_gives_the_lock_back() {
-        let lock = ActorLock::start();
-        let client = lock.client();
-        let panicked = thread::spawn(move || {
-            assert!(client.acquire());
-            panic!("with the lock");
+        watched(|| {
+            let lock = ActorLock::start();
+            let client = lock.client();
+            let panicked = thread::spawn(move || {
+                assert!(client.acquire());
+                panic!("with the lock");
+            });
+            assert!(panicked.join().is_err());
+            let other = lock.client();
+            assert!(other.acquire() && !other.acquire() && other.release() && !other.release());
         });
-        assert!(panicked.join().is_err());
-        let other = lock.client();
-        assert!(other.acquire() && !other.acquire() && other.release() && !other.release());
     }
 
     #[test]
     fn it_excludes() {
-        let (lock, count) = (ActorLock::start(), AtomicU32::new(0));
-        thread::scope(|scope| {
-            for _ in 0..4 {
-                let client = lock.client();
-                scope.spawn(|| {
-                    let client = client;
-                    for _ in 0..50 {
-                        while !client.acquire() {
-                            thread::yield_now();
+        watched(|| {
+            let (lock, count) = (ActorLock::start(), AtomicU32::new(0));
+            thread::scope(|scope| {
+                for _ in 0..4 {
+                    let client = lock.client();
+                    scope.spawn(|| {
+                        let client = client;
+                        for _ in 0..50 {
+                            while !client.acquire() {
+                                thread::yield_now();
+                            }
+                            let seen = count.load(Relaxed);
+                            count.store(seen + 1, Relaxed);
+                            assert!(client.release());
                         }
-                        let seen = count.load(Relaxed);
-                        count.store(seen + 1, Relaxed);
-                        assert!(client.release());
-                    }
-                });
-            }
+                    });
+                }
+            });
+            assert_eq!(count.into_inner(), 200);
         });
-        assert_eq!(count.into_inner(), 200);
     }
 }

@@ -33,10 +33,10 @@ impl Eventcount {
         self.events.fetch_add(0, Acquire)
     }
 
-    /// Sleeps until woken or until `deadline`. Returns at once if the count no longer equals
-    /// `read`.
+    /// Spins briefly, and then sleeps until woken or until `deadline`. Does not sleep if the count
+    /// no longer equals `read`.
     pub(super) fn wait(&self, read: u32, deadline: Deadline) -> Waited {
-        sync::wait(&self.events, read, deadline)
+        sync::spin_then_wait(&self.events, read, deadline)
     }
 
     /// Advances the count, and wakes one sleeping thread if there is one.

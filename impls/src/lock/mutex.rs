@@ -82,8 +82,8 @@ impl<T: ?Sized> Mutex<T> {
 
     /// Tries to acquire the lock, blocking for at most `timeout`. Returns `None` on timeout.
     ///
-    /// Unlike [`try_lock`](Self::try_lock), a zero timeout still retries briefly. A timeout that
-    /// overflows the clock never expires.
+    /// A zero timeout acts like [`try_lock`](Self::try_lock). A timeout that overflows the clock
+    /// never expires.
     #[inline]
     pub fn try_lock_for(&self, timeout: Duration) -> Option<MutexGuard<'_, T>> {
         self.raw.try_lock_for(timeout).then(|| MutexGuard::new(self))

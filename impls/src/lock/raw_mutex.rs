@@ -64,7 +64,7 @@ impl RawMutex {
     /// Tries to acquire the lock, blocking for at most `timeout`. Returns `true` on success.
     #[inline]
     pub fn try_lock_for(&self, timeout: Duration) -> bool {
-        self.acquire() || self.lock_contended(Deadline::after(timeout))
+        self.acquire() || (!timeout.is_zero() && self.lock_contended(Deadline::after(timeout)))
     }
 
     /// Returns whether any thread currently holds the lock.

@@ -10,15 +10,12 @@ use super::rw_state::{
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{self, AtomicWide, Deadline, Waited, Wide};
 
-/// The number of spins for which a reader backs off after a failed compare-and-swap.
-const COLLISION_SPINS: u32 = 16;
-
 /// A writer-preferring readers-writer lock that holds no data.
 ///
 /// One atomic word stores the number of active readers, whether a writer holds the lock, the number
-/// of waiting writers, and whether readers are waiting. No reader can acquire the lock while a
-/// writer waits, so a stream of readers cannot starve writers. Readers and writers sleep on
-/// separate eventcounts. Without contention, locking and unlocking take one atomic
+/// of waiting writers, and whether readers are waiting. No reader can acquire the lock while the
+/// word counts a waiting writer, so a stream of readers cannot starve writers. Readers and writers
+/// sleep on separate eventcounts. Without contention, locking and unlocking take one atomic
 /// read-modify-write each.
 ///
 /// Sources: Courtois, Heymans, Parnas, "Concurrent Control with 'Readers' and 'Writers'", CACM
@@ -72,20 +69,12 @@ impl RawRwLock {
     fn read_from(&self, mut seen: Wide) -> bool {
         while lets_readers_in(seen) {
             // Acquire: pairs with the Release of the last writer.
-            if self.state.compare_exchange(seen, seen + READER, Acquire, Relaxed).is_ok() {
-                return true;
+            match self.state.compare_exchange(seen, seen + READER, Acquire, Relaxed) {
+                Ok(_) => return true,
+                Err(now) => seen = now,
             }
-            seen = self.back_off();
         }
         false
-    }
-
-    /// Backs off after a reader's failed compare-and-swap, then returns the current state. An
-    /// immediate retry would take the cache line from the winner, which needs it again to unlock.
-    #[cold]
-    fn back_off(&self) -> Wide {
-        (0..COLLISION_SPINS).for_each(|_| sync::spin_loop());
-        self.state.load(Relaxed)
     }
 
     /// Acquires a read lock, blocking until it is available.
@@ -102,7 +91,7 @@ impl RawRwLock {
     /// Tries to acquire a read lock, blocking for at most `timeout`. Returns `true` on success.
     #[inline]
     pub fn try_read_for(&self, timeout: Duration) -> bool {
-        self.try_read() || self.read_contended(Deadline::after(timeout))
+        self.try_read() || (!timeout.is_zero() && self.read_contended(Deadline::after(timeout)))
     }
 
     /// Releases a read lock, which the current thread must hold.
@@ -156,7 +145,7 @@ impl RawRwLock {
     /// Tries to acquire the write lock, blocking for at most `timeout`. Returns `true` on success.
     #[inline]
     pub fn try_write_for(&self, timeout: Duration) -> bool {
-        self.try_write() || self.write_contended(Deadline::after(timeout))
+        self.try_write() || (!timeout.is_zero() && self.write_contended(Deadline::after(timeout)))
     }
 
     /// Releases the write lock, which the current thread must hold. See
@@ -225,13 +214,9 @@ impl RawRwLock {
         self.readers.wake_all();
     }
 
-    /// Acquires a read lock on the slow path: spins, then sleeps. Returns `false` if the deadline
-    /// passes.
+    /// Acquires a read lock on the slow path. Returns `false` if the deadline passes.
     #[cold]
     fn read_contended(&self, deadline: Deadline) -> bool {
-        if self.spin(deadline, WRITERS_WAIT | READERS_WAIT, |seen| self.read_from(seen)) {
-            return true;
-        }
         loop {
             let look = self.readers.read();
             if self.enter_or_mark() {
@@ -259,13 +244,11 @@ impl RawRwLock {
         }
     }
 
-    /// Acquires the write lock on the slow path: spins, then sleeps. Returns `false` if the
-    /// deadline passes.
+    /// Acquires the write lock on the slow path. Returns `false` if the deadline passes.
+    ///
+    /// The writer announces itself before it spins or sleeps, so no reader enters meanwhile.
     #[cold]
     fn write_contended(&self, deadline: Deadline) -> bool {
-        if self.spin(deadline, WRITERS_WAIT, |seen| self.write_from(seen)) {
-            return true;
-        }
         let mut announced = false;
         loop {
             let look = self.writers.read();
@@ -307,24 +290,6 @@ impl RawRwLock {
             self.wake_readers();
         }
     }
-
-    /// Calls `attempt` with the current state a bounded number of times, with backoff, and returns
-    /// whether it succeeded. Gives up early if any bit of `asleep` is set: other threads already
-    /// sleep, so more threads want the lock than the cores can serve.
-    fn spin(&self, deadline: Deadline, asleep: Wide, attempt: impl Fn(Wide) -> bool) -> bool {
-        for look in 0..sync::looks(deadline) {
-            // A load is cheap: the cache line stays shared until a thread writes.
-            let seen = self.state.load(Relaxed);
-            if attempt(seen) {
-                return true;
-            }
-            if seen & asleep != 0 {
-                return false;
-            }
-            sync::back_off(look);
-        }
-        false
-    }
 }
 
 impl Default for RawRwLock {
@@ -341,6 +306,7 @@ mod tests {
 
     use super::super::rw_state::{READERS, READERS_WAIT, WAITING, WRITERS_WAIT};
     use super::RawRwLock;
+    use crate::sync::watchdog::watched;
 
     #[test]
     fn a_writer_waits_behind_any_number_of_others() {
@@ -359,17 +325,19 @@ mod tests {
 
     #[test]
     fn a_reader_waits_while_there_is_no_room_for_it() {
-        let lock = RawRwLock::new();
-        lock.state.store(READERS, Relaxed);
-        assert!(!lock.try_read() && !lock.try_write());
-        thread::scope(|scope| {
-            let reader = scope.spawn(|| lock.try_read_for(Duration::from_mins(1)));
-            while lock.state.load(Relaxed) & READERS_WAIT == 0 {
-                thread::yield_now();
-            }
-            lock.unlock_read();
-            assert!(reader.join().unwrap());
+        watched(|| {
+            let lock = RawRwLock::new();
+            lock.state.store(READERS, Relaxed);
+            assert!(!lock.try_read() && !lock.try_write());
+            thread::scope(|scope| {
+                let reader = scope.spawn(|| lock.try_read_for(Duration::from_mins(1)));
+                while lock.state.load(Relaxed) & READERS_WAIT == 0 {
+                    thread::yield_now();
+                }
+                lock.unlock_read();
+                assert!(reader.join().unwrap());
+            });
+            assert_eq!(lock.state.load(Relaxed), READERS);
         });
-        assert_eq!(lock.state.load(Relaxed), READERS);
     }
 }

@@ -22,9 +22,10 @@ use crate::sync::{self, UnsafeCell};
 ///
 /// # Fairness
 ///
-/// The lock prefers writers. Once a writer waits, no later reader overtakes it, so a stream of
-/// readers cannot starve it. In exchange, a stream of writers can starve readers. There is no order
-/// among writers or among readers.
+/// The lock prefers writers. A writer that finds the lock held counts itself as waiting, before it
+/// spins or sleeps. From that moment no reader acquires the lock until the writer has had it or has
+/// timed out, so a stream of readers cannot starve it. In exchange, a stream of writers can starve
+/// readers. There is no order among writers or among readers.
 ///
 /// # Do not read twice
 ///
@@ -91,8 +92,8 @@ impl<T: ?Sized> RwLock<T> {
 
     /// Tries to acquire a read lock, blocking for at most `timeout`. Returns `None` on timeout.
     ///
-    /// Unlike [`try_read`](Self::try_read), a zero timeout still retries briefly. A timeout that
-    /// overflows the clock never expires.
+    /// A zero timeout acts like [`try_read`](Self::try_read). A timeout that overflows the clock
+    /// never expires.
     #[inline]
     pub fn try_read_for(&self, timeout: Duration) -> Option<RwLockReadGuard<'_, T>> {
         self.raw.try_read_for(timeout).then(|| RwLockReadGuard::new(self))
@@ -149,6 +150,7 @@ mod tests {
     use std::time::Duration;
 
     use super::RwLock;
+    use crate::sync::watchdog::watched;
 
     #[test]
     fn readers_share_and_a_writer_does_not() {
@@ -175,27 +177,29 @@ mod tests {
 
     #[test]
     fn a_writer_that_waits_keeps_later_readers_out_until_it_gives_up() {
-        let lock = RwLock::new(0);
-        let begun = AtomicBool::new(false);
-        let first = lock.read();
-        thread::scope(|scope| {
-            let writer = scope.spawn(|| {
-                begun.store(true, Ordering::Release);
-                lock.try_write_for(Duration::from_millis(200)).is_some()
+        watched(|| {
+            let lock = RwLock::new(0);
+            let begun = AtomicBool::new(false);
+            let first = lock.read();
+            thread::scope(|scope| {
+                let writer = scope.spawn(|| {
+                    begun.store(true, Ordering::Release);
+                    lock.try_write_for(Duration::from_millis(200)).is_some()
+                });
+                while !begun.load(Ordering::Acquire) || lock.try_read().is_some() {
+                    thread::yield_now();
+                }
+                // The writer waits: a second read on this thread would wait for it for ever. The
+                // timed form says so instead.
+                assert!(lock.try_read_for(Duration::from_millis(1)).is_none());
+                // A reader that waits for as long as it takes enters when the writer gives up.
+                let reader = scope.spawn(|| *lock.read());
+                assert!(!writer.join().unwrap());
+                assert_eq!(reader.join().unwrap(), 0);
             });
-            while !begun.load(Ordering::Acquire) || lock.try_read().is_some() {
-                thread::yield_now();
-            }
-            // The writer waits: a second read on this thread would wait for it for ever. The
-            // timed form says so instead.
-            assert!(lock.try_read_for(Duration::from_millis(1)).is_none());
-            // A reader that waits for as long as it takes enters when the writer gives up.
-            let reader = scope.spawn(|| *lock.read());
-            assert!(!writer.join().unwrap());
-            assert_eq!(reader.join().unwrap(), 0);
+            drop(first);
+            assert!(lock.try_write().is_some());
         });
-        drop(first);
-        assert!(lock.try_write().is_some());
     }
 
     #[test]

@@ -35,7 +35,7 @@ const MANY: u32 = PERMITS * WAITING;
 /// acquired. The semaphore is not fair: a newly arriving thread may overtake a waiting one.
 ///
 /// A panic does not release a permit. [`Permits`](super::Permits) has RAII guards that do. It also
-/// acquires several permits at once, counts up to `u64::MAX`, and serves waiters in FIFO order.
+/// acquires several permits at once, counts up to `u64::MAX`, and has a FIFO queue of waiters.
 ///
 /// # Memory orderings
 ///
@@ -74,12 +74,16 @@ impl Semaphore {
 
     /// Acquires a permit, blocking until one is available. This is Dijkstra's P operation.
     pub fn acquire(&self) {
-        self.acquire_until(Deadline::NEVER);
+        if !self.try_acquire() {
+            self.acquire_until(Deadline::NEVER);
+        }
     }
 
     /// Tries to acquire a permit, blocking for at most `timeout`. Returns `true` on success.
+    ///
+    /// A zero timeout acts like [`try_acquire`](Self::try_acquire).
     pub fn acquire_for(&self, timeout: Duration) -> bool {
-        self.acquire_until(Deadline::after(timeout))
+        self.try_acquire() || (!timeout.is_zero() && self.acquire_until(Deadline::after(timeout)))
     }
 
     /// Tries to acquire a permit without blocking. Returns `true` on success.
@@ -95,11 +99,9 @@ impl Semaphore {
         false
     }
 
-    /// Takes a permit, and sleeps while there is none. Returns false if the deadline passes.
+    /// Counts this thread as a waiter, and sleeps until it can take a permit. Returns false if the
+    /// deadline passes.
     fn acquire_until(&self, deadline: Deadline) -> bool {
-        if self.try_acquire() {
-            return true;
-        }
         self.count(0, |word| word + WAITING);
         loop {
             // Adding 0 reads the latest word, whereas a load may be stale.
@@ -109,7 +111,7 @@ impl Semaphore {
                 if self.word.compare_exchange(word, entered, Acquire, Relaxed).is_ok() {
                     return true;
                 }
-            } else if sync::wait(&self.word, word, deadline) == Waited::Expired {
+            } else if sync::spin_then_wait(&self.word, word, deadline) == Waited::Expired {
                 self.count(word, |word| word - WAITING);
                 return false;
             }
@@ -161,54 +163,61 @@ mod tests {
     use std::time::Duration;
 
     use super::{MANY, Semaphore, WAITING};
+    use crate::sync::watchdog::watched;
 
     #[test]
     fn no_more_threads_enter_than_there_are_permits() {
-        let (semaphore, inside) = (Semaphore::new(3), AtomicU32::new(0));
-        std::thread::scope(|scope| {
-            for _ in 0..8 {
-                scope.spawn(|| {
-                    for _ in 0..200 {
-                        semaphore.acquire();
-                        assert!(inside.fetch_add(1, Ordering::Relaxed) < 3);
-                        std::thread::yield_now();
-                        inside.fetch_sub(1, Ordering::Relaxed);
-                        semaphore.release();
-                    }
-                });
-            }
+        watched(|| {
+            let (semaphore, inside) = (Semaphore::new(3), AtomicU32::new(0));
+            std::thread::scope(|scope| {
+                for _ in 0..8 {
+                    scope.spawn(|| {
+                        for _ in 0..200 {
+                            semaphore.acquire();
+                            assert!(inside.fetch_add(1, Ordering::Relaxed) < 3);
+                            std::thread::yield_now();
+                            inside.fetch_sub(1, Ordering::Relaxed);
+                            semaphore.release();
+                        }
+                    });
+                }
+            });
+            assert_eq!(semaphore.word.load(Ordering::Relaxed), 3);
         });
-        assert_eq!(semaphore.word.load(Ordering::Relaxed), 3);
     }
 
     #[test]
     fn a_thread_waits_for_a_permit_that_another_one_returns() {
-        let semaphore = Semaphore::new(0);
-        assert!(!semaphore.try_acquire() && !semaphore.acquire_for(Duration::from_millis(1)));
-        std::thread::scope(|scope| {
-            let waits = scope.spawn(|| semaphore.acquire_for(Duration::MAX));
-            semaphore.release();
-            assert!(waits.join().unwrap());
+        watched(|| {
+            let semaphore = Semaphore::new(0);
+            assert!(!semaphore.try_acquire() && !semaphore.acquire_for(Duration::from_millis(1)));
+            std::thread::scope(|scope| {
+                let waits = scope.spawn(|| semaphore.acquire_for(Duration::MAX));
+                semaphore.release();
+                assert!(waits.join().unwrap());
+            });
+            assert!(!semaphore.try_acquire());
         });
-        assert!(!semaphore.try_acquire());
     }
 
     #[test]
     fn more_threads_wait_than_can_be_counted() {
-        let semaphore = Semaphore::new(0);
-        // All but one of the threads that can be counted.
-        semaphore.word.fetch_add(MANY - WAITING, Ordering::Relaxed);
-        std::thread::scope(|scope| {
-            let wait = || semaphore.acquire_for(Duration::from_mins(1));
-            let threads = [(); 3].map(|()| scope.spawn(wait));
-            while semaphore.word.load(Ordering::Relaxed) < MANY {
-                std::thread::yield_now();
-            }
-            assert!(!semaphore.acquire_for(Duration::from_millis(20)));
-            threads.iter().for_each(|_| semaphore.release());
-            assert!(threads.into_iter().all(|thread| thread.join().unwrap()));
+        watched(|| {
+            let semaphore = Semaphore::new(0);
+            // All but one of the threads that can be counted.
+            semaphore.word.fetch_add(MANY - WAITING, Ordering::Relaxed);
+            std::thread::scope(|scope| {
+                let wait = || semaphore.acquire_for(Duration::from_mins(1));
+                let threads = [(); 3].map(|()| scope.spawn(wait));
+                while semaphore.word.load(Ordering::Relaxed) < MANY {
+                    std::thread::yield_now();
+                }
+                assert!(!semaphore.acquire_for(Duration::from_millis(20)));
+                threads.iter().for_each(|_| semaphore.release());
+                assert!(threads.into_iter().all(|thread| thread.join().unwrap()));
+            });
+            assert_eq!(semaphore.word.load(Ordering::Relaxed), MANY);
         });
-        assert_eq!(semaphore.word.load(Ordering::Relaxed), MANY);
     }
 
     #[test]

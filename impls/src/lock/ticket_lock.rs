@@ -7,10 +7,7 @@ use std::ops::{Deref, DerefMut};
 use super::expect_taken;
 use super::guard::show;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{self, AtomicWide, Tuning, UnsafeCell, Wide};
-
-/// The number of failed polls before the next thread in line starts to yield.
-const SPINS: Tuning = Tuning::new(100, 0);
+use crate::sync::{self, AtomicWide, UnsafeCell, Wide};
 
 /// A FIFO spin lock that holds no data.
 ///
@@ -50,25 +47,13 @@ impl RawTicketLock {
     #[inline]
     pub fn lock(&self) {
         let ticket = self.next.fetch_add(1, Relaxed);
-        let mut looks = 0;
         // Acquire: pairs with the Release in `unlock`.
-        while let ahead @ 1.. = ticket.wrapping_sub(self.serving.load(Acquire)) {
-            Self::pause(ahead, looks);
-            looks = looks.saturating_add(1);
-        }
-    }
-
-    /// Backs off after a failed poll. Spins briefly if this thread is next in line, and yields
-    /// otherwise. `ahead` counts the threads before this one, including the owner, and `looks`
-    /// counts its earlier failed polls.
-    #[cold]
-    fn pause(ahead: Wide, looks: u32) {
-        if ahead == 1 && looks < SPINS.get() {
-            // The owner is probably running, and about to unlock.
-            sync::spin_loop();
-        } else {
-            // The threads ahead of this one may be waiting for this core.
-            sync::yield_now();
+        let ahead = || ticket.wrapping_sub(self.serving.load(Acquire));
+        while let threads @ 1.. = ahead() {
+            // Only the next in line spins. Other threads ahead of this one may need this core.
+            if threads > 1 || !sync::spin_until(|| ahead() == 0) {
+                sync::yield_now();
+            }
         }
     }
 
@@ -112,7 +97,10 @@ impl Default for RawTicketLock {
     }
 }
 
-/// A fair spin lock: threads get exclusive access to its data in the order in which they ask.
+/// A fair spin lock: threads get exclusive access to its data in the order of their tickets.
+///
+/// Drawing a ticket is the first step of [`lock`](Self::lock). From that moment no thread overtakes
+/// the caller.
 ///
 /// ```
 /// let lock = bisim::lock::TicketLock::new(1);
@@ -124,9 +112,9 @@ impl Default for RawTicketLock {
 ///
 /// Use it if threads must be served in FIFO order and there are no more of them than cores. With
 /// more threads than cores, the next thread in line may not be running, and no other thread may
-/// overtake it. The others waste CPU time until it is scheduled. With eight threads on two cores,
-/// this lock is at least a hundred times slower than [`Mutex`](super::Mutex); `benches/lock.rs`
-/// measures it.
+/// overtake it. The others waste CPU time until it is scheduled. Beside other busy processes,
+/// each turn can then take a whole time slice. `benches/lock.rs` compares this lock with
+/// [`Mutex`](super::Mutex).
 ///
 /// To limit that cost, waiting threads yield, and only the next in line spins briefly first. A
 /// thread that sleeps or is preempted while it holds the lock stalls all the others.
@@ -240,6 +228,7 @@ mod tests {
     use std::panic::{AssertUnwindSafe, catch_unwind};
 
     use super::{RawTicketLock, Relaxed, TicketLock};
+    use crate::sync::watchdog::watched;
 
     #[test]
     fn an_attempt_that_stalls_for_a_whole_word_of_turns_finds_the_lock_taken() {
@@ -275,12 +264,14 @@ mod tests {
 
     #[test]
     fn more_threads_than_cores_get_through() {
-        let lock = TicketLock::new(0);
-        std::thread::scope(|scope| {
-            for _ in 0..8 {
-                scope.spawn(|| (0..500).for_each(|_| *lock.lock() += 1));
-            }
+        watched(|| {
+            let lock = TicketLock::new(0);
+            std::thread::scope(|scope| {
+                for _ in 0..8 {
+                    scope.spawn(|| (0..500).for_each(|_| *lock.lock() += 1));
+                }
+            });
+            assert_eq!(lock.into_inner(), 4_000);
         });
-        assert_eq!(lock.into_inner(), 4_000);
     }
 }

@@ -80,6 +80,7 @@ mod tests {
     use std::time::Duration;
 
     use super::TokenLock;
+    use crate::sync::watchdog::watched;
 
     #[test]
     fn who_fails_to_acquire_frees_nothing() {
@@ -106,24 +107,26 @@ mod tests {
 
     #[test]
     fn it_excludes_and_a_panic_frees_it() {
-        let (lock, count) = (TokenLock::new(), AtomicU32::new(0));
-        std::thread::scope(|scope| {
-            for _ in 0..4 {
-                scope.spawn(|| {
-                    for _ in 0..200 {
-                        let token = lock.wait();
-                        let seen = count.load(Relaxed);
-                        count.store(seen + 1, Relaxed);
-                        drop(token);
-                    }
-                });
-            }
+        watched(|| {
+            let (lock, count) = (TokenLock::new(), AtomicU32::new(0));
+            std::thread::scope(|scope| {
+                for _ in 0..4 {
+                    scope.spawn(|| {
+                        for _ in 0..200 {
+                            let token = lock.wait();
+                            let seen = count.load(Relaxed);
+                            count.store(seen + 1, Relaxed);
+                            drop(token);
+                        }
+                    });
+                }
+            });
+            assert_eq!(count.into_inner(), 800);
+            let panicked = catch_unwind(AssertUnwindSafe(|| {
+                let _token = lock.acquire();
+                panic!("with the token");
+            }));
+            assert!(panicked.is_err() && lock.acquire().is_some());
         });
-        assert_eq!(count.into_inner(), 800);
-        let panicked = catch_unwind(AssertUnwindSafe(|| {
-            let _token = lock.acquire();
-            panic!("with the token");
-        }));
-        assert!(panicked.is_err() && lock.acquire().is_some());
     }
 }

@@ -202,43 +202,48 @@ mod tests {
     use std::time::Duration;
 
     use super::WaitGroup;
+    use crate::sync::watchdog::watched;
 
     #[test]
     fn the_second_program_of_the_textbook_prints_a_thousand() {
-        let (group, count) = (WaitGroup::new(), AtomicU32::new(0));
-        std::thread::scope(|scope| {
-            for _ in 0..10 {
-                let working = group.enter();
-                let count = &count;
-                scope.spawn(move || {
-                    (0..100).for_each(|_| {
-                        count.fetch_add(1, Ordering::Relaxed);
+        watched(|| {
+            let (group, count) = (WaitGroup::new(), AtomicU32::new(0));
+            std::thread::scope(|scope| {
+                for _ in 0..10 {
+                    let working = group.enter();
+                    let count = &count;
+                    scope.spawn(move || {
+                        (0..100).for_each(|_| {
+                            count.fetch_add(1, Ordering::Relaxed);
+                        });
+                        drop(working);
                     });
-                    drop(working);
-                });
-            }
+                }
+                group.wait();
+                assert_eq!(count.load(Ordering::Relaxed), 1_000);
+            });
             group.wait();
-            assert_eq!(count.load(Ordering::Relaxed), 1_000);
         });
-        group.wait();
     }
 
     #[test]
     fn a_guard_of_a_shared_group_moves_into_any_thread() {
-        let (group, count) = (Arc::new(WaitGroup::new()), Arc::new(AtomicU32::new(0)));
-        for _ in 0..10 {
-            let (working, count) = (group.enter_owned(), Arc::clone(&count));
-            std::thread::spawn(move || {
-                count.fetch_add(1, Ordering::Relaxed);
-                drop(working);
-            });
-        }
-        group.wait();
-        assert_eq!(count.load(Ordering::Relaxed), 10);
-        // The last guard keeps the group.
-        let working = group.enter_owned();
-        drop(group);
-        drop(working);
+        watched(|| {
+            let (group, count) = (Arc::new(WaitGroup::new()), Arc::new(AtomicU32::new(0)));
+            for _ in 0..10 {
+                let (working, count) = (group.enter_owned(), Arc::clone(&count));
+                std::thread::spawn(move || {
+                    count.fetch_add(1, Ordering::Relaxed);
+                    drop(working);
+                });
+            }
+            group.wait();
+            assert_eq!(count.load(Ordering::Relaxed), 10);
+            // The last guard keeps the group.
+            let working = group.enter_owned();
+            drop(group);
+            drop(working);
+        });
     }
 
     #[test]
@@ -278,14 +283,16 @@ mod tests {
 
     #[test]
     fn a_wait_may_end_before_the_work() {
-        let group = WaitGroup::new();
-        assert!(group.wait_for(Duration::ZERO));
-        let working = group.enter();
-        assert!(!group.wait_for(Duration::ZERO) && !group.wait_for(Duration::from_millis(1)));
-        std::thread::scope(|scope| {
-            let waits = scope.spawn(|| group.wait_for(Duration::MAX));
-            drop(working);
-            assert!(waits.join().unwrap());
+        watched(|| {
+            let group = WaitGroup::new();
+            assert!(group.wait_for(Duration::ZERO));
+            let working = group.enter();
+            assert!(!group.wait_for(Duration::ZERO) && !group.wait_for(Duration::from_millis(1)));
+            std::thread::scope(|scope| {
+                let waits = scope.spawn(|| group.wait_for(Duration::MAX));
+                drop(working);
+                assert!(waits.join().unwrap());
+            });
         });
     }
 

@@ -67,6 +67,7 @@ mod tests {
     use std::time::Duration;
 
     use super::{wait, wake_one};
+    use crate::sync::watchdog::watched;
     use crate::sync::{Deadline, Waited};
 
     #[test]
@@ -78,14 +79,16 @@ mod tests {
 
     #[test]
     fn a_sleeper_is_woken() {
-        static WORD: AtomicU32 = AtomicU32::new(0);
-        let sleeper = std::thread::spawn(|| {
-            while WORD.load(Ordering::Acquire) == 0 {
-                wait(&WORD, 0, Deadline::NEVER);
-            }
+        watched(|| {
+            static WORD: AtomicU32 = AtomicU32::new(0);
+            let sleeper = std::thread::spawn(|| {
+                while WORD.load(Ordering::Acquire) == 0 {
+                    wait(&WORD, 0, Deadline::NEVER);
+                }
+            });
+            WORD.store(1, Ordering::Release);
+            wake_one(&WORD);
+            assert!(sleeper.join().is_ok());
         });
-        WORD.store(1, Ordering::Release);
-        wake_one(&WORD);
-        assert!(sleeper.join().is_ok());
     }
 }

@@ -25,13 +25,12 @@ use std::time::{Duration, Instant};
 use super::Waited;
 use crate::channel::Note;
 
+#[cfg(test)]
+pub use super::pauses::{spin_loop, yield_now};
 pub(crate) use stack::{has_room, usual_stack, with_room};
-pub use std::hint::spin_loop;
 pub use std::sync::atomic::{AtomicPtr, AtomicU32, AtomicU64, fence};
 #[cfg(not(test))]
-pub use std::thread::yield_now;
-#[cfg(test)]
-pub use yields::yield_now;
+pub use std::{hint::spin_loop, thread::yield_now};
 
 /// A cell that gives access to its value through a raw pointer.
 ///
@@ -98,13 +97,19 @@ impl Deadline {
 
 /// Sleeps if `word` equals `expected`, until woken or until `deadline`.
 ///
-/// If the word differs and the deadline has passed, returns [`Waited::Expired`] rather than
-/// [`Waited::Refused`]. Otherwise a caller could loop for as long as other threads keep changing
-/// the word. Those threads cannot tell this from a sleep that timed out before their change.
+/// If the deadline has passed, returns [`Waited::Expired`] at once, whatever the word is. Otherwise
+/// a caller could loop for as long as other threads keep changing the word. Those threads cannot
+/// tell this from a sleep that timed out before their change.
 pub fn wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waited {
-    match futex::wait(word, expected, deadline) {
-        Waited::Refused if deadline.has_passed() => Waited::Expired,
-        waited => waited,
+    if deadline.has_passed() {
+        // The kernel would sleep even now, for its timer slack of about 50 µs.
+        Waited::Expired
+    } else if word.load(Ordering::Relaxed) != expected {
+        Waited::Refused
+    } else {
+        #[cfg(test)]
+        super::pauses::pause();
+        futex::wait(word, expected, deadline)
     }
 }
 
@@ -216,36 +221,60 @@ pub(crate) fn set_local(pointer: *const ()) {
     LOCAL.set(pointer);
 }
 
-/// Counts each thread's yields, for tests.
-#[cfg(test)]
-pub(crate) mod yields {
-    use std::cell::Cell;
-    use std::thread;
-
-    thread_local! {
-        static COUNT: Cell<u32> = const { Cell::new(0) };
-    }
-
-    /// Yields like the standard library's `yield_now`, and counts the call.
-    pub fn yield_now() {
-        COUNT.set(COUNT.get() + 1);
-        thread::yield_now();
-    }
-
-    /// Returns this thread's number of yields, and resets it to zero.
-    pub(crate) fn take() -> u32 {
-        COUNT.take()
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::HashSet;
     use std::thread;
-    use std::time::Duration;
+    use std::time::{Duration, Instant};
 
-    use super::{AtomicU32, Deadline, drawn, wait};
+    use super::{AtomicU32, Deadline, Ordering, drawn, futex, portable, wait};
     use crate::sync::Waited;
+    use crate::sync::watchdog::watched;
+
+    /// The `wait` and the `wake_all` of a futex.
+    type Futex = (fn(&AtomicU32, u32, Deadline) -> Waited, fn(&AtomicU32));
+
+    const FUTEXES: [Futex; 2] =
+        [(futex::wait, futex::wake_all), (portable::wait, portable::wake_all)];
+
+    #[test]
+    fn a_futex_waits_for_the_seconds_of_a_timeout_and_for_their_fraction() {
+        watched(|| {
+            for (wait, _) in FUTEXES {
+                let (start, timeout) = (Instant::now(), Duration::from_millis(1_100));
+                let (word, deadline) = (AtomicU32::new(0), Deadline::after(timeout));
+                while wait(&word, 0, deadline) != Waited::Expired {}
+                assert!(start.elapsed() >= timeout, "{:?}", start.elapsed());
+            }
+        });
+    }
+
+    #[test]
+    fn a_futex_sleeps_through_a_huge_timeout_until_it_is_woken() {
+        // The first two overflow 32 bits of seconds, and the third 64 bits of nanoseconds.
+        let timeouts = [1 << 31, 1 << 32, 1 << 55, 1 << 62, u64::MAX].map(Duration::from_secs);
+        for (timeout, (wait, wake_all)) in
+            timeouts.into_iter().flat_map(|it| FUTEXES.map(|futex| (it, futex)))
+        {
+            watched(move || {
+                let word = AtomicU32::new(0);
+                thread::scope(|scope| {
+                    scope.spawn(|| {
+                        thread::sleep(Duration::from_millis(10));
+                        word.store(1, Ordering::Relaxed);
+                        wake_all(&word);
+                    });
+                    let mut wake_ups = 0;
+                    while word.load(Ordering::Relaxed) == 0 {
+                        assert_ne!(wait(&word, 0, Deadline::after(timeout)), Waited::Expired);
+                        wake_ups += 1;
+                    }
+                    // A timeout that the kernel rejects would look like endless spurious wake-ups.
+                    assert!(wake_ups < 100, "{wake_ups} wake-ups with {timeout:?}");
+                });
+            });
+        }
+    }
 
     #[test]
     fn a_deadline_is_seen_also_when_the_word_has_changed() {

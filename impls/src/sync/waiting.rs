@@ -1,36 +1,57 @@
 //! The waiting policy of all locks, channels and executors: spin briefly, then sleep.
 //!
-//! A thread that cannot proceed polls for a few microseconds. That is less than a sleep and a
-//! wake-up cost, and saves both if the thread that it waits for runs on another core. After that
-//! it sleeps on a futex.
+//! 1. A thread that cannot proceed polls for about as long as a sleep and a wake-up would take.
+//!    That saves both if the thread that it waits for is running on another core.
+//! 2. If the spin fails, the thread sleeps on a futex. It also skips its next few spins, because
+//!    its waits are probably long, or the other thread needs this very core.
 //!
 //! The policy never yields. On a busy core, a thread that yields loses a whole time slice, whereas
 //! the operating system runs a woken thread promptly. Only the ticket lock yields, because it
 //! cannot sleep, and only after it has drawn its ticket.
 //!
-//! A primitive that promises an order records the waiter first, and spins afterwards. So no thread
-//! is overtaken while it spins.
+//! A primitive that promises an order records the waiter first, and spins afterwards. So a thread
+//! does not lose its turn while it spins.
+
+use std::cell::Cell;
 
 use super::Ordering::Relaxed;
-use super::{AtomicU32, Deadline, Waited, spin_loop, wait, world};
+use super::{AtomicU32, Deadline, KIND, Kind, Waited, spin_loop, wait, world};
 
-/// The number of times that a thread polls before it sleeps.
-const POLLS: u32 = 16;
-/// The number of spin hints before each poll. A hint takes tens of nanoseconds. During this pause,
-/// the thread leaves the polled cache line to the core that works on it.
-const PAUSE: u32 = 8;
+/// The number of polls in one spin.
+const POLLS: u32 = 32;
+/// The number of spin hints before each poll. Meanwhile the thread leaves the polled cache line to
+/// the core that works on it. At 25 ns a hint, a whole spin takes 13 µs.
+const PAUSE: u32 = 16;
+/// The number of spins that a thread skips after one has failed.
+const SKIPS: u32 = 8;
 
-/// Repeats an `attempt` that has just failed, for a few microseconds. Returns its first result that
-/// is `Some`, or `None` if the caller should go to sleep.
+thread_local! {
+    /// The number of spins that this thread has yet to skip.
+    static SKIPS_LEFT: Cell<u32> = const { Cell::new(0) };
+}
+
+/// Spins: repeats an `attempt` that has just failed. Returns its first result that is `Some`, or
+/// `None` if the caller should go to sleep.
 ///
-/// Under loom and shuttle it makes no attempt, unless the run asks for the production constants.
-/// So a caller must be correct with any number of attempts, including none.
+/// The caller must be correct with any number of attempts, including none. Under loom and shuttle
+/// there is none, unless the run asks for the production constants.
 pub(crate) fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> Option<T> {
-    let polls = if world::has_shipped_constants() { POLLS } else { 0 };
-    (0..polls).find_map(|_| {
+    if !world::has_shipped_constants() {
+        return None;
+    }
+    if let Some(left) = SKIPS_LEFT.get().checked_sub(1) {
+        SKIPS_LEFT.set(left);
+        return None;
+    }
+    let result = (0..POLLS).find_map(|_| {
         (0..PAUSE).for_each(|_| spin_loop());
         attempt()
-    })
+    });
+    // All threads and executions of an explorer would share the count, so it stays 0 there.
+    if result.is_none() && KIND == Kind::Std {
+        SKIPS_LEFT.set(SKIPS);
+    }
+    result
 }
 
 /// Polls `condition` as [`retry`] does, and returns whether it came true.
@@ -38,8 +59,10 @@ pub(crate) fn spin_until(mut condition: impl FnMut() -> bool) -> bool {
     retry(|| condition().then_some(())).is_some()
 }
 
-/// Like [`wait`], but first spins in case that `word` is about to change.
+/// Like [`wait`], but spins first, in case `word` is about to change.
 pub(crate) fn spin_then_wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waited {
-    spin_until(|| word.load(Relaxed) != expected);
+    if !deadline.has_passed() {
+        spin_until(|| word.load(Relaxed) != expected);
+    }
     wait(word, expected, deadline)
 }

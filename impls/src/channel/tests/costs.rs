@@ -4,7 +4,6 @@ use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
 use std::ops::{Index, IndexMut};
 use std::sync::Arc;
-use std::sync::atomic::Ordering::Relaxed;
 use std::thread;
 use std::time::Duration;
 
@@ -12,11 +11,11 @@ use proptest::collection::vec;
 use proptest::prelude::{any, proptest};
 
 use super::{until, waiting_receivers, waiting_senders};
-use crate::channel::gate::Lack;
 use crate::channel::queue::Queue;
 use crate::channel::seat::{Caller, Seat};
 use crate::channel::waiter::Waiter;
-use crate::channel::{Closed, Receiver, Select, Sender, bounded, rendezvous, unbounded};
+use crate::channel::{Receiver, Select, Sender, bounded, rendezvous};
+use crate::sync::watchdog::watched;
 
 thread_local! {
     static VISITS: Cell<usize> = const { Cell::new(0) };
@@ -68,7 +67,7 @@ fn seated<T>(queue: &mut Queue<T>, value: Option<T>) -> Arc<Seat<T>> {
 
 #[test]
 fn to_leave_takes_as_many_steps_among_2000_waiters_as_among_4() {
-    let steps = |waiters: usize| {
+    let steps = |waiters: usize, timeout: Duration| {
         let ((full, _open), (_also_open, empty)) = (rendezvous(), rendezvous::<usize>());
         let mut seats = Vec::new();
         for value in 0..waiters {
@@ -78,16 +77,18 @@ fn to_leave_takes_as_many_steps_among_2000_waiters_as_among_4() {
         let mut slot = Some(0);
         let select = Select::new().send(&full, &mut slot, drop).recv(&empty, drop);
         let steps = [
-            visits(|| assert_eq!(select.wait_timeout(Duration::ZERO), None)),
-            visits(|| assert!(full.send_timeout(0, Duration::ZERO).is_err())),
-            visits(|| assert!(empty.recv_timeout(Duration::ZERO).is_err())),
+            visits(|| assert_eq!(select.wait_timeout(timeout), None)),
+            visits(|| assert!(full.send_timeout(0, timeout).is_err())),
+            visits(|| assert!(empty.recv_timeout(timeout).is_err())),
             visits(|| full.shared.lock().senders.leave(&seats[waiters / 2])),
         ];
         assert_eq!((waiting_senders(&full), waiting_receivers(&empty)), (waiters - 1, waiters));
         steps
     };
-    assert_eq!(steps(2_000), steps(4));
-    assert!(steps(4).iter().all(|steps| *steps > 0));
+    let shortest = Duration::from_nanos(1);
+    assert_eq!(steps(2_000, shortest), steps(4, shortest));
+    assert!(steps(4, shortest).iter().all(|steps| *steps > 0));
+    assert_eq!(steps(4, Duration::ZERO)[..3], [0; 3], "a zero timeout joins no queue");
 }
 
 #[test]
@@ -118,14 +119,16 @@ fn a_seat_is_used_again_when_its_call_has_gone_and_not_before() {
 
 #[test]
 fn a_receiver_has_its_value_while_another_thread_has_the_lock() {
-    let (sender, receiver) = rendezvous();
-    thread::scope(|scope| {
-        let thread = scope.spawn(|| receiver.recv());
-        until(|| waiting_receivers(&receiver) == 1);
-        let mut state = sender.shared.lock();
-        state.send(7).unwrap().iter().for_each(|seat| seat.waiter().wake());
-        until(|| thread.is_finished());
-        assert_eq!(thread.join().unwrap(), Ok(7));
+    watched(|| {
+        let (sender, receiver) = rendezvous();
+        thread::scope(|scope| {
+            let thread = scope.spawn(|| receiver.recv());
+            until(|| waiting_receivers(&receiver) == 1);
+            let mut state = sender.shared.lock();
+            state.send(7).unwrap().iter().for_each(|seat| seat.waiter().wake());
+            until(|| thread.is_finished());
+            assert_eq!(thread.join().unwrap(), Ok(7));
+        });
     });
 }
 
@@ -155,76 +158,40 @@ proptest! {
 }
 
 #[test]
-fn a_value_does_not_overtake_by_the_place_beside_the_lock() {
-    let (sender, receiver) = unbounded();
-    (1..=2).for_each(|number| sender.send(number).unwrap());
-    assert_eq!(receiver.recv(), Ok(1));
-    sender.send(3).unwrap();
-    assert!(receiver.try_iter().eq([2, 3]));
-}
-
-#[test]
-fn the_hint_follows_the_buffer() {
-    let lacks = |of: &Sender<u8>| [Lack::Room, Lack::Values].map(|it| of.shared.gate.seems_to(it));
-    let (sender, receiver) = bounded(2);
-    assert_eq!(lacks(&sender), [false, true]);
-    sender.send(1).unwrap();
-    assert_eq!(lacks(&sender), [false, false]);
-    sender.try_send(2).unwrap();
-    assert_eq!(lacks(&sender), [true, false]);
-    assert_eq!((receiver.try_recv(), lacks(&sender)), (Ok(1), [false, false]));
-    assert_eq!((receiver.recv(), lacks(&sender)), (Ok(2), [false, true]));
-    assert_eq!((sender.close(), lacks(&sender)), (true, [false, false]));
-    assert_eq!(lacks(&rendezvous().0), [false, false]);
-}
-
-#[test]
-fn a_wrong_hint_changes_no_result() {
-    let (sender, receiver) = bounded(1);
-    let mislead = |hint: u8| sender.shared.gate.hint.store(hint, Relaxed);
-    mislead(0);
-    assert!(receiver.recv_timeout(Duration::ZERO).is_err());
-    mislead(Lack::Room as u8);
-    sender.send(1).unwrap();
-    mislead(Lack::Values as u8);
-    assert!(sender.send_timeout(2, Duration::ZERO).is_err());
-    assert_eq!(receiver.recv(), Ok(1));
-    sender.close();
-    mislead(Lack::Values as u8);
-    assert_eq!(receiver.recv(), Err(Closed));
-}
-
-#[test]
 fn a_borrowed_value_is_handed_over() {
-    let mut number = Cell::new(0);
-    let (sender, receiver) = rendezvous::<&mut Cell<u8>>();
-    thread::scope(|scope| {
-        scope.spawn(|| receiver.recv().unwrap().set(1));
-        until(|| waiting_receivers(&receiver) == 1);
-        sender.send(&mut number).unwrap();
+    watched(|| {
+        let mut number = Cell::new(0);
+        let (sender, receiver) = rendezvous::<&mut Cell<u8>>();
+        thread::scope(|scope| {
+            scope.spawn(|| receiver.recv().unwrap().set(1));
+            until(|| waiting_receivers(&receiver) == 1);
+            sender.send(&mut number).unwrap();
+        });
+        drop((sender, receiver));
+        assert_eq!(number.get(), 1);
     });
-    drop((sender, receiver));
-    assert_eq!(number.get(), 1);
 }
 
 #[test]
 fn the_destructor_of_a_thread_local_can_wait() {
-    struct Echo(Receiver<u8>, Sender<u8>);
-    impl Drop for Echo {
-        fn drop(&mut self) {
-            self.1.send(self.0.recv().unwrap()).unwrap();
-            self.1.send(Select::new().recv(&self.0, Result::unwrap).wait()).unwrap();
+    watched(|| {
+        struct Echo(Receiver<u8>, Sender<u8>);
+        impl Drop for Echo {
+            fn drop(&mut self) {
+                self.1.send(self.0.recv().unwrap()).unwrap();
+                self.1.send(Select::new().recv(&self.0, Result::unwrap).wait()).unwrap();
+            }
         }
-    }
-    thread_local! {
-        static ECHO: RefCell<Option<Echo>> = const { RefCell::new(None) };
-    }
-    let ((there, from_there), (back, from_back)) = (bounded(1), rendezvous());
-    let thread = thread::spawn(|| ECHO.set(Some(Echo(from_there, back))));
-    for number in 0..2 {
-        until(|| there.shared.lock().seen().receivers == 1);
-        there.send(number).unwrap();
-        assert_eq!(from_back.recv(), Ok(number));
-    }
-    thread.join().unwrap();
+        thread_local! {
+            static ECHO: RefCell<Option<Echo>> = const { RefCell::new(None) };
+        }
+        let ((there, from_there), (back, from_back)) = (bounded(1), rendezvous());
+        let thread = thread::spawn(|| ECHO.set(Some(Echo(from_there, back))));
+        for number in 0..2 {
+            until(|| there.shared.lock().seen().receivers == 1);
+            there.send(number).unwrap();
+            assert_eq!(from_back.recv(), Ok(number));
+        }
+        thread.join().unwrap();
+    });
 }

@@ -37,8 +37,9 @@ use waiter::Waiter;
 ///
 /// # Guarantees
 ///
-/// - A notification goes to threads that already wait, the oldest first. It is not stored, so a
-///   later waiter cannot take it.
+/// - A thread joins a FIFO queue before its wait releases the lock. From that moment no later
+///   waiter is notified before it. A notification is not stored, so a later waiter cannot take it.
+///   Notified threads may reacquire the lock in any order.
 /// - A single wait ([`wait_for`](Self::wait_for), [`wait_until`](Self::wait_until)) ends by a
 ///   notification or by its timeout, never both: if it reports a timeout, it has not consumed a
 ///   notification. [`wait_while_for`](Self::wait_while_for) and

@@ -41,7 +41,9 @@ impl Waiter {
     /// Waits for the signal. Returns false if the deadline passes first.
     pub(super) fn sleep(&self, deadline: Deadline) -> bool {
         // A signal that arrives while the word is AWAKE saves both threads a system call.
-        sync::spin_until(|| self.word.load(Relaxed) == SIGNALLED);
+        if !deadline.has_passed() {
+            sync::spin_until(|| self.word.load(Relaxed) == SIGNALLED);
+        }
         // Acquire: pairs with the Release in `signal`. Check the word after every wake-up, because
         // the kernel may wake the thread spuriously.
         while self.word.compare_exchange(AWAKE, ASLEEP, Relaxed, Acquire) != Err(SIGNALLED) {

@@ -34,9 +34,11 @@ use raw::RawPermits;
 ///
 /// # Order
 ///
-/// A blocking request retries briefly and then joins a FIFO queue. While the queue is not empty,
-/// only the request at its head can get permits. So small requests cannot starve a large one, but
-/// they may wait behind it even though enough permits are free for them.
+/// A blocking request that cannot be granted joins a FIFO queue, before it spins or sleeps for the
+/// permits. From that moment no later request overtakes it: only the request at the head of the
+/// queue can get permits. So small requests cannot starve a large one, but they may wait behind it
+/// even though enough permits are free for them. The queue is behind a [`Mutex`](super::Mutex), so
+/// requests that compete for that mutex may join in any order.
 ///
 /// A thread that holds permits and waits for more can therefore deadlock with another waiter.
 /// Acquire all the permits that you need in one request.
@@ -96,7 +98,7 @@ impl Permits {
     /// Returns [`AcquireError::AboveTotal`] if `count` exceeds the total.
     #[inline]
     pub fn acquire(&self, count: u64) -> Result<PermitGuard<'_>, AcquireError> {
-        self.acquire_until(count, || Deadline::NEVER)
+        self.acquire_within(count, None)
     }
 
     /// Acquires `count` permits if they are free and no request is queued. Does not wait for
@@ -126,7 +128,7 @@ impl Permits {
         count: u64,
         timeout: Duration,
     ) -> Result<PermitGuard<'_>, AcquireError> {
-        self.acquire_until(count, || Deadline::after(timeout))
+        self.acquire_within(count, Some(timeout))
     }
 
     /// Like [`acquire`](Self::acquire), but the guard holds an [`Arc`] instead of a borrow.
@@ -168,17 +170,17 @@ impl Permits {
         self.acquire_for(count, timeout).map(|guard| OwnedPermitGuard::new(self, guard))
     }
 
-    /// Acquires `count` permits, blocking until the deadline at most. Calls `deadline` only if the
-    /// first attempt fails, so the fast path does not read the clock.
+    /// Acquires `count` permits, blocking for at most `timeout` if there is one.
     #[inline]
-    fn acquire_until(
+    fn acquire_within(
         &self,
         count: u64,
-        deadline: impl FnOnce() -> Deadline,
+        timeout: Option<Duration>,
     ) -> Result<PermitGuard<'_>, AcquireError> {
         match self.try_acquire(count) {
             Err(AcquireError::Unavailable) => {
-                let taken = self.raw.take_contended(count, deadline());
+                let taken = timeout != Some(Duration::ZERO)
+                    && self.raw.wait(count, timeout.map_or(Deadline::NEVER, Deadline::after));
                 taken.then(|| PermitGuard::new(self, count)).ok_or(AcquireError::Timeout)
             }
             decided => decided,

@@ -67,24 +67,10 @@ impl RawPermits {
         takes
     }
 
-    /// Takes `count` permits after a first attempt has failed: retries with backoff, then joins the
-    /// queue. Returns `false` if the deadline passes.
-    #[cold]
-    pub(super) fn take_contended(&self, count: u64, deadline: Deadline) -> bool {
-        // Retry before queueing. Permits granted to a sleeping thread are idle until it runs. If
-        // every running thread queued behind it at once, the queue would never drain (a convoy).
-        for look in 1..sync::looks(deadline) {
-            sync::back_off(look);
-            if self.try_take(count) {
-                return true;
-            }
-        }
-        self.wait(count, deadline)
-    }
-
     /// Takes `count` permits, or joins the queue and sleeps until another thread grants them.
     /// Returns `false` if the deadline passes first.
-    fn wait(&self, count: u64, deadline: Deadline) -> bool {
+    #[cold]
+    pub(super) fn wait(&self, count: u64, deadline: Deadline) -> bool {
         let mut queue = self.queue.lock();
         if self.take(&queue, count) {
             return true;

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use super::AcquireError::{self, AboveTotal, Timeout, Unavailable};
 use super::{OwnedPermitGuard, PermitGuard, Permits};
+use crate::sync::watchdog::{until, watched};
 
 type Request = JoinHandle<Result<OwnedPermitGuard, AcquireError>>;
 
@@ -19,9 +20,7 @@ fn waiters(permits: &Permits) -> usize {
 fn request(permits: &Arc<Permits>, count: u64, timeout: Duration) -> Request {
     let (before, shared) = (waiters(permits), Arc::clone(permits));
     let thread = thread::spawn(move || shared.acquire_owned_for(count, timeout));
-    while waiters(permits) <= before && !thread.is_finished() {
-        thread::yield_now();
-    }
+    until(|| waiters(permits) > before || thread.is_finished());
     thread
 }
 
@@ -31,54 +30,61 @@ fn served(request: Request) -> OwnedPermitGuard {
 
 #[test]
 fn waiters_are_served_in_order_and_no_request_overtakes_them() {
-    let permits = Arc::new(Permits::new(4));
-    let held = permits.try_acquire_owned(1).unwrap();
-    let [large, first, second, last] = [4, 1, 2, 2].map(|n| request(&permits, n, Duration::MAX));
-    assert_eq!((permits.available(), permits.try_acquire(1).err()), (3, Some(Unavailable)));
-    drop(held);
-    let large = served(large);
-    assert_eq!((large.count(), waiters(&permits)), (4, 3));
-    drop(large);
-    let (first, second) = (served(first), served(second));
-    assert_eq!((permits.available(), waiters(&permits)), (1, 1));
-    drop(first);
-    drop((second, served(last)));
-    assert_eq!(format!("{permits:?}"), "Permits { total: 4, available: 4 }");
+    watched(|| {
+        let permits = Arc::new(Permits::new(4));
+        let held = permits.try_acquire_owned(1).unwrap();
+        let [large, first, second, last] =
+            [4, 1, 2, 2].map(|n| request(&permits, n, Duration::MAX));
+        assert_eq!((permits.available(), permits.try_acquire(1).err()), (3, Some(Unavailable)));
+        drop(held);
+        let large = served(large);
+        assert_eq!((large.count(), waiters(&permits)), (4, 3));
+        drop(large);
+        let (first, second) = (served(first), served(second));
+        assert_eq!((permits.available(), waiters(&permits)), (1, 1));
+        drop(first);
+        drop((second, served(last)));
+        assert_eq!(format!("{permits:?}"), "Permits { total: 4, available: 4 }");
+    });
 }
 
 #[test]
 fn a_first_waiter_that_times_out_lets_those_behind_it_go_on() {
-    let permits = Arc::new(Permits::new(3));
-    let _held = permits.acquire(1).unwrap();
-    // On a slow machine the time-out may pass before the others wait. Then a longer one is tried.
-    for timeout in (0..).map(|round| Duration::from_millis(20 << round)) {
-        let begun = Instant::now();
-        let large = request(&permits, 3, timeout);
-        let small = [1, 1].map(|count| request(&permits, count, Duration::MAX));
-        let all_waited = waiters(&permits) == 3;
-        assert_eq!(large.join().unwrap().err(), Some(Timeout));
-        assert!(begun.elapsed() >= timeout);
-        let _small = small.map(served);
-        assert_eq!(permits.available(), 0);
-        if all_waited {
-            break;
+    watched(|| {
+        let permits = Arc::new(Permits::new(3));
+        let _held = permits.acquire(1).unwrap();
+        // If the time-out passes before the others wait, a longer one is tried.
+        for timeout in (0..).map(|round| Duration::from_millis(20 << round)) {
+            let begun = Instant::now();
+            let large = request(&permits, 3, timeout);
+            let small = [1, 1].map(|count| request(&permits, count, Duration::MAX));
+            let all_waited = waiters(&permits) == 3;
+            assert_eq!(large.join().unwrap().err(), Some(Timeout));
+            assert!(begun.elapsed() >= timeout);
+            let _small = small.map(served);
+            assert_eq!(permits.available(), 0);
+            if all_waited {
+                break;
+            }
         }
-    }
+    });
 }
 
 #[test]
 fn a_request_for_no_permits_never_waits() {
-    let permits = Arc::new(Permits::new(1));
-    let held = permits.acquire(1).unwrap();
-    let waiter = request(&permits, 1, Duration::MAX);
-    for permits in [&permits, &Arc::new(Permits::new(0))] {
-        assert_eq!(permits.acquire(0).unwrap().count(), 0);
-        assert_eq!(permits.try_acquire_owned(0).unwrap().count(), 0);
-        assert_eq!(permits.acquire_for(0, Duration::ZERO).unwrap().count(), 0);
-        assert_eq!(permits.available(), 0);
-    }
-    drop(held);
-    assert_eq!(served(waiter).count(), 1);
+    watched(|| {
+        let permits = Arc::new(Permits::new(1));
+        let held = permits.acquire(1).unwrap();
+        let waiter = request(&permits, 1, Duration::MAX);
+        for permits in [&permits, &Arc::new(Permits::new(0))] {
+            assert_eq!(permits.acquire(0).unwrap().count(), 0);
+            assert_eq!(permits.try_acquire_owned(0).unwrap().count(), 0);
+            assert_eq!(permits.acquire_for(0, Duration::ZERO).unwrap().count(), 0);
+            assert_eq!(permits.available(), 0);
+        }
+        drop(held);
+        assert_eq!(served(waiter).count(), 1);
+    });
 }
 
 #[test]
@@ -100,16 +106,18 @@ fn a_request_above_the_total_is_refused_at_once() {
 
 #[test]
 fn the_largest_total_does_not_overflow() {
-    let permits = Arc::new(Permits::new(u64::MAX));
-    let held = permits.acquire(1).unwrap();
-    let [first, second] = [u64::MAX; 2].map(|count| request(&permits, count, Duration::MAX));
-    assert_eq!(permits.available(), u64::MAX - 1);
-    drop(held);
-    let first = served(first);
-    assert_eq!((first.count(), permits.available(), waiters(&permits)), (u64::MAX, 0, 1));
-    drop(first);
-    drop(served(second));
-    assert_eq!(permits.available(), u64::MAX);
+    watched(|| {
+        let permits = Arc::new(Permits::new(u64::MAX));
+        let held = permits.acquire(1).unwrap();
+        let [first, second] = [u64::MAX; 2].map(|count| request(&permits, count, Duration::MAX));
+        assert_eq!(permits.available(), u64::MAX - 1);
+        drop(held);
+        let first = served(first);
+        assert_eq!((first.count(), permits.available(), waiters(&permits)), (u64::MAX, 0, 1));
+        drop(first);
+        drop(served(second));
+        assert_eq!(permits.available(), u64::MAX);
+    });
 }
 
 #[test]
@@ -122,33 +130,37 @@ fn a_time_out_of_zero_takes_free_permits_and_leaves_no_waiter() {
 
 #[test]
 fn a_panic_returns_the_permits() {
-    let permits = Arc::new(Permits::new(2));
-    let guard = permits.acquire_owned(2).unwrap();
-    let waiter = request(&permits, 2, Duration::MAX);
-    let holder = thread::spawn(move || panic!("while it holds {guard:?}"));
-    assert!(holder.join().is_err());
-    drop(served(waiter));
-    assert!(catch_unwind(|| panic!("while it holds {:?}", permits.acquire(1))).is_err());
-    assert_eq!(permits.available(), 2);
+    watched(|| {
+        let permits = Arc::new(Permits::new(2));
+        let guard = permits.acquire_owned(2).unwrap();
+        let waiter = request(&permits, 2, Duration::MAX);
+        let holder = thread::spawn(move || panic!("while it holds {guard:?}"));
+        assert!(holder.join().is_err());
+        drop(served(waiter));
+        assert!(catch_unwind(|| panic!("while it holds {:?}", permits.acquire(1))).is_err());
+        assert_eq!(permits.available(), 2);
+    });
 }
 
 #[test]
 fn threads_never_hold_more_than_the_total() {
-    let (permits, held) = (&Permits::new(5), &AtomicU64::new(0));
-    let timeouts = [Duration::MAX, Duration::from_micros(20), Duration::ZERO];
-    thread::scope(|scope| {
-        for (first, timeout) in (0..6).zip(timeouts.into_iter().cycle()) {
-            scope.spawn(move || {
-                for count in (first..first + 100).map(|round| round % 6) {
-                    let Ok(_guard) = permits.acquire_for(count, timeout) else { continue };
-                    assert!(held.fetch_add(count, Relaxed) + count <= 5);
-                    thread::sleep(Duration::from_micros(1));
-                    held.fetch_sub(count, Relaxed);
-                }
-            });
-        }
+    watched(|| {
+        let (permits, held) = (&Permits::new(5), &AtomicU64::new(0));
+        let timeouts = [Duration::MAX, Duration::from_micros(20), Duration::ZERO];
+        thread::scope(|scope| {
+            for (first, timeout) in (0..6).zip(timeouts.into_iter().cycle()) {
+                scope.spawn(move || {
+                    for count in (first..first + 100).map(|round| round % 6) {
+                        let Ok(_guard) = permits.acquire_for(count, timeout) else { continue };
+                        assert!(held.fetch_add(count, Relaxed) + count <= 5);
+                        thread::sleep(Duration::from_micros(1));
+                        held.fetch_sub(count, Relaxed);
+                    }
+                });
+            }
+        });
+        assert_eq!((permits.available(), waiters(permits)), (5, 0));
     });
-    assert_eq!((permits.available(), waiters(permits)), (5, 0));
 }
 
 #[test]

@@ -1,5 +1,5 @@
-//! The seeded bugs of the channel's shortcuts: the hint, the seats, and the short ways to and
-//! through the buffer.
+//! The seeded bugs of the channel's tempting shortcuts: a hint that saves the lock, early reuse of
+//! a seat, and fast paths to and through the buffer.
 
 use std::sync::atomic::Ordering::{Acquire, Release};
 
@@ -34,7 +34,7 @@ pub(super) fn trusted_hint() -> Bug {
     let code = code::<TrustedHint>(|| on(2, [&[Send, Send], &[Recv, Recv]]));
     known("channel/trusted-hint", "own")
         .title("a receive waits for as long as a stale hint says that the buffer is empty")
-        .source("the bound in Gate::linger")
+        .source("the test under the lock in recv_or_wait")
         .killed_by([code.within(2).failing("lost wake-up")])
 }
 
@@ -89,7 +89,7 @@ pub(super) fn put_past_receiver() -> Bug {
     });
     known("channel/put-past-receiver", "own")
         .title("a send that finds room does not look for a waiting receiver")
-        .source("the test in State::put")
+        .source("the order in State::send")
         .killed_by([explored(model, NO_LOST_WAKE_UP)])
 }
 
@@ -99,7 +99,7 @@ pub(super) fn newest_in_front() -> Bug {
         step_with(channel, state, action, |next| next.buffer.rotate_right(1))
     });
     known("channel/newest-in-front", "own")
-        .title("a value takes the place beside the lock although older ones are in the buffer")
-        .source("the test in Buffer::push")
+        .title("a value is put in front of the older ones in the buffer")
+        .source("the end that Buffer::push appends to")
         .killed_by([explored_at(model, "first in, first out", &[("capacity", 2)])])
 }
