@@ -58,7 +58,7 @@ impl Algorithm for QueueAlgorithm {
     type OnShuttle = bisim_shuttle::channel::BlockingQueue<ThreadId>;
 
     const SOURCE: &'static str = "channel/blocking_queue.rs";
-    const STALLED_CASES: u32 = 1;
+    const STALLED_CASES: u32 = 3;
 
     fn constants(scenarios: &[Script]) -> Vec<(&'static str, usize)> {
         let Some(Scenario { setup, calls }) = scenarios.first() else { return Vec::new() };

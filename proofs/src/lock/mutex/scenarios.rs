@@ -26,7 +26,7 @@ impl Algorithm for MutexAlgorithm {
     type OnShuttle = bisim_shuttle::lock::Mutex<u32>;
 
     const CALLS: &'static [Call] = &Call::ALL;
-    const STALLED_CASES: u32 = 1;
+    const STALLED_CASES: u32 = 3;
 
     fn groups(quick: bool) -> Vec<Group<Self>> {
         Group::usual(rounds(), quick)

@@ -80,7 +80,7 @@ impl Algorithm for PermitsAlgorithm {
     const CALLS: &'static [Call] = &[Acquire(1), Acquire(2), Try(1), Try(2), Timed(1), Timed(2)];
     const SOURCE: &'static str = "lock/eventcount.rs";
     const SCRIPTED: bool = true;
-    const STALLED_CASES: u32 = 2;
+    const STALLED_CASES: u32 = 3;
 
     /// All scenarios of a group have one total.
     fn constants(scenarios: &[Scenario<Call, Total>]) -> Vec<(&'static str, usize)> {
@@ -115,7 +115,17 @@ impl Algorithm for PermitsAlgorithm {
             (Just(Total(total)), vec(vec(select(calls.collect::<Vec<_>>()), 1..=3), 2..=5))
         });
         let scenarios = scenarios.prop_map(|(setup, calls)| Scenario { setup, calls });
-        vec![Samples::new("1 to 4 permits, 2 to 5 threads, 1 to 3 calls each", scenarios)]
+        // One return, or one time-out of a large request, may serve many waiters.
+        let behind =
+            select(&[Acquire(1), Acquire(1), Acquire(1), Timed(1), Acquire(2), Timed(4)][..]);
+        let queues = (select(&[1, 4, 4][..]), vec(behind, 4)).prop_map(|(held, behind)| {
+            let calls = std::iter::once(Acquire(held)).chain(behind).map(|call| vec![call]);
+            Scenario { setup: Total(4), calls: calls.collect() }
+        });
+        vec![
+            Samples::new("1 to 4 permits, 2 to 5 threads, 1 to 3 calls each", scenarios),
+            Samples::new("4 permits, a holder and 4 requests behind it", queues),
+        ]
     }
 
     fn begins(_: &State, action: &Action) -> Option<usize> {

@@ -63,7 +63,7 @@ impl Algorithm for RwLockAlgorithm {
     type OnShuttle = bisim_shuttle::lock::RwLock<u32>;
 
     const CALLS: &'static [Call] = &[Lock, TryLock, TimedLock, Read, TryRead, TimedRead, Downgrade];
-    const STALLED_CASES: u32 = 1;
+    const STALLED_CASES: u32 = 3;
     const SURVIVORS: &'static [Survivor] = &[
         ("Acquire of events.fetch_add in read, lock/eventcount.rs", LATEST),
         ("Release of events.fetch_add in advance, lock/eventcount.rs", LATEST),
@@ -83,15 +83,21 @@ impl Algorithm for RwLockAlgorithm {
         vec![pairs.bounded(4), trios.bounded(2), gives_up.bounded(3)]
     }
 
-    /// The second sample has only calls that wait, so that readers and writers queue together.
+    /// The later samples have only calls that wait, so that readers and writers queue together.
     fn sampled() -> Vec<Samples<Self>> {
         let script = |calls| Scenario { setup: (), calls };
         let any = vec(vec(select(Self::CALLS), 1..=4), 2..=4).prop_map(script);
         let waits = select(&[Read, Read, TimedRead, TimedLock, TimedLock, Lock, Downgrade][..]);
         let waiting = vec(vec(waits, 1..=2), 4..=5).prop_map(script);
+        let waits = select(&[Read, Read, TimedRead, TimedLock, Lock][..]);
+        let behind_readers = vec(waits, 2).prop_map(move |others| {
+            let calls = [Read, Read, TimedLock].into_iter().chain(others);
+            script(calls.map(|call| vec![call]).collect())
+        });
         vec![
             Samples::new("2 to 4 threads, 1 to 4 calls each", any),
             Samples::new("4 or 5 threads, 1 or 2 calls each that wait", waiting),
+            Samples::new("2 readers, a writer with a timeout, and 2 more threads", behind_readers),
         ]
     }
 
@@ -120,7 +126,7 @@ pub(super) fn written(count: u32, results: &[(Call, bool)]) -> Result<(), String
 /// Takes some steps that change nothing, so that a schedule is likely to switch threads while this
 /// one holds the lock. loom tries that switch anyway.
 fn linger() {
-    (0..3).for_each(|_| shuttle::thread::sleep(Duration::ZERO));
+    (0..6).for_each(|_| shuttle::thread::sleep(Duration::ZERO));
 }
 
 macro_rules! shipped {

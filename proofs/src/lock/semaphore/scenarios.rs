@@ -50,7 +50,7 @@ impl Algorithm for SemaphoreAlgorithm {
     type OnShuttle = Guarded<Shuttle, bisim_shuttle::lock::Semaphore>;
 
     const CALLS: &'static [Call] = &Call::ALL;
-    const STALLED_CASES: u32 = 1;
+    const STALLED_CASES: u32 = 3;
 
     fn constants(scenarios: &[Scenario<Call, Permits>]) -> Vec<(&'static str, usize)> {
         let most = |of: fn(&Scenario<Call, Permits>) -> usize| scenarios.iter().map(of).max();

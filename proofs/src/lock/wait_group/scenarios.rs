@@ -41,7 +41,7 @@ impl Algorithm for WaitGroupAlgorithm {
     type OnShuttle = Working<Shuttle, bisim_shuttle::lock::WaitGroup>;
 
     const CALLS: &'static [Call] = &[Work, Wait, TimedWait];
-    const STALLED_CASES: u32 = 1;
+    const STALLED_CASES: u32 = 3;
 
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let rounds = vec![

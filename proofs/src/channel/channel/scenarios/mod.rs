@@ -123,7 +123,7 @@ impl<M: Buffered> Algorithm for ChannelAlgorithm<M> {
 
     const CALLS: &'static [Call] = &[Send, TrySend, TimedSend, Recv, TryRecv, TimedRecv, Close];
     const SCRIPTED: bool = true;
-    const STALLED_CASES: u32 = 1;
+    const STALLED_CASES: u32 = 3;
 
     /// A buffer without a bound is one that all values fit into.
     fn constants(scenarios: &[Scenario<Call, Capacity>]) -> Vec<(&'static str, usize)> {

@@ -100,7 +100,7 @@ impl Algorithm for Selecting {
 
     const SOURCE: &'static str = "channel/select.rs";
     const SCRIPTED: bool = true;
-    const STALLED_CASES: u32 = 1;
+    const STALLED_CASES: u32 = 3;
 
     fn constants(scenarios: &[Script]) -> Vec<(&'static str, usize)> {
         let most = |of: fn(&Script) -> usize| scenarios.iter().map(of).max().unwrap_or(1);

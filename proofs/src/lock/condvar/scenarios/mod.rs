@@ -99,7 +99,7 @@ impl Algorithm for CondvarAlgorithm {
 
     const CALLS: &'static [Call] = &[Take, TakeWhile, TimedTake, TimedTakeWhile, Give, GiveTwo];
     const SOURCE: &'static str = "lock/condvar";
-    const STALLED_CASES: u32 = 1;
+    const STALLED_CASES: u32 = 3;
 
     /// Two locks and a word multiply the interleavings, so only the simplest pair has them all.
     fn groups(quick: bool) -> Vec<Group<Self>> {
@@ -130,6 +130,17 @@ impl Algorithm for CondvarAlgorithm {
             calls.push(vec![give; takes.div_ceil(give.tokens() as usize)]);
             Scenario { setup: Conditions { notifies_locked, spurious }, calls }
         });
-        vec![Samples::new("1 to 3 threads of 1 or 2 calls, and one that gives", scenarios)]
+        // A waiter may time out at any position of a long queue.
+        let takes = select(&[Take, TakeWhile, TimedTake, TimedTakeWhile][..]);
+        let queues = (vec(takes, 4), select(&[Give, Give, GiveTwo][..]));
+        let queues = queues.prop_map(|(takes, give)| {
+            let gives = vec![give; takes.len() / give.tokens() as usize];
+            let calls = takes.into_iter().map(|take| vec![take]).chain([gives]).collect();
+            Scenario { setup: Conditions::default(), calls }
+        });
+        vec![
+            Samples::new("1 to 3 threads of 1 or 2 calls, and one that gives", scenarios),
+            Samples::new("4 threads that take one token each, and one that gives", queues),
+        ]
     }
 }

@@ -56,6 +56,20 @@ impl Lease {
         }
     }
 
+    /// Returns whether the client starts a lease timer for a new renewal while the last renewal has
+    /// no response. That would restart the only timer that the store has confirmed.
+    fn is_extended_unconfirmed(
+        &self,
+        client: &Client,
+        event: Option<&Event<Node>>,
+        effects: &[Effect<Node>],
+    ) -> bool {
+        let arms = |of: &Effect<Node>| matches!(of, Effect::Arm(Role::Client(Timer::Lease(_))));
+        matches!(event, Some(Event::Fired(Role::Client(Timer::Renew))))
+            && client.calls().waits_for(self.asked)
+            && effects.iter().any(arms)
+    }
+
     fn follow(&mut self, client: &Client, event: Option<&Event<Node>>, effects: &[Effect<Node>]) {
         match event {
             Some(Event::Recover(_)) => *self = Self::default(),
@@ -100,6 +114,9 @@ impl Observer<Node> for Leases {
         }
         if effects.contains(&Effect::Arm(Role::Client(Timer::Look))) && !sees_a_lease(scene) {
             return Err(format!("{} {WAITS_FOR_NOBODY}", scene.id));
+        }
+        if lease.is_extended_unconfirmed(client, scene.event, effects) {
+            return Err(format!("{} extends its lease before a renewal is confirmed", scene.id));
         }
         lease.follow(client, scene.event, effects);
         Ok(())
