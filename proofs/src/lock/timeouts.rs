@@ -90,16 +90,23 @@ const WAITS: [&str; 4] = ["wait_while_for", "wait_while_until", "wait_for", "wai
 /// Waits with one of [`WAITS`] while a flag is set. Returns whether the flag was cleared in time.
 fn wait((flag, changed): &(Mutex<bool>, Condvar), call: usize, timeout: Duration) -> bool {
     let (mut is_set, deadline) = (flag.lock(), Instant::now() + timeout.min(HOUR));
-    loop {
+    if call < 2 {
+        // These calls must test the flag and repeat the wait themselves.
         let result = match call {
             0 => changed.wait_while_for(&mut is_set, |is_set| *is_set, timeout),
-            1 => changed.wait_while_until(&mut is_set, |is_set| *is_set, deadline),
+            _ => changed.wait_while_until(&mut is_set, |is_set| *is_set, deadline),
+        };
+        return !result.timed_out() && !*is_set;
+    }
+    // The flag may be clear already, if this thread has started late.
+    while *is_set {
+        let result = match call {
             2 => changed.wait_for(&mut is_set, timeout),
             _ => changed.wait_until(&mut is_set, deadline),
         };
-        // Only a single wait is repeated here. The first two calls must do so themselves.
-        if call < 2 || result.timed_out() || !*is_set {
-            return !result.timed_out() && !*is_set;
+        if result.timed_out() {
+            return false;
         }
     }
+    true
 }
