@@ -46,6 +46,17 @@ impl Rng {
         values[self.below(N as u64) as usize]
     }
 
+    /// Returns an index into `weights`, each in proportion to its weight.
+    pub(crate) fn weighted(&mut self, weights: &[u64]) -> usize {
+        let mut ticket = self.below(weights.iter().sum());
+        let winner = weights.iter().position(|weight| {
+            let wins = ticket < *weight;
+            ticket = ticket.saturating_sub(*weight);
+            wins
+        });
+        winner.unwrap_or_default()
+    }
+
     /// So many different numbers below `count`, in order.
     pub fn choose(&mut self, some: u64, count: u64) -> Vec<u64> {
         let mut left: Vec<u64> = (0..count).collect();

@@ -47,6 +47,12 @@ pub(crate) trait Core: Consensus + 'static {
         true
     }
 
+    /// Returns whether a leader must step down at this timer, unless a majority has answered since
+    /// it last fired. By default only the end of a simulation checks that a leader steps down.
+    fn checks_quorum(_timer: &Self::Timer) -> bool {
+        false
+    }
+
     /// Returns whether the node has just ignored a message that progress needs it to answer.
     fn has_neglected(&self, _message: &Self::Message) -> bool {
         false

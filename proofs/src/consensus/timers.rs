@@ -19,11 +19,13 @@ pub(super) struct Timers<T> {
     /// The time of each peer's last answer to the node as a leader.
     answered: BTreeMap<NodeId, u64>,
     leads: bool,
+    /// The time of the last event that the node did not begin as the leader.
+    elected: u64,
 }
 
 impl<T> Default for Timers<T> {
     fn default() -> Self {
-        Self { now: 0, armed: BTreeMap::new(), answered: BTreeMap::new(), leads: false }
+        Self { now: 0, armed: BTreeMap::new(), answered: BTreeMap::new(), leads: false, elected: 0 }
     }
 }
 
@@ -37,13 +39,22 @@ impl<T: Clone + Ord + std::fmt::Debug> Timers<T> {
         let core = scene.node.core();
         let has_led = std::mem::replace(&mut self.leads, core.leads());
         self.now += 1;
+        if !has_led {
+            self.elected = self.now;
+        }
         match scene.event {
             Some(Event::Recover(_)) => *self = Self::default(),
             Some(Event::Fired(timer)) => {
                 let since = self.armed.remove(timer).unwrap_or_default();
                 let peers = self.answered.values().filter(|at| **at > since).count();
-                if has_led && !core.leads() && peers >= scene.disks().count() / 2 {
+                let has_majority = peers >= scene.disks().count() / 2;
+                if has_led && !core.leads() && has_majority {
                     return Err("no progress: it steps down although a majority answers".to_owned());
+                }
+                // The promises of its election carry a leader through its first timeout.
+                let is_due = C::checks_quorum(timer) && since > self.elected;
+                if is_due && core.leads() && !has_majority {
+                    return Err("no progress: it leads on although no majority answers".to_owned());
                 }
             }
             Some(Event::Message { from, message }) => {

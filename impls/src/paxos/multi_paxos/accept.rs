@@ -112,12 +112,21 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Marks slots as decided, without voting, where the leader reports them decided and the
     /// acceptor already holds the leader's value. This lets a restarted acceptor catch up through a
     /// log that is longer than one batch.
+    ///
+    /// The acceptor first promises the leader's ballot, because that ballot may have chosen the
+    /// values. An acknowledgment covers the decided slots, so the leader of a lower ballot would
+    /// otherwise count it for the values that it has proposed there.
     fn learn_equal_values(&mut self, accept: &Accept<C>) {
         let decided = self.server.decided;
         let Some(proposals) = accept.proposals_after(decided) else { return };
         let pairs = self.server.log().entries_from(decided.next()).iter().zip(proposals.iter());
         let equal = pairs.take_while(|(vote, proposal)| vote.command == proposal.command).count();
-        self.learn_up_to(decided.forward(equal).unwrap_or(decided).min(accept.decided));
+        let learned = decided.forward(equal).unwrap_or(decided).min(accept.decided);
+        if learned > decided && accept.ballot > self.server.promised() {
+            self.write_promise(accept.ballot);
+            self.record_promise(accept.ballot);
+        }
+        self.learn_up_to(learned);
     }
 
     /// Installs the snapshot from a preempted leader's request, if it covers all of this acceptor's

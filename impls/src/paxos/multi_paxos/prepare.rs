@@ -81,7 +81,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         !Entries::fit(self.batch_bytes.saturating_mul(PROMISE_BATCHES), lacking)
     }
 
-    fn record_promise(&mut self, ballot: Ballot) {
+    /// Records the model's step for a promise of `ballot`, which reports all votes in the log.
+    pub(super) fn record_promise(&mut self, ballot: Ballot) {
         let (me, after) = (self.me, self.out.latest_write());
         let log = self.server.log();
         self.out.step(after, || Step::Phase1b(me, ballot, log.clone()));

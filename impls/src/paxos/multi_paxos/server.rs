@@ -75,8 +75,9 @@ pub struct Server<C> {
     /// The slot up to which the log is known to be on disk; at most its last slot. A leader counts
     /// its own votes only up to here.
     pub(super) synced: LogIndex,
-    /// The last slot known to be decided: all slots up to it hold their chosen values. It lies
-    /// between the end of the snapshot and the end of the log, and decreases only at a restart.
+    /// The last slot known to be decided: all slots up to it hold values that were chosen in
+    /// ballots up to the promised one. It lies between the end of the snapshot and the end of the
+    /// log, and decreases only at a restart.
     pub(super) decided: LogIndex,
     /// The role. A candidate or a leader owns the ballot that it has promised.
     pub(super) role: Role,

@@ -64,11 +64,17 @@ impl Choices {
     /// Chooses a number below `count`. Half of the random cases take `usual`, if there is one.
     #[track_caller]
     fn below(&mut self, count: u64, usual: Option<u64>) -> u64 {
+        self.choose(count, |rng| {
+            usual.filter(|_| rng.permille(500)).unwrap_or_else(|| rng.below(count))
+        })
+    }
+
+    /// Chooses a number below `count`. A random case gets it from `draw`.
+    #[track_caller]
+    fn choose(&mut self, count: u64, draw: impl FnOnce(&mut Rng) -> u64) -> u64 {
         let site = Location::caller();
         let value = match &mut self.source {
-            Source::Random(rng) => {
-                usual.filter(|_| rng.permille(500)).unwrap_or_else(|| rng.below(count))
-            }
+            Source::Random(rng) => draw(rng),
             Source::Listed(values) => values.get(self.made.len()).copied().unwrap_or(0),
             Source::Edited(left) => {
                 let next = left.iter().position(|choice| choice.site == site);
@@ -100,6 +106,14 @@ impl Choices {
     #[track_caller]
     pub fn mostly(&mut self, usual: u64, range: RangeInclusive<u64>) -> u64 {
         range.start() + self.below(count(&range), Some(usual.saturating_sub(*range.start())))
+    }
+
+    /// Chooses an index into `weights`. A sample takes each index in proportion to its weight, and
+    /// an enumeration takes them all.
+    #[track_caller]
+    pub fn weighted<const N: usize>(&mut self, weights: [u32; N]) -> u64 {
+        const { assert!(N > 0, "there is an index to choose") };
+        self.choose(N as u64, |rng| rng.weighted(&weights.map(u64::from)) as u64)
     }
 
     /// Chooses a number of a range in a sample. An enumeration takes only its start.

@@ -93,13 +93,7 @@ impl<P: Checked> Swarm<P> {
             self.held.retain(|_| self.rng.permille(850));
         }
         self.left -= 1;
-        let mut ticket = self.rng.below(self.weights.iter().sum());
-        let kind = self.weights.iter().position(|weight| {
-            let wins = ticket < *weight;
-            ticket = ticket.saturating_sub(*weight);
-            wins
-        });
-        Choice { kind: kind.unwrap_or_default(), which: self.rng.below(1 << 16) as u16 }
+        Choice { kind: self.rng.weighted(&self.weights), which: self.rng.below(1 << 16) as u16 }
     }
 
     fn any_node(&mut self) -> NodeId {

@@ -106,12 +106,24 @@ impl Setting {
         terms: RangeInclusive<u64>,
         commands: RangeInclusive<u64>,
     ) -> Option<()> {
+        Self::extend_mostly(choices, entries, length, 0, terms, commands)
+    }
+
+    /// Adds entries as [`extend`](Self::extend) does, and prefers the term `usual` in a sample.
+    pub(crate) fn extend_mostly(
+        choices: &mut Choices,
+        entries: &mut Vec<Entry<u64>>,
+        length: u64,
+        usual: u64,
+        terms: RangeInclusive<u64>,
+        commands: RangeInclusive<u64>,
+    ) -> Option<()> {
         while (entries.len() as u64) < length {
             let least = entries.last().map_or(0, |last| last.term.0).max(*terms.start());
             if least > *terms.end() {
                 return None;
             }
-            let term = Term(choices.mostly(least, least..=*terms.end()));
+            let term = Term(choices.mostly(usual.max(least), least..=*terms.end()));
             entries.push(Entry { term, command: choices.detail(commands.clone()) });
         }
         Some(())

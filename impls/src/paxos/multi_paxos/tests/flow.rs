@@ -120,6 +120,45 @@ fn the_first_batch_grows_until_it_covers_the_votes_that_it_replaces() {
 }
 
 #[test]
+fn an_acceptor_that_learns_from_a_later_ballot_acknowledges_no_earlier_one() {
+    let mut cluster = cluster(5);
+    let mut elect = |id, voters: &[u32], commands: &[usize], reached: &[u32]| {
+        cluster.fire(id, Timer::Election);
+        cluster.deliver_if(|letter| {
+            let is_phase_1 = matches!(letter.message, Message::Prepare(..) | Message::Promise(..));
+            let ids = if is_phase_1 { voters } else { reached };
+            ids.contains(&letter.from) && ids.contains(&letter.to)
+        });
+        for &command in commands {
+            cluster.ask(id, Large(command));
+            cluster.deliver_among(reached);
+        }
+    };
+    // Ballots 5 and 6 propose 11 and 21 in slot 2. Ballot 7 finds 11 there, and chooses it.
+    elect(0, &[0, 1, 2, 3, 4], &[11, 12, 13], &[0, 4]);
+    elect(1, &[1, 2, 3], &[21, 22], &[1]);
+    elect(2, &[2, 3, 4], &[], &[2, 3, 4]);
+
+    // Node 0 gets one batch of ballot 7. It is too short for a vote, but decides two slots.
+    cluster.fire(2, Timer::Heartbeat);
+    cluster.deliver_if(|letter| match letter.message {
+        Message::Behind(_, decided) => decided == LogIndex(0),
+        _ => letter.to == 0,
+    });
+    assert_eq!(cluster.decided(0), [Large(11)]);
+    assert_eq!(cluster.server(0).log().last_term(), Ballot(5));
+    cluster.compact(0, 2, history(&cluster, 0));
+
+    // An acknowledgment of ballot 6 would count as a vote for 21 in slot 2.
+    cluster.fire(1, Timer::Heartbeat);
+    cluster.deliver_among(&[0, 1]);
+    assert_eq!(cluster.server(1).peers()[0].accepted(), LogIndex(0));
+    assert_eq!(cluster.server(1).role(), Role::Follower(None));
+    cluster.restart(0);
+    assert_eq!(cluster.server(0).promised(), Ballot(7));
+}
+
+#[test]
 fn a_candidate_that_is_far_behind_gets_no_promise() {
     for (lacking, leader) in [(16, 2), (17, 0)] {
         let mut cluster = led(3);

@@ -171,13 +171,16 @@ impl SnapshotMapping for FaultyMultiPaxos {
         promises.collect()
     }
 
-    /// In every other ballot, a batch has room for only half of its proposals.
+    /// In every other ballot, a batch has room for only half of its proposals. A batch that repeats
+    /// decided slots for a late acceptor may have room for only one.
     fn large_commands() -> Option<NodeMutation<Self::Node>> {
         Some(NodeMutation::on_sending(|_, message| {
             if let Message::Accept(accept) = message
                 && accept.ballot.0 % 2 == 1
             {
-                accept.entries = accept.entries[..accept.entries.len().div_ceil(2)].into();
+                let half = accept.entries.len().div_ceil(2);
+                let is_tight = accept.ballot.0 % 8 != 7 && accept.after < accept.decided;
+                accept.entries = accept.entries[..if is_tight { half.min(1) } else { half }].into();
             }
         }))
     }

@@ -26,13 +26,18 @@ pub(super) fn observe<N>(
         format!("the decided slots of {id} fell from {known} to {}", node.decided())
     })?;
     let logs = [earlier, Some(node)].map(|node| Some(whole(node?.memory()?.1)));
+    let promised = node.memory().map(|(ballot, _)| ballot).unwrap_or_default();
     for slot in 1..=node.decided() {
         let [old, value] =
             logs.each_ref().map(|log| Some(&log.as_ref()?.get(LogIndex(slot))?.command));
         let is_old = slot <= known && old == value;
-        let holds = is_old || value.is_some_and(|value| is_chosen(after, LogIndex(slot), *value));
-        Mismatch::unless(holds, "a decided value is chosen", || {
+        let chosen = || chosen_in(after, LogIndex(slot), *value?);
+        Mismatch::unless(is_old || chosen().is_some(), "a decided value is chosen", || {
             format!("{id} decides {value:?} in slot {slot}; no ballot has a majority for it")
+        })?;
+        let is_promised = is_old || chosen() <= Some(promised);
+        Mismatch::unless(is_promised, "a node promises the ballot of a decision", || {
+            format!("{id} decides slot {slot}, which only a ballot above its promise has chosen")
         })?;
     }
     let mut peers = (0..).map(NodeId).zip(&after.sites);
@@ -44,15 +49,16 @@ pub(super) fn observe<N>(
     })
 }
 
-/// Returns whether the model's 2b messages hold a majority for a value in one ballot.
-fn is_chosen<N>(state: &ClusterState<Node<u64>, N>, slot: LogIndex, value: u64) -> bool {
+/// Returns the first ballot in which the model's 2b messages hold a majority for a value.
+fn chosen_in<N>(state: &ClusterState<Node<u64>, N>, slot: LogIndex, value: u64) -> Option<Ballot> {
     let ballots = state.taken.iter().filter_map(|step| match *step {
         Step::Phase2b(_, ballot, at, voted) if (at, voted) == (slot, value) => Some(ballot),
         _ => None,
     });
     let mut ballots: Vec<_> = ballots.collect();
     ballots.sort_unstable();
-    ballots.chunk_by(Ballot::eq).any(|votes| quorum::is_majority(votes.len(), state.sites.len()))
+    let is_majority = |votes: &&[Ballot]| quorum::is_majority(votes.len(), state.sites.len());
+    ballots.chunk_by(Ballot::eq).find(is_majority).map(|votes| votes[0])
 }
 
 impl<C: Opaque + 'static> Core for Node<C> {
@@ -86,6 +92,10 @@ impl<C: Opaque + 'static> Core for Node<C> {
     fn has_neglected(&self, message: &Message<C>) -> bool {
         matches!((self.server(), message), (Some(server), Message::Prepare(ballot, decided))
             if server.promised() < *ballot && server.decided() <= *decided)
+    }
+
+    fn checks_quorum(timer: &Timer) -> bool {
+        *timer == Timer::Election
     }
 
     fn needed_timers(&self) -> Vec<Timer> {

@@ -47,6 +47,7 @@ pub(super) fn case(choices: &mut Choices) -> Option<Case<AnyState>> {
         Draw { choices, context, me, role, promised, own, asked, opened, proposed, is_asked };
     let state = draw.state()?;
     let input = draw.input(&state)?;
+    draw.delay_choice(state.node.server()?.decided());
     Some((draw.context, state, input))
 }
 
@@ -85,6 +86,17 @@ impl Draw<'_> {
         let chosen = std::mem::take(&mut self.context.chosen);
         self.context.chosen = self.extended(&chosen, last, most)?;
         Some(())
+    }
+
+    /// Lets a later ballot than that of the node's vote choose the slots that the node knows to be
+    /// chosen. That ballot is at most the promised one, and precedes the node's own.
+    fn delay_choice(&mut self, decided: LogIndex) {
+        let known = known(&self.own, self.context.setting.small_index(decided));
+        let slots = &mut self.context.chosen[..known as usize];
+        let Some(first) = slots.first().map(|slot| slot.term.0) else { return };
+        let last = self.promised - u64::from(self.role != Role::Follower(None));
+        let ballot = Ballot(self.choices.mostly(first, first..=last));
+        slots.iter_mut().for_each(|slot| slot.term = slot.term.max(ballot));
     }
 
     /// Draws the log and the writes in flight. Returns them with the decided and the stored slots.
@@ -202,7 +214,7 @@ impl Draw<'_> {
     fn message(&mut self, server: &multi_paxos::Server<u64>) -> Option<(NodeId, Message<u64>)> {
         let setting = self.context.setting;
         let kind = match self.role {
-            Role::Follower(_) => self.choices.mostly(0, 0..=6),
+            Role::Follower(_) => self.choices.weighted([12, 3, 3, 1, 1, 1, 1]),
             Role::Candidate => self.choices.mostly(3, 0..=6),
             Role::Leader => self.choices.mostly(4, 0..=6),
         };
@@ -259,9 +271,14 @@ impl Draw<'_> {
         }
         self.choose(decided, ballot)?;
         let has_snapshot = decided > 0 && self.choices.seldom();
+        // A ballot's first batch mostly follows the decided slots, and a later one the last vote.
+        let usual = match ballot == self.promised && self.has_voted() {
+            true => self.own.len() as u64,
+            false => setting.small_index(server.decided()),
+        };
         let after = match has_snapshot {
             true => self.choices.within(1..=decided),
-            false => self.choices.mostly(self.own.len() as u64, setting.least()..=setting.length),
+            false => self.choices.mostly(usual, setting.least()..=setting.length),
         };
         let last = self.choices.within(after..=setting.length);
         let proposal = |slot: u64| match self.context.chosen.get(slot as usize - 1) {
@@ -274,7 +291,7 @@ impl Draw<'_> {
         let prefix = || Box::new(Suffix { after, snapshot, entries: Entries::default() });
         Some(Accept {
             ballot: setting.term(ballot),
-            opened: setting.index(self.choices.within(1..=setting.length)),
+            opened: setting.index(self.choices.mostly(setting.length, 1..=setting.length)),
             decided: setting.index(decided),
             after,
             entries: setting.entries(&entries),

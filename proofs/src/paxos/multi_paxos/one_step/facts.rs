@@ -17,9 +17,10 @@ use crate::consensus::snapshots::{Extended, whole};
 pub(super) enum Fact {
     /// The message was sent.
     Sent(Sent),
-    /// A quorum has voted for the value in one ballot.
-    Chosen { slot: u8, val: u8 },
-    /// The acceptor has voted for the value in this ballot, unless the value is chosen.
+    /// A quorum has voted for the value in one ballot, which is at most `by`.
+    Chosen { slot: u8, val: u8, by: u8 },
+    /// The acceptor has voted for the value in this ballot, unless a ballot up to it has chosen the
+    /// value.
     Holds { acc: u8, bal: u8, slot: u8, val: u8 },
     /// The acceptor has promised the ballot, and has reported these votes from a slot on.
     Promised { acc: u8, bal: u8, from: u8, votes: Vec<Vote> },
@@ -35,13 +36,13 @@ impl Fact {
         let acceptors = || model.constants.acceptors();
         match *self {
             Self::Sent(ref message) => state.base.msgs.contains(message),
-            Self::Chosen { slot, val } => model.constants.ballots().any(|bal| {
+            Self::Chosen { slot, val, by } => (0..=by).any(|bal| {
                 let votes = acceptors().map(|acc| Sent::TwoB { acc, bal, slot, val });
                 votes.filter(|vote| state.base.msgs.contains(vote)).count() >= model.quorums[1]
             }),
             Self::Holds { acc, bal, slot, val } => {
                 state.base.msgs.contains(&Sent::TwoB { acc, bal, slot, val })
-                    || Self::Chosen { slot, val }.is_true(model, state)
+                    || Self::Chosen { slot, val, by: bal }.is_true(model, state)
             }
             Self::Promised { acc, bal, from, ref votes } => {
                 let rest = || (usize::from(from)..model.slots.into()).enumerate();
@@ -98,8 +99,15 @@ pub(super) fn slots(after: u64, entries: &[Entry<u64>]) -> impl Iterator<Item = 
     entries.iter().zip(small(after)..).map(|(of, slot)| (slot, small(of.term.0), small(of.command)))
 }
 
-fn chosen(log: &[Entry<u64>], last: u64) -> impl Iterator<Item = Fact> {
-    slots(0, log).take(last as usize).map(|(slot, _, val)| Fact::Chosen { slot, val })
+/// The first slots of a log are chosen, in ballots up to `ballot`.
+fn chosen(log: &[Entry<u64>], last: u64, ballot: Ballot) -> impl Iterator<Item = Fact> {
+    let by = small(ballot.0);
+    slots(0, log).take(last as usize).map(move |(slot, _, val)| Fact::Chosen { slot, val, by })
+}
+
+/// The leader of a ballot has asked for promises.
+fn begun(ballot: Ballot) -> Fact {
+    Fact::Sent(Sent::OneA { bal: small(ballot.0) })
 }
 
 fn proposed(after: u64, entries: &[Entry<u64>]) -> impl Iterator<Item = Fact> {
@@ -111,16 +119,17 @@ fn holds(acc: u8, ballot: Ballot, log: &[Entry<u64>], last: u64) -> impl Iterato
     slots(0, log).take(last as usize).map(holds)
 }
 
-/// The slots of a snapshot are chosen.
-fn included(prefix: &Suffix<u64>) -> impl Iterator<Item = Fact> {
+/// The slots of a snapshot are chosen, in ballots up to `ballot`.
+fn included(prefix: &Suffix<u64>, ballot: Ballot) -> impl Iterator<Item = Fact> {
+    let by = small(ballot.0);
     let pairs = prefix.snapshot.iter().flat_map(|snapshot| snapshot.state.as_chunks().0);
-    pairs.zip(0..).map(|(&[_, command], slot)| Fact::Chosen { slot, val: small(command) })
+    pairs.zip(0..).map(move |(&[_, command], slot)| Fact::Chosen { slot, val: small(command), by })
 }
 
 fn promised(acc: u8, ballot: Ballot, suffix: &Suffix<u64>) -> impl Iterator<Item = Fact> {
     let votes = slots(0, &suffix.entries).map(|(_, bal, val)| Some((bal, val))).collect();
     let (bal, from) = (small(ballot.0), small(suffix.after.0));
-    included(suffix).chain([Fact::Promised { acc, bal, from, votes }])
+    included(suffix, ballot).chain([Fact::Promised { acc, bal, from, votes }])
 }
 
 /// Returns the claims of a node with this log on its disk.
@@ -128,8 +137,8 @@ pub(super) fn of_node(me: NodeId, server: &Server, disk: &Log<u64>) -> Vec<Fact>
     let (ballot, memory) = (server.durable.hard, &server.durable.log);
     let (acc, bal, log, stored) = (small(me.0), small(ballot.0), whole(memory), whole(disk));
     let (log, stored) = (log.entries(), stored.entries());
-    let mut facts: Vec<_> = chosen(log, known(log, server.decided.0)).collect();
-    facts.extend(chosen(stored, known(stored, disk.discarded().0)));
+    let mut facts: Vec<_> = chosen(log, known(log, server.decided.0), ballot).collect();
+    facts.extend(chosen(stored, known(stored, disk.discarded().0), ballot));
     for log in [memory, disk] {
         facts.extend(proposed(log.discarded().0, log.entries()));
     }
@@ -139,11 +148,12 @@ pub(super) fn of_node(me: NodeId, server: &Server, disk: &Log<u64>) -> Vec<Fact>
     match server.role {
         Role::Follower(_) => {}
         Role::Candidate => {
-            facts.push(Fact::Unproposed { bal, from: 0 });
+            facts.extend([begun(ballot), Fact::Unproposed { bal, from: 0 }]);
             let promises = peers.filter_map(|(acc, peer)| Some((acc, peer.promise.as_ref()?)));
             facts.extend(promises.flat_map(|(acc, votes)| promised(acc, ballot, votes)));
         }
         Role::Leader => {
+            facts.push(begun(ballot));
             facts.push(Fact::Free { bal, from: small(server.opened.previous().0) });
             facts.push(Fact::Unproposed { bal, from: small(log.len()) });
             let others = peers.filter(|(other, _)| *other != acc);
@@ -156,18 +166,19 @@ pub(super) fn of_node(me: NodeId, server: &Server, disk: &Log<u64>) -> Vec<Fact>
 /// Returns the claims of a message. `log` has the values of its ballot, as far as they are known.
 pub(super) fn of_message(from: NodeId, message: &Message<u64>, log: &[Entry<u64>]) -> Vec<Fact> {
     match message {
-        Message::Prepare(ballot, _) => vec![Fact::Sent(Sent::OneA { bal: small(ballot.0) })],
+        Message::Prepare(ballot, _) => vec![begun(*ballot)],
         Message::Promise(ballot, votes) => promised(small(from.0), *ballot, votes).collect(),
         Message::Accept(Accept { ballot, opened, decided, after, entries, snapshot }) => {
             let free = Fact::Free { bal: small(ballot.0), from: small(opened.previous().0) };
             let of_ballot = |of: &Entry<u64>| Entry { term: *ballot, command: of.command };
             let entries: Vec<_> = entries.iter().map(of_ballot).collect();
-            let prefix = snapshot.iter().flat_map(|prefix| included(prefix));
-            let facts = proposed(after.0, &entries).chain(prefix).chain(chosen(log, decided.0));
-            facts.chain([free]).collect()
+            let prefix = snapshot.iter().flat_map(|prefix| included(prefix, *ballot));
+            let facts =
+                proposed(after.0, &entries).chain(prefix).chain(chosen(log, decided.0, *ballot));
+            facts.chain([free, begun(*ballot)]).collect()
         }
         Message::Accepted(ballot, last) => holds(small(from.0), *ballot, log, last.0).collect(),
-        Message::Decided(_, decided) => chosen(log, decided.0).collect(),
+        Message::Decided(ballot, decided) => chosen(log, decided.0, *ballot).collect(),
         Message::Behind(..) | Message::Refused(_) => Vec::new(),
     }
 }

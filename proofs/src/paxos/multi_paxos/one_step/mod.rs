@@ -32,10 +32,7 @@ pub(super) struct AnyState;
 /// What has happened elsewhere, in small numbers.
 pub(super) struct Context {
     setting: Setting,
-    /// The first slots, which are chosen: each with a ballot that chose it, and the value. For a
-    /// slot that the node has decided, this is the ballot of its vote. A run can break that
-    /// assumption: `learn_equal_values` learns what a ballot above the promise has chosen, and the
-    /// specification's `install` would then raise the promise.
+    /// The first slots, which are chosen: each with the first ballot that chose it, and the value.
     chosen: Vec<Entry<u64>>,
 }
 

@@ -126,6 +126,16 @@ pub(in crate::paxos::multi_paxos) fn batches<C: Opaque + 'static, P: Host<Node<C
                 is_too_short(server, of) && pairs.any(|(own, new)| own.command != new.command)
             })
         }),
+        new("a short first batch of a later ballot decides an acceptor's vote", |scene| {
+            accept(scene).is_some_and(|(server, of)| {
+                let own = server.log().get(server.decided().next());
+                let new = || of.entries.get((server.decided().0 - of.after.0) as usize);
+                is_too_short(server, of)
+                    && of.ballot > server.promised()
+                    && of.decided > server.decided()
+                    && own.zip(new()).is_some_and(|(own, new)| own.command == new.command)
+            })
+        }),
         new("a leader gets a vote that ends before its opening", |scene| {
             matches!(arrival(scene), Some((server, Message::Accepted(ballot, last)))
                 if (server.role(), server.promised()) == (Role::Leader, *ballot)

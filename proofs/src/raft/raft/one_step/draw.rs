@@ -73,7 +73,8 @@ struct Draw<'c> {
 pub(super) fn case(choices: &mut Choices) -> Option<Case<AnyState>> {
     let setting = Setting::draw(choices, &LIMITS);
     let me = setting.node(choices);
-    let role = choices.one_of([Role::Follower, Role::Candidate, Role::Leader]);
+    let role =
+        [Role::Follower, Role::Candidate, Role::Leader][choices.weighted([3, 1, 2]) as usize];
     let term = choices.within(u64::from(role != Role::Follower)..=setting.terms);
     let (mut own, length) = (Vec::new(), choices.within(0..=setting.length));
     Setting::extend(choices, &mut own, length, 1..=term, 0..=2)?;
@@ -207,11 +208,12 @@ impl Draw<'_> {
         let setting = self.context.setting;
         let small = self.choices.mostly(self.term, 1..=setting.terms);
         let term = setting.term(small);
-        let kind = match self.role {
-            Role::Follower => self.choices.mostly(3, 0..=7),
-            Role::Candidate => self.choices.mostly(1, 0..=7),
-            Role::Leader => self.choices.mostly(2, 0..=7),
-        };
+        // The weights follow the order of the kinds below. Most go to the role's own work.
+        let kind = self.choices.weighted(match self.role {
+            Role::Follower => [4, 1, 1, 8, 6, 6, 1, 1],
+            Role::Candidate => [2, 8, 1, 3, 1, 2, 1, 1],
+            Role::Leader => [1, 1, 12, 2, 1, 1, 1, 1],
+        });
         if self.is_asked == Some(matches!(kind, 1 | 2 | 7)) {
             return None;
         }
@@ -272,10 +274,12 @@ impl Draw<'_> {
     fn leader_log(&mut self, term: u64, discarded: u64) -> Option<u64> {
         let Context { setting, own, theirs } = &mut self.context;
         let (least, most) = (if term < self.term { 0 } else { discarded }, own.len() as u64);
-        let shared = self.choices.mostly(most, least..=most);
+        let shared = self.choices.within(least..=most);
         let length = self.choices.within(shared..=setting.length);
         theirs.extend_from_slice(&own[..shared as usize]);
-        Setting::extend(self.choices, theirs, length, 1..=term, 0..=2)?;
+        // The node's entries mostly have early terms, so a late one makes a conflict.
+        let usual = if shared < most { term } else { 0 };
+        Setting::extend_mostly(self.choices, theirs, length, usual, 1..=term, 0..=2)?;
         let mut rest = own.iter().zip(theirs.iter()).skip(shared as usize);
         let is_possible = rest.all(|(own, theirs)| own.term != theirs.term)
             && theirs.last().is_none_or(|last| last.term.0 <= term);

@@ -29,7 +29,7 @@ pub(super) fn case(choices: &mut Choices) -> Option<Case<AnyState>> {
     let setting = Setting::draw(choices, &LIMITS);
     let me = setting.node(choices);
     let peer = setting.other(choices, me);
-    let (role, phase) = match choices.mostly(2, 0..=2) {
+    let (role, phase) = match choices.weighted([1, 3, 6]) {
         0 => (Role::Looking, Phase::Discovery),
         1 => (Role::Following(peer), choices.one_of(PHASES)),
         _ => (Role::Leading, choices.one_of(PHASES)),
@@ -217,7 +217,7 @@ impl Draw<'_> {
         let shared = self.choices.within(committed..=self.own.len() as u64);
         let length = self.choices.within(shared..=setting.length);
         theirs.truncate(shared as usize);
-        Setting::extend(self.choices, theirs, length, 1..=epoch, 1..=2)?;
+        Setting::extend_mostly(self.choices, theirs, length, epoch, 1..=epoch, 1..=2)?;
         let has_snapshot = length > 0 && self.choices.seldom();
         let after = if has_snapshot { self.choices.within(1..=length) } else { shared };
         let mut rest = self.own.iter().zip(theirs.iter()).skip(shared as usize);
