@@ -62,7 +62,11 @@ impl Tie for Zab {
             shadow.fire("give_up", elements![i])?;
         }
         match *action {
-            Action::Restart { .. } => shadow.fire("forget_delivered", elements![i]),
+            // The model's leader writes at once, so its restart loses nothing.
+            Action::Restart { .. } => {
+                shadow.fire("forget_delivered", elements![i])?;
+                shadow.fire("lose_unsynced", elements![i, end])
+            }
             Action::LeaderProcessCEPOCH { .. } if e != a => {
                 shadow.fire("promise", elements![i, i, a, e, c, end, u])?;
                 shadow.fire("count", elements![i, e, c, end, u, i, c, end, u])
@@ -74,15 +78,15 @@ impl Tie for Zab {
             Action::FollowerProcessNEWLEADER { .. } if new.state == Role::Following => {
                 let last = last_zxid(&new.history);
                 shadow.fire("take_history", elements![i, e, last.counter, last.epoch])?;
-                shadow.fire("acknowledge", elements![i, e])
+                shadow.fire("acknowledge", elements![i, e, last.counter])
             }
             Action::LeaderProcessRequest { v, .. } => {
                 shadow.fire("request", elements![i, e, end, u, end + 1, v])?;
-                shadow.fire("acknowledge", elements![i, e])
+                shadow.fire("acknowledge", elements![i, e, end + 1])
             }
             Action::FollowerProcessPROPOSE { .. } if new.history != old.history => {
                 shadow.fire("append", elements![i, e, end, u, end + 1])?;
-                shadow.fire("acknowledge", elements![i, e])
+                shadow.fire("acknowledge", elements![i, e, end + 1])
             }
             Action::LeaderProcessACKLD { .. } if new.zab_state != old.zab_state => {
                 commit(next, i, &|j| new.ackld_recv.contains_key(&(j as u8)), shadow)
@@ -194,7 +198,7 @@ fn ack_epoch(
         let quorums = Quorums::majorities(state.servers.len());
         let quorum = quorums.of(&|n| new.acke_recv.contains_key(&(n as u8)))?;
         shadow.fire("establish", elements![i, e, quorum])?;
-        shadow.fire("acknowledge", elements![i, e])?;
+        shadow.fire("acknowledge", elements![i, e, end])?;
     }
     let is_sent = |to: &u8| next.channel(i, *to).len() > state.channel(i, *to).len();
     let mut followers = (0..state.servers.len() as u8).filter(is_sent);

@@ -2,6 +2,7 @@
 //!
 //! The model's leader has its transactions on disk at once. While the real one still writes them,
 //! the model may have committed more. The local invariant then says how much the real one commits.
+//! A restart is that of the model, followed by the loss of the unwritten transactions.
 
 use bisim::protocol::{Event, NodeId};
 use bisim::zab::{self as shipped, Durable, Learner, Members, Message, Node, Phase, Role, Zxid};
@@ -13,7 +14,7 @@ use super::{Context, LIMITS, SPECIFIED, Server, ZabNodes, shadow, stored};
 use crate::cluster::{ClusterState, Envelope, Links, Network as _, Shared, Site, StateOf, small};
 use crate::consensus::one_step::{Run, convert, require, same};
 use crate::consensus::snapshots::{Extended, Extension, WithSnapshots, included, whole};
-use crate::ties::Checked;
+use crate::ties::{Checked, elements};
 use crate::zab::zab::mapping::{self, servers};
 
 type Step = Outcome<Node<u64>>;
@@ -22,18 +23,16 @@ pub(super) fn step(context: &Context, outcome: &Step) -> Result<Vec<&'static str
     let (nodes, me) = (context.setting.nodes, outcome.before.node.id());
     let before = Server::of(&outcome.before.node)?;
     let lags = outcome.before.disk.log.last_index() < before.durable.log.last_index();
-    if lags && outcome.input == Input::Restart {
-        // The theorem leaves this out: the model's history loses nothing.
-        return Ok(Vec::new());
-    }
+    let restarts = outcome.input == Input::Restart;
     let model = WithSnapshots(model(nodes));
     let peer = peer(context, &before, me);
     let start = start(&model, &peer, outcome);
     let mut run = SPECIFIED.run(model, nodes, start)?;
     shadow::assume(&run.state, small(me.0), &mut run.shadow)?;
 
-    if outcome.input == Input::Restart {
+    if restarts {
         run.take(&Extension::Step(Action::Restart { i: small(me.0) }))?;
+        lose_unsynced(&mut run, &before, outcome)?;
     }
     outcome.stages.iter().try_for_each(|stage| take(&mut run, me, stage))?;
     let server = outcome.after.node.server().ok_or("the node has recovered")?;
@@ -43,7 +42,7 @@ pub(super) fn step(context: &Context, outcome: &Step) -> Result<Vec<&'static str
     }
     let mut end = run.state.base.clone();
     let mut image = after(&peer, outcome, &end);
-    if lags {
+    if lags && !restarts {
         let (ahead, own) = (end.server(small(me.0)).last_committed, image.server_mut(small(me.0)));
         if own.state != model::Role::Leading && own.last_committed.index <= ahead.index {
             own.last_committed = ahead;
@@ -67,6 +66,21 @@ fn model(nodes: u32) -> Zab {
         links: true,
     };
     Zab { constants }
+}
+
+/// Removes the transactions that a restarted server had not written, in the model and in the
+/// specification. The specification refuses if the server had counted itself for one of them.
+fn lose_unsynced(run: &mut Run<WithSnapshots<Zab>>, before: &Server, outcome: &Step) -> Checked {
+    let me = small(outcome.before.node.id().0);
+    let (stored, counted) = (small(outcome.before.disk.log.last_index().0), small(before.synced.0));
+    let history = &mut run.state.base.server_mut(me).history;
+    // The model's leader has acknowledged its whole history, and the real one only the synced part.
+    for model::Txn { zxid, .. } in history.iter().skip(counted.into()) {
+        run.shadow.assume("acked", elements![me, zxid.epoch, zxid.counter, zxid.epoch], 0)?;
+    }
+    *history = history.iter().take(stored.into()).cloned().collect();
+    let lost = run.shadow.fire("lose_unsynced", elements![me, stored]);
+    lost.map_err(|why| format!("the specification refuses to lose the unsynced tail: {why}"))
 }
 
 /// Takes the steps of one write. The cores record no step for a snapshot, which comes last.

@@ -155,6 +155,7 @@ impl OneStep for AnyState {
     fn invariant(state: &State<Self::Node>) -> Clauses {
         let server = Server::of(&state.node)?;
         let Durable { hard: Epochs { accepted, current }, log } = &server.durable;
+        let unsynced = log.entries_from(state.disk.log.last_index().next());
         all([
             (
                 "the epochs of the history ascend up to current ≤ accepted",
@@ -162,6 +163,10 @@ impl OneStep for AnyState {
             ),
             ("snapshot ≤ committed ≤ last", is_compacted_within(log, server.committed)),
             ("the writes lead from the disk to the memory", state.written() == server.durable),
+            (
+                "only transactions of the accepted epoch are unsynced",
+                unsynced.iter().all(|entry| entry.term == *accepted),
+            ),
             (
                 "a server that does not wait knows its disk",
                 state.waits || server.synced == state.disk.log.last_index(),
