@@ -56,7 +56,12 @@ fn a_damaged_journal_stops_the_member<C: Core>() {
 
 /// Lets member 2 fall behind, and then fetch three chunks. Returns the fourth, which is lost.
 fn interrupted_transfer<C: Core>() -> (Service<C>, Letter<Message<C::Message>>) {
-    let mut service = Service::<C>::new();
+    interrupt_transfer(Service::new())
+}
+
+fn interrupt_transfer<C: Core>(
+    mut service: Service<C>,
+) -> (Service<C>, Letter<Message<C::Message>>) {
     service.pause(2);
     service.fill(100);
     service.wait(1);
@@ -137,7 +142,14 @@ fn a_donor_offers_no_snapshot_that_the_member_has<C: Core>() {
 }
 
 fn a_core_installs_no_prefix_that_its_member_lacks<C: Core>() {
-    let (mut service, _) = interrupted_transfer::<C>();
+    // In a later configuration, the core's indices are far below those of the service.
+    let mut service = Service::<C>::new();
+    (0..110).for_each(|_| service.write(""));
+    service.reconfigure(1, voters(&[0, 1, 2]).with_learner(NodeId(3), ""), 3);
+    assert_eq!((service.leader(), service.member(2).configuration().number), (0, 2));
+    // The others would keep their entries for a learner that is live, and send no snapshot.
+    service.paused.push(3);
+    let (mut service, _) = interrupt_transfer(service);
     // The leader overrates member 2, as it does when that has crashed before a write.
     let mut records = service.cluster.sites[2].records.iter();
     let start = records.rfind(|record| record.change == Change::Start).expect("a restart");

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use bisim::consensus::{Term, Timeout};
+use bisim::consensus::{Managed as _, Term, Timeout};
 use bisim::protocol::{Effect, Event, NodeId};
 use bisim::service::{Body, Configuration, Core, ELECTION_TICKS, Member, Membership, Timer};
 
@@ -66,6 +66,7 @@ impl Elections {
         if let Some((before, now)) = self.before.zip(now) {
             self.check_pre_votes(scene, effects, inbox, before.floor)?;
             self.check_leader(scene, effects, inbox, [before, now])?;
+            check_transfer(scene, effects, before)?;
         }
         self.before = now;
         self.note_timers(scene, effects);
@@ -152,6 +153,31 @@ impl Elections {
             self.silence = self.silence.map(|ticks| ticks.saturating_add(1));
         }
     }
+}
+
+/// Checks that a leader resigns only for a successor that has its whole log, and so can win.
+fn check_transfer<D: Driver>(
+    scene: &Scene<'_, D>,
+    effects: &[Effect<D>],
+    before: Standing,
+) -> Result<(), String> {
+    let number = scene.node.member().configuration().number;
+    let order = Body::TimeoutNow(number, before.promised);
+    let successor = effects.iter().find_map(|effect| match effect {
+        Effect::Send { to, message, .. } if message.body == order => Some(*to),
+        _ => None,
+    });
+    let Some(successor) = successor.filter(|_| before.leader == Some(scene.id)) else {
+        return Ok(());
+    };
+    // A member in a later term or configuration may have another log.
+    let last_index = |id| {
+        let member = scene.nodes().map(D::member).find(|member| member.id() == id)?;
+        let core = member.core().filter(|_| member.configuration().number == number)?;
+        (core.promised() <= before.promised).then(|| core.durable().log.last_index())
+    };
+    let lacks = last_index(successor).is_some_and(|last| Some(last) < last_index(scene.id));
+    require(!lacks, "it resigns for a successor that lacks entries")
 }
 
 fn times_out<D: Driver>(scene: &Scene<'_, D>) -> bool {

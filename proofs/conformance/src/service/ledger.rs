@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use bisim::consensus::{Size, Term};
 use bisim::protocol::NodeId;
-use bisim::service::{Configuration, Entry, Membership, RequestId};
+use bisim::service::{Configuration, Entry, Membership, RequestId, Ticket};
 
 use super::{damage, limits, restarts};
 use crate::simulator::count_of;
@@ -35,6 +35,10 @@ pub(super) struct Ledger {
     leaders: BTreeMap<(u64, Term), NodeId>,
     /// The length of the log when each read began.
     reads: BTreeMap<RequestId, u64>,
+    /// The last index that a core has decided. A slow machine applies it much later.
+    decided: u64,
+    /// Each leader's latest round, with its read index and the value of `decided` when it began.
+    rounds: BTreeMap<NodeId, (Ticket, u64, u64)>,
     /// The snapshot that each member receives, and the number of leaders before its first chunk.
     transfers: BTreeMap<NodeId, (Transfer, usize)>,
     installed: u64,
@@ -115,6 +119,25 @@ impl Ledger {
         match *self.leaders.entry((number, term)).or_insert(id) {
             first if first == id => Ok(()),
             first => Err(format!("Election Safety: {first} has led in its term")),
+        }
+    }
+
+    /// Notes that a core has decided the entries up to an index.
+    pub(super) fn decide(&mut self, index: u64) {
+        self.decided = self.decided.max(index);
+    }
+
+    pub(super) fn begin_round(&mut self, leader: NodeId, round: Ticket, index: u64) {
+        self.rounds.insert(leader, (round, index, self.decided));
+    }
+
+    /// Checks that the index of a confirmed round covers all that was decided before it began.
+    pub(super) fn end_round(&self, leader: NodeId, round: Ticket) -> Result<(), String> {
+        match self.rounds.get(&leader) {
+            Some(&(begun, index, decided)) if begun == round && index < decided => {
+                Err(format!("stale read index {index}: {decided} was decided before its round"))
+            }
+            _ => Ok(()),
         }
     }
 

@@ -7,7 +7,7 @@ use std::hash::Hash;
 use bisim::consensus::{Consensus as _, Managed as _};
 use bisim::protocol::{Effect, Event, NodeId, Taken};
 use bisim::service::{
-    Body, Configuration, Core, Ignored, Member, Raft, Reply, Role, Settings, Step,
+    Body, Configuration, Core, Entry, Ignored, Member, Raft, Reply, Role, Settings, Step,
 };
 
 use super::changes::Changes;
@@ -94,6 +94,7 @@ impl Checks {
         steps: &[Taken<Step<C::Step>>],
     ) -> Result<(), String> {
         let (mut ledger, mut moved) = (self.ledger.borrow_mut(), false);
+        ledger.decide(last_decided(member));
         for Taken { step, .. } in steps {
             moved |= matches!(step, Step::Apply { .. } | Step::Install(_) | Step::Recover(_));
             match *step {
@@ -103,6 +104,10 @@ impl Checks {
                 Step::Install(_) => ledger.install(),
                 Step::Recover(_) => ledger.recover(member.id(), member.core().is_some()),
                 Step::Read(id, _) => ledger.begin_read(id),
+                Step::BeginRound { round, index, .. } => {
+                    ledger.begin_round(member.id(), round, index);
+                }
+                Step::EndRound(round) => ledger.end_round(member.id(), round)?,
                 Step::Answer(id, index) => ledger.answer(id, index)?,
                 _ => {}
             }
@@ -156,6 +161,16 @@ impl Checks {
         let latest = self.ledger.borrow().latest();
         nodes.iter().map(|node| node.member()).filter(move |it| latest.members.contains(it.id()))
     }
+}
+
+/// Returns the last index that a member knows to be decided. Its core's entries count only up to the
+/// first stop.
+fn last_decided<C: Core>(member: &Member<C, Table>) -> u64 {
+    let (base, applied) = (member.base(), member.applied());
+    let Some(core) = member.core() else { return applied };
+    let is_stop = |index: &u64| matches!(core.command(index - base), Some(Entry::Stop(_)));
+    let last = applied.max(base + core.decided());
+    (applied + 1..=last).find(is_stop).unwrap_or(last)
 }
 
 impl<D: Driver> Observer<D> for Checks {

@@ -28,6 +28,8 @@ impl Mapping for ReadIndex {
 
     const CLAIM: &'static str = "the members refine read-index";
     const CHANGES: u32 = 0;
+    // The model's leader applies an entry in the step in which it decides it.
+    const STALLS: bool = false;
 
     fn constants(params: Params) -> Params {
         let clients = params.get("nodes") * READERS;

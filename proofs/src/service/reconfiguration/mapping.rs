@@ -3,14 +3,18 @@
 //! An entry counts as decided when the first member applies it from its core. A member drops its
 //! core at the stop, so the model never hears of a later decision.
 
-use bisim::service::{self, Body, Reply, Role, Step};
+use bisim::consensus::Consensus as _;
+use bisim::protocol::Event;
+use bisim::service::{self, Body, Reply, Role, Step, Ticket};
 use bisim_models::common::Params;
 use bisim_models::service::reconfiguration::{Action, Entry, Reconfiguration, State};
 
+use crate::checker::fingerprint;
 use crate::cluster::Situation;
+use crate::consensus::after;
 use crate::refinement::Mismatch;
 use crate::service::sampled::{
-    Follower, Mapping, Node, Turn, WRITERS, counted, each, same, stop, voters,
+    Follower, Mapping, Message, Node, Turn, WRITERS, counted, each, same, stop, voters,
 };
 
 /// The model's command for a no-op.
@@ -24,6 +28,7 @@ impl Mapping for Reconfiguration {
 
     const CLAIM: &'static str = "the members refine reconfiguration";
     const CHANGES: u32 = 2;
+    const STALLS: bool = true;
 
     fn constants(params: Params) -> Params {
         params.with("commands", u32::from(WRITERS) + 1)
@@ -38,7 +43,8 @@ impl Mapping for Reconfiguration {
         if stored > model.state.nodes[n].stored {
             model.take(Action::Store(n, stored))?;
         }
-        if turn.message().is_some_and(|it| each!(it, it => matches!(it.body, Body::Fetch(..)))) {
+        let is_fetch = |it: &Message| each!(it, it => matches!(it.body, Body::Fetch(..)));
+        if turn.message().is_some_and(|(_, message)| is_fetch(message)) {
             model.take(Action::Serve(n))?;
         }
         turn.steps.iter().try_for_each(|step| take(n, step, model))?;
@@ -48,6 +54,8 @@ impl Mapping for Reconfiguration {
 
     fn compare(&self, state: &State, turn: &Turn<'_>, member: &Node) -> Result<(), Mismatch> {
         is_separate(turn, member)?;
+        holds_prefix(turn, member)?;
+        turn.steps.iter().try_for_each(|step| reads_decided(turn, member, step))?;
         let id = turn.id;
         let node = &state.nodes[id];
         same("commands", &member.list()[..], &commands(&node.applied))?;
@@ -70,14 +78,43 @@ impl Mapping for Reconfiguration {
 
 /// Checks the model's assumption that each configuration has a consensus of its own.
 fn is_separate(turn: &Turn<'_>, member: &Node) -> Result<(), Mismatch> {
-    let Some((before, message)) = turn.before.node.as_ref().zip(turn.message()) else {
+    let Some((before, (from, message))) = turn.before.node.as_ref().zip(turn.message()) else {
         return Ok(());
     };
     let own = before.configuration().number;
     let is_foreign = each!(message, it => matches!(it.body, Body::Core(of, _) if of != own));
-    let is_same = || before.applied() == member.applied() && before.pending().eq(member.pending());
+    // Any message shows that its sender is there, and the core may act on that. So the member is
+    // compared with a copy that gets a read index which it has not asked for.
+    let is_same = || {
+        let mut message = message.clone();
+        each!(&mut message, it => it.body = Body::ReadIndex(Ticket::default(), 0));
+        let copy = after(before, &Event::Message { from, message });
+        let core = |node: &Node| each!(node, it => fingerprint(&it.core()));
+        core(&copy) == core(member)
+    };
     Mismatch::unless(!is_foreign || is_same(), SEPARATE, || {
-        format!("a message of another configuration changes the log of node {}", turn.id)
+        format!("a message of another configuration changes the core of node {}", turn.id)
+    })
+}
+
+/// Checks that a slow leader begins a round as if it had applied all that its core has decided,
+/// which the model `read-index` assumes. After a stop it would lead no more.
+fn reads_decided(turn: &Turn<'_>, member: &Node, step: &Step<()>) -> Result<(), Mismatch> {
+    let Step::BeginRound { index, .. } = *step else { return Ok(()) };
+    let decided = each!(member, it => it.core().map_or(0, |core| it.base() + core.decided()));
+    let mut backlog = member.pending().take(decided.saturating_sub(member.applied()) as usize);
+    let is_stopped = backlog.any(|entry| stop(entry).is_some());
+    Mismatch::unless(index >= decided && !is_stopped, "a read index covers all decisions", || {
+        let rest = if is_stopped { "a stop".to_owned() } else { format!("index {decided}") };
+        format!("node {} takes the read index {index}, but has decided {rest}", turn.id)
+    })
+}
+
+/// Checks that the member holds the entries for which its core's empty snapshot stands.
+fn holds_prefix(turn: &Turn<'_>, member: &Node) -> Result<(), Mismatch> {
+    let floor = each!(member, it => it.core().map_or(0, |core| it.base() + core.snapshot().0));
+    Mismatch::unless(floor <= member.applied(), "a member holds its core's prefix", || {
+        format!("the core of node {} discards index {floor}, which is not applied", turn.id)
     })
 }
 

@@ -1,6 +1,7 @@
 //! The situations in which a change of members could break.
 
-use bisim::service::{Body, Entry, Role};
+use bisim::protocol::Event;
+use bisim::service::{Body, Entry, Request, Role};
 
 use crate::cluster::{Scene, Situation};
 use crate::service::sampled::{Message, Node, each, stop};
@@ -49,6 +50,10 @@ pub(super) fn situations() -> Vec<Situation<Node>> {
             at.message().is_some_and(|(_, message)| {
                 each!(message, it => matches!(it.body, Body::Core(old, _) if old < number(at.node)))
             })
+        }),
+        new("a read at a leader whose machine is behind", |at| {
+            let reads = matches!(at.event, Some(Event::Request(Request::Read(..))));
+            reads && at.node.is_ready() && each!(at.node, it => it.has_work())
         }),
         new("a snapshot of a later configuration arrives", |at| {
             at.message().is_some_and(|(_, message)| {

@@ -36,6 +36,10 @@ pub(crate) enum Action {
     Reconfigure { node: NodeId, voters: SmallSet, removes: bool },
     /// An operator asks a node to hand over to this one.
     Transfer(NodeId, NodeId),
+    /// The machine of this node takes no more steps, while its core goes on.
+    Stall(NodeId),
+    /// All machines run again, and each stalled node ticks.
+    Resume,
     /// One event.
     #[serde(untagged)]
     Event(ClusterAction<Node>),
@@ -64,7 +68,12 @@ pub(super) const KINDS: &[(&str, u32)] = &[
     ("leaders cut off", 3),
     ("messages copied", 6),
     ("copies released", 2),
+    ("machines stalled", 3),
+    ("machines resumed", 5),
 ];
+
+/// The kinds of actions for a model without slow machines.
+pub(super) const KINDS_WITHOUT_STALLS: &[(&str, u32)] = KINDS.split_at(KINDS.len() - 2).0;
 
 impl Action {
     /// Returns an index into [`KINDS`].
@@ -83,6 +92,8 @@ impl Action {
             Self::Depose(_) => 18,
             Self::Copy => 19,
             Self::Release => 20,
+            Self::Stall(_) => 21,
+            Self::Resume => 22,
         }
     }
 
@@ -91,6 +102,7 @@ impl Action {
             Self::Event(event) => event.node(),
             Self::Suspect(node)
             | Self::Depose(node)
+            | Self::Stall(node)
             | Self::Call(node, _)
             | Self::Reconfigure { node, .. }
             | Self::Transfer(node, _) => Some(*node),

@@ -13,6 +13,9 @@ use crate::cluster::{Cluster, scope};
 pub(crate) const WRITERS: u8 = 16;
 /// The clients that read at each node. Each has one read at a time, whose id is its number.
 pub(crate) const READERS: u32 = 2;
+/// The most steps of a machine in one event. No schedule needs so many, so the limit only ends the
+/// event of a member that would apply entries for ever.
+pub(super) const STEPS: u32 = 1_000;
 
 scope! {
     /// A cluster of members.
@@ -42,12 +45,17 @@ impl Bounds {
     }
 
     pub(crate) fn cluster(&self) -> Cluster<Node, Wires> {
+        self.cluster_of(|node| node)
+    }
+
+    /// Returns the cluster, with each node changed by `adjust`.
+    pub(super) fn cluster_of(&self, adjust: fn(Node) -> Node) -> Cluster<Node, Wires> {
         let node = |id| match self.core {
             0 => Of::Raft(self.member(id)),
             1 => Of::Zab(self.member(id)),
             _ => Of::MultiPaxos(self.member(id)),
         };
-        let nodes: Vec<Node> = (0..self.nodes).map(NodeId).map(node).collect();
+        let nodes: Vec<Node> = (0..self.nodes).map(NodeId).map(node).map(adjust).collect();
         let wires = Wires::new(matches!(nodes[0], Of::Zab(_)));
         Cluster::new(nodes, wires).with_crashes(u32::MAX)
     }

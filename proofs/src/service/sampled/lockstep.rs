@@ -5,11 +5,12 @@ use proptest::strategy::Strategy;
 use serde::Serialize;
 use stateright::Model;
 
-use super::action::{Action, KINDS};
+use super::action::{Action, KINDS, KINDS_WITHOUT_STALLS};
+use super::bounds::STEPS;
 use super::network::Wires;
 use super::users::Users;
 use super::world::{Run, World};
-use super::{Bounds, Code, Mapping, Node, Turn};
+use super::{Bounds, Code, Mapping, Node, Turn, restart};
 use crate::cluster::{Cluster, ClusterAction, NodeRefinement, Shared, Site, Situation};
 use crate::evidence::ConformOptions;
 use crate::refinement::{Mismatch, Refinement};
@@ -64,7 +65,8 @@ impl<M: Mapping> Model for Members<M> {
     fn init_states(&self) -> Vec<StateOf<M>> {
         let (cluster, image) =
             (self.driver.init_states().remove(0), self.model.initial().remove(0));
-        let world = World { cluster, users: Users::default(), partition: SmallSet::EMPTY };
+        let (partition, stalled) = (SmallSet::EMPTY, SmallSet::EMPTY);
+        let world = World { cluster, users: Users::default(), partition, stalled };
         vec![State { image, world, memory: Default::default(), label: Vec::new(), mismatch: None }]
     }
 
@@ -84,6 +86,7 @@ impl<M: Mapping> Model for Members<M> {
             M::follow(turn, &mut memory, &mut model)?;
             let compare = |node| self.model.compare(&model.state, turn, node);
             let result = turn.node.map_or(Ok(()), compare).and_then(|()| users.observe(turn));
+            let result = result.and_then(|()| restart::check(turn));
             result.map_err(|found| mismatch = Some((found.check, found.why))).ok()
         };
         let has_failed =
@@ -145,7 +148,8 @@ impl<M: Mapping> NodeRefinement for Members<M> {
         let params = Params::preset(M::PARAMETERS, Preset::Standard);
         let params = params.with("nodes", bounds.nodes).with("founders", bounds.founders);
         let model = M::new(&M::constants(params)).expect("every cluster has a model");
-        Self { bounds, driver: bounds.cluster().mutated(bug), model }
+        let driver = bounds.cluster_of(|node| node.with_steps_per_event(STEPS));
+        Self { bounds, driver: driver.mutated(bug), model }
     }
 
     fn memoized(self) -> Self {
@@ -165,7 +169,8 @@ impl<M: Mapping> NodeRefinement for Members<M> {
 impl<M: Mapping> Scheduled for Members<M> {
     const SAMPLED: &'static str = "2 to 5 members with Raft, Zab or Multi-Paxos";
     const DONE: &'static str = "a user saw a command";
-    const KINDS: &'static [(&'static str, u32)] = KINDS;
+    const KINDS: &'static [(&'static str, u32)] =
+        if M::STALLS { KINDS } else { KINDS_WITHOUT_STALLS };
 
     fn kind_of(action: &Action) -> usize {
         action.kind()

@@ -9,6 +9,7 @@ mod bounds;
 mod lockstep;
 mod network;
 mod node;
+mod restart;
 mod users;
 mod world;
 
@@ -39,6 +40,8 @@ pub(crate) trait Mapping: Spec + Sized {
     const CLAIM: &'static str;
     /// Every sampled cluster allows so many changes of members, or more.
     const CHANGES: u32;
+    /// True if the model allows a machine to fall behind its core. Some machines then stall.
+    const STALLS: bool;
 
     /// Sets the constants that a cluster needs, besides `nodes` and `founders`.
     fn constants(params: Params) -> Params;

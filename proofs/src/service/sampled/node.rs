@@ -60,6 +60,15 @@ impl Machine for List {
 }
 
 impl Node {
+    /// Sets the most steps that the machine takes in one event.
+    pub(super) fn with_steps_per_event(self, steps: u32) -> Self {
+        match self {
+            Self::Raft(member) => Self::Raft(member.with_steps_per_event(steps)),
+            Self::Zab(member) => Self::Zab(member.with_steps_per_event(steps)),
+            Self::MultiPaxos(member) => Self::MultiPaxos(member.with_steps_per_event(steps)),
+        }
+    }
+
     pub(crate) fn list(&self) -> &Bytes {
         each!(self, member => &member.machine().0)
     }

@@ -52,13 +52,20 @@ impl Users {
             self.open.insert(id, Open { node: turn.id, request, seen });
             self.requests += 1;
         }
+        // A machine with a backlog answers the waiting reads first, and then applies more.
+        let behind = turn.before.node.as_ref().filter(|node| each!(node, it => it.has_work()));
         turn.replies.iter().try_for_each(|reply| {
-            let fits = self.fits(node, reply)?;
+            let fits = self.fits(node, behind, reply)?;
             Mismatch::unless(fits, REPLY, || format!("node {} answers {reply:?}", turn.id))
         })
     }
 
-    fn fits(&mut self, node: &Node, reply: &Reply) -> Result<bool, Mismatch> {
+    fn fits(
+        &mut self,
+        node: &Node,
+        behind: Option<&Node>,
+        reply: &Reply,
+    ) -> Result<bool, Mismatch> {
         let id = match reply {
             Reply::Call(replica::Reply::Applied(applied)) => {
                 self.see(&applied.output)?;
@@ -82,7 +89,7 @@ impl Users {
                 Mismatch::unless(list.starts_with(&seen), STALE, || {
                     format!("a read returns {:?} after a user has seen {:?}", &list[..], &seen[..])
                 })?;
-                list == node.list()
+                list == node.list() || behind.is_some_and(|before| list == before.list())
             }
             (Request::Reconfigure { members, .. }, Reply::Reconfigured(_, number)) => {
                 (*number, members) == (present.number, &present.members)

@@ -9,10 +9,11 @@ use bisim_models::common::SmallSet;
 use bisim_models::service::groups;
 
 use super::action::Action;
+use super::bounds::STEPS;
 use super::network::Wires;
 use super::users::Users;
 use super::{Bounds, Message, Node, Of, READERS, Record, WRITERS};
-use crate::cluster::{Cluster, ClusterAction, ClusterState, Move, Site, Transition};
+use crate::cluster::{Cluster, ClusterAction, ClusterState, Move, Shared, Site, Transition};
 
 /// The most exchanges in one [`Action::Settle`].
 const EXCHANGES: usize = 16;
@@ -22,6 +23,8 @@ pub(super) struct World {
     pub(super) cluster: ClusterState<Node, Wires>,
     pub(super) users: Users,
     pub(super) partition: SmallSet,
+    /// The nodes whose machines have stalled. A restart also ends a stall.
+    pub(super) stalled: SmallSet,
 }
 
 /// One event at one node.
@@ -29,6 +32,7 @@ pub(crate) struct Turn<'a> {
     pub(crate) id: usize,
     pub(crate) event: &'a ClusterAction<Node>,
     pub(crate) before: &'a Site<Node>,
+    pub(crate) after: &'a Site<Node>,
     /// The node after the event, unless that is a crash.
     pub(crate) node: Option<&'a Node>,
     pub(crate) steps: &'a [Step<()>],
@@ -42,10 +46,12 @@ impl Turn<'_> {
         oldest.filter(|_| matches!(self.event, ClusterAction::Durable { .. }))
     }
 
-    /// Returns the message that arrives.
-    pub(crate) fn message(&self) -> Option<&Message> {
+    /// Returns the message that arrives, after its sender.
+    pub(crate) fn message(&self) -> Option<(NodeId, &Message)> {
         match self.event {
-            ClusterAction::Network(Move::Deliver(it) | Move::Duplicate(it)) => Some(&it.message),
+            ClusterAction::Network(Move::Deliver(it) | Move::Duplicate(it)) => {
+                Some((it.from, &it.message))
+            }
             _ => None,
         }
     }
@@ -64,11 +70,18 @@ impl World {
         self.partition.contains(from.0 as usize) == self.partition.contains(to.0 as usize)
     }
 
+    /// Sets the number of steps that the machine of a running node takes in one event.
+    fn limit_machine(&mut self, id: NodeId, steps: u32) {
+        let mut site = Site::clone(&self.cluster.sites[id.0 as usize]);
+        site.node = site.node.map(|node| node.with_steps_per_event(steps));
+        self.cluster.sites[id.0 as usize] = Shared::new(site);
+    }
+
     /// Pushes the requests, and the actions that stand for many events.
     pub(super) fn offer(&self, bounds: &Bounds, actions: &mut Vec<Action>) {
         let groups = || groups(bounds.nodes as usize);
         actions.extend([Action::Exchange, Action::Settle, Action::Tick, Action::Heal]);
-        actions.extend([Action::Copy, Action::Release]);
+        actions.extend([Action::Copy, Action::Release, Action::Resume]);
         let minorities = groups().filter(|side| !side.is_majority_of(bounds.nodes as usize));
         actions.extend(minorities.map(Action::Partition));
         for (id, node) in self.ids().filter_map(|id| Some((id, self.node(id)?))) {
@@ -77,6 +90,7 @@ impl World {
                 let request = Request::Read(reader, Bytes::new());
                 Action::Event(ClusterAction::Request { node: id, request })
             }));
+            actions.push(Action::Stall(id));
             if !node.leads() {
                 actions.extend([Action::Suspect(id), Action::Depose(id), Action::Call(id, 1)]);
                 continue;
@@ -160,6 +174,17 @@ impl Run<'_> {
             Action::Copy => self.world.cluster.network.copy(),
             Action::Release => self.world.cluster.network.release(),
             Action::Heal => self.world.partition = SmallSet::EMPTY,
+            Action::Stall(node) => {
+                self.world.stalled = self.world.stalled.with(node.0 as usize);
+                self.world.limit_machine(node, 0);
+            }
+            Action::Resume => {
+                let stalled = std::mem::replace(&mut self.world.stalled, SmallSet::EMPTY);
+                for node in stalled.iter().map(|id| NodeId(id as u32)) {
+                    self.world.limit_machine(node, STEPS);
+                    self.fire(node, Timer::Tick)?;
+                }
+            }
             Action::Call(node, _)
             | Action::Reconfigure { node, .. }
             | Action::Transfer(node, _) => {
@@ -179,9 +204,10 @@ impl Run<'_> {
         let before = std::mem::replace(cluster, state);
         let replies = std::mem::take(&mut cluster.replies);
         if let Some(id) = event.node().map(|id| id.0 as usize) {
-            let (before, node) = (&*before.sites[id], cluster.sites[id].node.as_ref());
+            let (before, after) = (&*before.sites[id], &*cluster.sites[id]);
+            let node = after.node.as_ref();
             (self.check)(
-                &Turn { id, event, before, node, steps: &steps, replies: &replies },
+                &Turn { id, event, before, after, node, steps: &steps, replies: &replies },
                 users,
             )?;
         }
