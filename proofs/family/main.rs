@@ -41,7 +41,7 @@ mod ties;
 #[path = "../src/cli"]
 mod cli {
     mod baseline;
-    pub use baseline::change as baseline_change;
+    pub use baseline::{Baseline, change as baseline_change};
 }
 
 #[cfg(feature = "counter")]

@@ -3,9 +3,12 @@
 use std::collections::HashSet;
 
 use bisim_models::common::{Params, Preset};
-use bisim_proofs::checker::{Engine, Options, Untyped, UntypedAction, UntypedModel};
-use bisim_proofs::cli::baseline_change;
+use bisim_proofs::checker::{
+    Engine, Options, PropertyVerdict, Untyped, UntypedAction, UntypedModel,
+};
+use bisim_proofs::cli::{Baseline, baseline_change};
 use bisim_proofs::evidence::{CheckReport, Target};
+use bisim_proofs::targets::scoped;
 use libtest_mimic::Completion;
 use stateright::Model as _;
 
@@ -35,7 +38,34 @@ pub(super) fn quick(target: &Target) -> Checked {
             );
         }
     }
+    first_scope(target)?;
     offers_every_enabled_action(target)
+}
+
+/// Searches the first named scope of a model that has scopes. It has three servers, so that a
+/// majority is not everybody. The search must reach the scope's situations and match its baseline.
+fn first_scope(target: &Target) -> Result<(), String> {
+    let Some(model) = scoped(target) else { return Ok(()) };
+    let scope = &model.scopes[0];
+    let params = scope.params(target.model.parameters);
+    let instance = model.at(&params, None).expect("a scope makes a model");
+    let mut report = instance.run(&params, None, &Options { symmetry: true, ..Options::default() });
+    let situations = model.take_situations(&mut report);
+    let missed = situations.iter().find(|situation| {
+        scope.reaches.contains(&situation.info.name)
+            && situation.verdict != PropertyVerdict::Reached
+    });
+    let baseline = Baseline::read(model.name)?.unwrap_or_default();
+    let known = baseline.named(scope.name).map(|known| (known.distinct, known.depth));
+    let why = match missed {
+        _ if !report.holds_within_boundary() => report.verdict.to_string(),
+        Some(situation) => format!("\"{}\" is never reached", situation.info.name),
+        None if known == Some((report.outcome.distinct, report.outcome.depth)) => return Ok(()),
+        None => "the states or the depth differ from the baseline".to_owned(),
+    };
+    let (findings, counterexample) = (report.findings(), report.counterexample());
+    let found = format!("{findings}\n{}", counterexample.unwrap_or_default());
+    Err(format!("{found}✗ {} --scope {}: {why}", model.name, scope.name))
 }
 
 pub(super) fn standard(target: &Target) -> Checked {

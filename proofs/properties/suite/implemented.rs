@@ -63,9 +63,17 @@ pub(super) fn holds(evidence: Evidence, reports: &[ConformReport]) -> Checked {
     }
 }
 
+/// Returns the number of cases if the user chooses none. The safety bugs of a replicated log need
+/// long schedules and rare states, so its tests take a full sample.
+fn default_cases(target: &Target, apart: Option<&str>) -> u32 {
+    let has_log = ["raft", "zab", "multi-paxos", "reconfiguration"].contains(&target.name());
+    if has_log && apart != Some("recovery") { FULL } else { CASES }
+}
+
 /// Samples the systems with one name of [`APART`], or else all others.
 pub(super) fn sampled(target: &Target, apart: Option<&str>, sampling: Sampling) -> Checked {
-    let (seed, cases) = sampling.or(SEED, CASES);
+    let default = default_cases(target, apart);
+    let (seed, cases) = sampling.or(SEED, default);
     let options = ConformOptions { seed, cases, quick: cases < FULL, ..ConformOptions::default() };
     let systems = target.systems.iter().filter(|system| {
         let own = APART.iter().map(|(name, _)| *name).find(|name| *name == system.name());
@@ -75,7 +83,7 @@ pub(super) fn sampled(target: &Target, apart: Option<&str>, sampling: Sampling) 
         until_violated(systems.flat_map(|system| system.conform_by(Evidence::Sampled, &options)));
     let any = |verdict| reports.iter().any(|report| report.verdict == verdict);
     // The default sample must reach everything. Another one may not, and that is no fault.
-    if any(Verdict::Vacuous) && !any(Verdict::Violated) && (seed, cases) != (SEED, CASES) {
+    if any(Verdict::Vacuous) && !any(Verdict::Violated) && (seed, cases) != (SEED, default) {
         let why =
             "no violation, but the sample misses an action or a situation: raise PROPTEST_CASES";
         return Ok(Completion::ignored_with(why));

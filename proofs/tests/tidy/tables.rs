@@ -2,7 +2,7 @@
 
 use std::{env, fs};
 
-use bisim_models::common::Preset;
+use bisim_models::common::{Kind, Params, Preset};
 use bisim_proofs::cli::Baseline;
 use bisim_proofs::evidence::{Bug, Deferred, Target};
 use bisim_proofs::report::count;
@@ -31,6 +31,19 @@ pub(super) fn is_fresh(page: &str, expected: &str) {
     }
 }
 
+/// Returns the constants of a target's standard preset, without the flags that are off.
+fn bounds(target: &Target) -> String {
+    let params = Params::preset(target.model.parameters, Preset::Standard);
+    let words = target.model.parameters.iter().filter_map(|parameter| {
+        match (parameter.kind, params.get(parameter.name)) {
+            (Kind::Flag, 0) => None,
+            (Kind::Flag, _) => Some(parameter.name.to_owned()),
+            (_, value) => Some(format!("{}={}", parameter.name, parameter.format(value))),
+        }
+    });
+    words.collect::<Vec<_>>().join(", ")
+}
+
 fn target_row(target: &Target) -> String {
     let baseline = Baseline::read(target.name()).ok().flatten().expect("checked elsewhere");
     let mut evidence: Vec<_> = target.evidence().iter().map(ToString::to_string).collect();
@@ -39,9 +52,10 @@ fn target_row(target: &Target) -> String {
     }
     let chapter = chapters().iter().find(|it| it.targets.iter().any(|name| name == target.name()));
     format!(
-        "| [{}]({}) | {} | {} |",
+        "| [{}]({}) | {} | {} | {} |",
         target.name(),
         chapter.expect("every target has a chapter").path.trim_start_matches("docs/"),
+        bounds(target),
         count(baseline.known(Preset::Standard).expect("checked elsewhere").distinct),
         evidence.join(", "),
     )
@@ -49,7 +63,7 @@ fn target_row(target: &Target) -> String {
 
 #[test]
 fn the_page_of_algorithms_lists_the_targets() {
-    let head = "| target | states | evidence |\n|---|---|---|";
+    let head = "| target | bounds | states | evidence |\n|---|---|---|---|";
     let mut lines = vec![head.to_owned()];
     lines.extend(targets().iter().map(target_row));
     is_current("docs/algorithms.md", &lines);

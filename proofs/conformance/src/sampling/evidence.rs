@@ -19,6 +19,9 @@ use crate::report::{Replayed, TraceError, TraceFile};
 /// The number of schedules from which a sample must reach every situation.
 pub(super) const FULL: u64 = 1_000;
 
+/// The number of schedules up to which such a sample goes on while it misses a situation.
+const PATIENCE: u32 = 10_000;
+
 /// The number of schedules within which a bug must show.
 const CASES: u32 = 20_000;
 
@@ -72,8 +75,9 @@ impl<I: Scheduled> Conformance for Schedules<I> {
         let interrupt = Arc::clone(&options.interrupt);
         let longest = if options.quick { I::LONGEST.min(LONGEST) } else { I::LONGEST };
         let sampling = Sampling { seed, cases, longest, interrupt };
+        let patience = if options.quick || u64::from(cases) < FULL { 0 } else { PATIENCE };
         let (outcome, reached) =
-            sample_for(None, &sampling, I::scopes(), |scope| I::new(*scope, None));
+            sample_for(None, &sampling, patience, I::scopes(), |scope| I::new(*scope, None));
         let scope = format!("{}, schedules of up to {longest} choices, seed {seed}", I::SAMPLED);
         let mut report = ConformReport::new(I::Abstract::NAME, Evidence::Sampled, scope);
         figures(&mut report, &outcome);
@@ -99,7 +103,8 @@ impl<I: Scheduled> Seeded for Schedules<I> {
         let interrupt = Arc::clone(&options.interrupt);
         let sampling = Sampling { seed: 1, cases: CASES, longest: I::LONGEST, interrupt };
         let (bug, check) = self.0.unzip();
-        let (outcome, _) = sample_for(check, &sampling, I::scopes(), |scope| I::new(*scope, bug));
+        let (outcome, _) =
+            sample_for(check, &sampling, 0, I::scopes(), |scope| I::new(*scope, bug));
         match &outcome.failed {
             None => Fate::survived(format!("{} schedules", outcome.cases)),
             Some(failed) => Self::claim(failed, Some(slug)).killed(&failed.divergence),

@@ -94,25 +94,32 @@ where
     C: Clone + Debug,
     R: Scheduled,
 {
-    sample_for(None, sampling, configs, make).0
+    sample_for(None, sampling, 0, configs, make).0
 }
 
 /// Runs [`sample`], and also returns the number of cases that reach each situation. With a `wanted`
 /// check, a case that fails another one does not end the sample; it is reported if none is found.
+///
+/// While a situation is not reached, the sample goes on up to `patience` cases in all.
 pub(super) fn sample_for<C: Clone + Debug, R: Scheduled>(
     wanted: Option<Failure>,
     sampling: &Sampling,
+    patience: u32,
     configs: impl Strategy<Value = C>,
     make: impl Fn(&C) -> R,
 ) -> (Sampled<C, R>, Vec<u64>) {
-    let (seed, number, interrupt) = (sampling.seed, sampling.cases, &*sampling.interrupt);
-    let cases = Cases { seed, number, shrinks: SHRINKS, interrupt };
     let (situations, longest) = (R::situations(), sampling.longest);
+    let number = if situations.is_empty() { sampling.cases } else { sampling.cases.max(patience) };
+    let (seed, interrupt) = (sampling.seed, &*sampling.interrupt);
+    let cases = Cases { seed, number, shrinks: SHRINKS, interrupt };
     let corpus = Corpus::new(situations.len(), longest / 2);
     let sampler = RefCell::new(Sampler { situations, longest, corpus, sampled: Sampled::new() });
     // After the first failure, the smaller cases must fail the same check.
     let (smallest, wanted) = (RefCell::new(None), Cell::new(wanted));
     cases.failing(&(configs, num::u64::ANY.no_shrink()), |(config, seed), is_sampled| {
+        if is_sampled && sampler.borrow().is_complete(sampling.cases) {
+            return Ok(());
+        }
         let Err(failing) = sampler.borrow_mut().run(config, &make, seed, is_sampled) else {
             return Ok(());
         };
@@ -157,6 +164,11 @@ struct Sampler<C, R: Scheduled> {
 }
 
 impl<C: Clone, R: Scheduled> Sampler<C, R> {
+    /// Returns whether the sample has at least `cases` cases, and has reached every situation.
+    fn is_complete(&self, cases: u32) -> bool {
+        self.sampled.cases >= cases.into() && !self.corpus.cases.contains(&0)
+    }
+
     /// Looks for a shorter case that fails the same check. Leaving actions out cannot do that where
     /// later messages name the terms that earlier ones began.
     fn shorter(
