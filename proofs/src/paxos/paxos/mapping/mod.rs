@@ -9,7 +9,7 @@
 
 mod voting;
 
-use bisim::paxos::{self as shipped, Message, Node, Step};
+use bisim::paxos::{self as shipped, Message, Node, Record, Step};
 use bisim::protocol::NodeId;
 use bisim_models::common::SortedSet;
 use bisim_models::paxos::paxos::{self as model, AcceptorState, Action, Paxos};
@@ -20,7 +20,7 @@ use crate::cluster::{
     ClusterAction, Envelope, NodeMutation, NodeRefinement, Remembers, Transition,
 };
 use crate::evidence::ConformOptions;
-use crate::refinement::{Exception, LabelledEnd, Refinement};
+use crate::refinement::{Exception, LabelledEnd, Mismatch, Refinement};
 
 pub use voting::PaxosRefinesVoting;
 
@@ -171,6 +171,25 @@ impl<N: Remembers<Message<Proposal>>> Refinement for Implementation<N> {
         let Transition { state, steps, .. } = self.cluster.run(before, action)?;
         let label = steps.iter().filter_map(|step| self.action(step)).collect();
         (state != *before || !steps.is_empty()).then_some((state, label))
+    }
+
+    /// The model may begin a ballot twice, and forbids only its second proposal. Few schedules get
+    /// that far, so each new ballot is compared with the proposer's last one.
+    fn observe(
+        &self,
+        before: &PaxosState<N>,
+        action: &ClusterAction<Node<Proposal>>,
+        after: &PaxosState<N>,
+    ) -> Result<(), Mismatch> {
+        let Some(id) = action.node() else { return Ok(()) };
+        let (old, new) = (&before.sites[id.0 as usize], &after.sites[id.0 as usize]);
+        let tried = old.node.as_ref().and_then(|node| node.proposer()?.tried());
+        new.pending.iter().skip(old.pending.len()).try_for_each(|write| {
+            let Record::Tried(ballot) = write.record else { return Ok(()) };
+            Mismatch::unless(Some(ballot) > tried, "a proposer's ballots ascend", || {
+                format!("{id} begins {ballot}, which is not above its last ballot")
+            })
+        })
     }
 
     fn exceptions(&self) -> Vec<Exception<Self>> {
