@@ -44,7 +44,7 @@ pub(super) fn quick(target: &Target) -> Checked {
 
 /// Searches the first named scope of a model that has scopes. It has three servers, so that a
 /// majority is not everybody. The search must reach the scope's situations and match its baseline.
-fn first_scope(target: &Target) -> Result<(), String> {
+fn first_scope(target: &Target) -> Result<(), Failure> {
     let Some(model) = scoped(target) else { return Ok(()) };
     let scope = &model.scopes[0];
     let params = scope.params(target.model.parameters);
@@ -63,9 +63,8 @@ fn first_scope(target: &Target) -> Result<(), String> {
         None if known == Some((report.outcome.distinct, report.outcome.depth)) => return Ok(()),
         None => "the states or the depth differ from the baseline".to_owned(),
     };
-    let (findings, counterexample) = (report.findings(), report.counterexample());
-    let found = format!("{findings}\n{}", counterexample.unwrap_or_default());
-    Err(format!("{found}✗ {} --scope {}: {why}", model.name, scope.name))
+    let why = format!("in the scope {} of {}: {why}", scope.name, model.name);
+    Err(Failure::of_model(&report).unwrap_or_else(|| why.into()))
 }
 
 pub(super) fn standard(target: &Target) -> Checked {
