@@ -249,7 +249,10 @@ impl<const AMOUNT: u8> Local for Adding<AMOUNT> {
 fn a_failed_simulation_names_its_seed() {
     super::with_own_seeds(|| {
         let test = Test::new().seed(7);
-        ends(&test.simulate::<Adding<100>>(3), Violated, "the sum fits replay: BISIM_SEED=7");
+        let panicked = test.simulate::<Adding<100>>(3);
+        ends(&panicked, Violated, "the sum fits the last events:");
+        // The event on which the node panics has no steps.
+        ends(&panicked, Violated, "Request(100) replay: BISIM_SEED=7");
         let disagreed = test.simulate::<Adding<0>>(3);
         ends(&disagreed, Violated, "the last events:");
         assert_eq!(disagreed.seed(), Some(7));

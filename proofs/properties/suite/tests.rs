@@ -1,6 +1,6 @@
 //! The tests of the failures themselves, named `failures::long_*`.
 //!
-//! Each runs a check that really fails in a child process, as a named test does, and reads the text.
+//! Each runs a failing check in a child process, as a named test does, and reads the text.
 
 use std::hint::{black_box, spin_loop};
 use std::sync::{Barrier, mpsc};
@@ -21,7 +21,7 @@ use super::{Check, Checked, Suite, implemented};
 
 const LIMITS: Limits = Limits { cpu_seconds: 1, blocked_seconds: 1, ..Limits::QUICK };
 
-/// Mutants, each with its target, its kind of evidence, and the parts that its failure must have, in order.
+/// Mutants: the target, the bug, the evidence, and the parts that the failure must have, in order.
 const MUTANTS: [(&str, &str, Evidence, &[&str]); 3] = [
     (
         "timing-wheel",
@@ -130,11 +130,21 @@ fn goes_to_a_file(outcome: Outcome, test: &Test) {
         path.unwrap_or_else(|| panic!("no file is named in:\n{text}")).to_owned()
     };
     let shown = text(outcome.clone(), test);
-    has_in_order(&shown, &["✗ late", "trace: 50 steps", "left out", "  49  ", "  50  ", "✗"]);
+    has_in_order(
+        &shown,
+        &[
+            "✗ the check \"late\" fails: it has",
+            "trace: 50 steps",
+            "left out",
+            "  49  ",
+            "  50  ",
+            "✗",
+        ],
+    );
     let other = outcome.clone().map_err(|failure| failure.with_variables("A=1 ".to_owned()));
     assert_ne!(file(&text(other, test)), file(&shown), "another failure has another file");
     let whole = fs::read_to_string(file(&shown)).expect("the file exists");
-    has_in_order(&whole, &["✗ late", "   0  ", "   1  ", "  50  ", "✗"]);
+    has_in_order(&whole, &["it has 50 timers", "   0  ", "   1  ", "  50  ", "✗"]);
 
     let unwritable = Test { folder: file(&shown).into(), ..test.clone() };
     has_in_order(&text(outcome, &unwritable), &["  50  ", "cannot be written"]);

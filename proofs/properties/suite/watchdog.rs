@@ -1,8 +1,8 @@
 //! Tells a check that hangs from one that is slow.
 //!
 //! Wall time is no evidence, because the machine may be busy or the process paused. So the watchdog
-//! counts what the process has done since the check's last heartbeat: the CPU time that it has used,
-//! the memory that it has allocated, and the samples in which none of its threads was runnable.
+//! counts what the process has done since the check's last heartbeat: its CPU time, its new memory,
+//! and the samples in which none of its threads was runnable.
 
 use std::time::Duration;
 use std::{fs, thread};
@@ -21,8 +21,9 @@ pub(super) struct Limits {
 }
 
 impl Limits {
-    /// A case, a seed or an execution usually takes milliseconds.
-    pub(super) const QUICK: Self = Self { cpu_seconds: 20, blocked_seconds: 10, mebibytes: 1_024 };
+    /// A case, a seed or an execution usually takes milliseconds. The checks of timeouts give up on
+    /// a call after 20 s, and then know more than the watchdog.
+    pub(super) const QUICK: Self = Self { cpu_seconds: 20, blocked_seconds: 30, mebibytes: 1_024 };
     /// A large search grows its tables and analyses its graph without a heartbeat.
     pub(super) const LONG: Self = Self { cpu_seconds: 300, blocked_seconds: 60, mebibytes: 8_192 };
 }

@@ -68,7 +68,7 @@ fn link(item: &Value) -> Option<([u64; 2], &[Value])> {
     Some(([from.as_u64()?, to.as_u64()?], queue))
 }
 
-/// Reads a member of Raft's bag: `[message, copies]`. In another model, such a number may be a node.
+/// Reads a member of Raft's bag: `[message, copies]`. Elsewhere such a number may be a node.
 fn counted(item: &Value) -> Option<(&Value, u8)> {
     let [message, copies] = item.as_array()?.as_slice() else { return None };
     message.as_object()?.values().next()?.get("mterm")?;

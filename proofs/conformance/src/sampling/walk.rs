@@ -132,6 +132,11 @@ pub(super) fn divergence<R: Refinement>(
         walk = walk.and_then(|mut walk| walk.take(action.clone()).map(|_| walk));
     }
     let (failure, explanation) = walk.err()?;
+    // If the mapping has panicked, the step has a result, which a replay could not compare.
+    if failure == Failure::PANIC {
+        let (action, _) = path.steps.pop()?;
+        path.steps.push((action, path.last().clone()));
+    }
     Some(Divergence { failure, explanation, path: Some(path), cycle: Vec::new() })
 }
 

@@ -76,6 +76,11 @@ impl Failure {
         };
         failure.context.push(format!("{evidence}: {scope}"));
         failure.property = report.file.iter().map(|file| file.property.as_str()).collect();
+        // A check's name says what must hold, so it would read as the opposite of the failure.
+        let check = failure.property.trim_start_matches("output: ");
+        if let Some(why) = failure.what.strip_prefix(&format!("{check}: ")) {
+            failure.what = format!("the check \"{check}\" fails: {why}");
+        }
         failure.with_trace(report.trace.as_ref())
     }
 
