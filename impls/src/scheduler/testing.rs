@@ -18,3 +18,16 @@ impl Drop for PanicsWhenDropped {
         }
     }
 }
+
+/// Calls a closure when it is dropped.
+pub(super) struct OnDrop<F: FnOnce()>(Option<F>);
+
+pub(super) fn on_drop<F: FnOnce()>(last: F) -> OnDrop<F> {
+    OnDrop(Some(last))
+}
+
+impl<F: FnOnce()> Drop for OnDrop<F> {
+    fn drop(&mut self) {
+        self.0.take().into_iter().for_each(|last| last());
+    }
+}

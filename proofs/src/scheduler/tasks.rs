@@ -8,6 +8,7 @@ use std::panic::resume_unwind;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bisim_models::common::SmallSet;
+use bisim_shuttle::lock::Semaphore;
 use bisim_shuttle::scheduler::{
     Executor, Handle, JoinError, Shutdown, SubmitError, Submitted, TaskQueue,
 };
@@ -37,7 +38,13 @@ impl Setup for Pool {
     }
 }
 
-/// A call of a client. The tasks are numbered.
+/// The number of a task that shuts its own pool down.
+pub(super) const SHUTS_DOWN: u8 = 100;
+/// The number of a task that blocks its worker until another task has begun.
+pub(super) const BLOCKS: u8 = 101;
+
+/// A call of a client. The tasks are numbered. Task 100 shuts its own pool down, and task 101
+/// blocks until another task has begun.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Call {
     /// Submit a task.
@@ -126,6 +133,15 @@ pub(super) fn lanes<C: Clone>(scenario: &crate::threads::Scenario<C, Pool>) -> V
     clients.chain(["shutdown".to_owned()]).chain(workers).collect()
 }
 
+/// Returns the calls of all threads. The last thread shuts the pool down at any time. If `is_late`,
+/// the first client does so after its other calls, so that no shutdown hides a lost wake-up.
+pub(super) fn with_shutdown(mut clients: Vec<Vec<Call>>, is_late: bool) -> Vec<Vec<Call>> {
+    let thread = if is_late { 0 } else { clients.len() };
+    clients.push(Vec::new());
+    clients[thread].push(Call::ShutDown);
+    clients
+}
+
 /// The work of a task. It returns false if the task was given up.
 pub(super) type Work = Box<dyn FnOnce() -> bool + Send>;
 
@@ -201,8 +217,10 @@ impl Runs for Executor {
 
 /// A pool and the handles of its tasks.
 pub struct Tasks<P: Runs> {
-    pool: P,
-    cancels: bool,
+    pool: Arc<P>,
+    how: Shutdown,
+    /// Each task releases a permit when it begins, except for the one that waits for a permit.
+    begun: Arc<Semaphore>,
     handles: Mutex<BTreeMap<u8, P::Handle>>,
     tell: Arc<dyn Fn(usize, TaskStep) + Send + Sync>,
 }
@@ -219,7 +237,8 @@ impl<P: Runs> Tasks<P> {
             let mut handles = self.handles();
             joins.iter().filter_map(|joined| handles.remove(&(joined as u8))).collect()
         };
-        let tell = Arc::clone(&self.tell);
+        let (tell, begun, how) = (Arc::clone(&self.tell), Arc::clone(&self.begun), self.how);
+        let own_pool = (task == SHUTS_DOWN).then(|| Arc::clone(&self.pool));
         Box::new(move || {
             let results: Vec<_> = joined.into_iter().map(P::join).collect();
             if !results.iter().all(|result| matches!(result, Ok(true))) {
@@ -227,6 +246,11 @@ impl<P: Runs> Tasks<P> {
             }
             let worker = Shuttle::thread().expect("the threads of a pool are numbered");
             tell(worker, TaskStep::Begins { task });
+            match task {
+                BLOCKS => begun.acquire(),
+                _ => begun.release(),
+            }
+            own_pool.inspect(|pool| pool.shut_down(how));
             // The other threads have their turn here.
             shuttle::thread::yield_now();
             tell(worker, TaskStep::Ends { panics });
@@ -246,9 +270,9 @@ where
     type Runtime = Shuttle;
 
     fn new(scenario: &ScenarioOf<A>, tell: &Tell<A>) -> Self {
-        let Pool { cancels, .. } = scenario.setup;
-        let (pool, handles) = (P::start(&scenario.setup), Mutex::default());
-        Self { pool, cancels, handles, tell: Arc::clone(tell) }
+        let how = if scenario.setup.cancels { Shutdown::Cancel } else { Shutdown::Drain };
+        let (pool, begun) = (Arc::new(P::start(&scenario.setup)), Arc::new(Semaphore::new(0)));
+        Self { pool, how, begun, handles: Mutex::default(), tell: Arc::clone(tell) }
     }
 
     fn call(&self, _thread: usize, call: Call) -> Outcome {
@@ -270,8 +294,7 @@ where
                 }))
             }
             Call::ShutDown => {
-                let how = if self.cancels { Shutdown::Cancel } else { Shutdown::Drain };
-                self.pool.shut_down(how);
+                self.pool.shut_down(self.how);
                 Outcome::ShutDown
             }
         }

@@ -11,9 +11,13 @@ use std::panic::RefUnwindSafe;
 use std::ptr;
 use std::sync::Arc;
 
-use crate::sync::Ordering::{Acquire, Relaxed, Release, SeqCst};
+use crate::sync::Ordering::{self, Acquire, Relaxed, Release, SeqCst};
 use crate::sync::{AtomicPtr, AtomicU64, fence};
 use buffer::Buffer;
+
+/// The ordering of the stores to `bottom`. The fence in `push` makes them publish the tasks, but
+/// ThreadSanitizer does not model fences, and would report a race on every stolen task.
+const STORE_BOTTOM: Ordering = if cfg!(thread_sanitizer) { Release } else { Relaxed };
 
 /// A pointer that owns a task, and fits into one atomic word.
 ///
@@ -185,7 +189,7 @@ impl<P: Pointer> Deque<P> {
         // Release: pairs with the Acquire of `bottom` in `steal`. A fence, because `take` stores to
         // `bottom` as well, and a thread that reads that must also see the slots that were written.
         fence(Release);
-        shared.bottom.0.store(bottom.wrapping_add(1), Relaxed);
+        shared.bottom.0.store(bottom.wrapping_add(1), STORE_BOTTOM);
     }
 
     /// Removes and returns the newest task. Returns `None` if the deque is empty, or if a thief
@@ -196,10 +200,10 @@ impl<P: Pointer> Deque<P> {
         let bottom = shared.bottom.0.load(Relaxed).wrapping_sub(1);
         // SAFETY: as in `push`.
         let buffer = unsafe { &*shared.buffer.load(Relaxed) };
-        shared.bottom.0.store(bottom, Relaxed);
-        // SeqCst: pairs with the fence in `steal`. Without the fences, the owner could read a stale
-        // `top` and a thief a stale `bottom`, and both would take the same task.
-        fence(SeqCst);
+        shared.bottom.0.store(bottom, STORE_BOTTOM);
+        // Without a fence on each side, the owner could read a stale `top` and a thief a stale
+        // `bottom`, and both would take the same task.
+        fence(SeqCst); // Pairs with the fence in `steal`.
         let top = shared.top.0.load(Relaxed);
         let left = distance(top, bottom);
         if left > 0 {
@@ -211,7 +215,7 @@ impl<P: Pointer> Deque<P> {
         // The deque is empty, or this is the last task, which goes to the thread that increments
         // `top`.
         let won = left == 0 && shared.raise(top);
-        shared.bottom.0.store(bottom.wrapping_add(1), Relaxed);
+        shared.bottom.0.store(bottom.wrapping_add(1), STORE_BOTTOM);
         // SAFETY: the owner wrote the slot, and only one thread wins the exchange.
         won.then(|| unsafe { P::from_raw(buffer.slot(bottom).load(Relaxed)) })
     }

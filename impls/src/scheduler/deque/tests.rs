@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::thread;
 
 use super::{Deque, Steal, Stealer};
+use crate::sync::watchdog::watched;
 
 #[test]
 fn the_owner_takes_the_newest_and_a_thief_the_oldest() {
@@ -84,31 +85,33 @@ fn stolen(thief: &Stealer<Box<u32>>, over: &AtomicBool) -> Vec<u32> {
 
 #[test]
 fn each_task_is_had_by_one() {
-    const TASKS: u32 = 100_000;
-    let deque = Deque::new(1);
-    let over = AtomicBool::new(false);
-    let mut all = thread::scope(|scope| {
-        let thieves: Vec<_> = (0..2)
-            .map(|_| {
-                let (thief, over) = (deque.stealer(), &over);
-                scope.spawn(move || stolen(&thief, over))
-            })
-            .collect();
-        let mut own = Vec::new();
-        for task in 0..TASKS {
-            deque.push(Box::new(task));
-            if task % 3 == 0 {
-                own.extend(deque.take().map(|task| *task));
+    watched(|| {
+        const TASKS: u32 = 100_000;
+        let deque = Deque::new(1);
+        let over = AtomicBool::new(false);
+        let mut all = thread::scope(|scope| {
+            let thieves: Vec<_> = (0..2)
+                .map(|_| {
+                    let (thief, over) = (deque.stealer(), &over);
+                    scope.spawn(move || stolen(&thief, over))
+                })
+                .collect();
+            let mut own = Vec::new();
+            for task in 0..TASKS {
+                deque.push(Box::new(task));
+                if task % 3 == 0 {
+                    own.extend(deque.take().map(|task| *task));
+                }
             }
-        }
-        own.extend(std::iter::from_fn(|| deque.take()).map(|task| *task));
-        over.store(true, SeqCst);
-        let thieves = thieves.into_iter().flat_map(|thief| thief.join().unwrap());
-        thieves.chain(own).collect::<Vec<_>>()
+            own.extend(std::iter::from_fn(|| deque.take()).map(|task| *task));
+            over.store(true, SeqCst);
+            let thieves = thieves.into_iter().flat_map(|thief| thief.join().unwrap());
+            thieves.chain(own).collect::<Vec<_>>()
+        });
+        assert_eq!(all.len(), TASKS as usize, "none is lost, and none is had twice");
+        all.sort_unstable();
+        assert_eq!(all.into_iter().collect::<BTreeSet<_>>().len(), TASKS as usize);
     });
-    assert_eq!(all.len(), TASKS as usize, "none is lost, and none is had twice");
-    all.sort_unstable();
-    assert_eq!(all.into_iter().collect::<BTreeSet<_>>().len(), TASKS as usize);
 }
 
 #[test]

@@ -81,9 +81,10 @@ fn drive(pool: &Pool) {
         let timers = Arc::clone(&pool.timers);
         // SAFETY: the closure borrows nothing.
         let job = unsafe { HeapJob::boxed(move || timers.run(key), |_, _| {}, None) };
-        if let Err(refused) = pool.submit(job) {
-            // The table closes before the pool does, so this only frees the job.
-            refused.run(&pool.sleepers);
+        match pool.due.push(job) {
+            Ok(()) => pool.sleepers.notify(None),
+            // The table closes before the queue does, so this only frees the job.
+            Err(refused) => refused.run(&pool.sleepers),
         }
     }
     if pool.workers() == 0 && pool.sleepers.is_ending() {

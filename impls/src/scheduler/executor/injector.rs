@@ -82,6 +82,12 @@ impl Injector {
         self.length.load(Relaxed) == 0
     }
 
+    /// Returns the number of jobs.
+    #[cfg(all(test, not(any(model_loom, model_shuttle))))]
+    pub(super) fn len(&self) -> usize {
+        self.queue.lock().jobs.len()
+    }
+
     /// Removes and returns the oldest job.
     pub(super) fn pop(&self) -> Option<JobRef> {
         if self.is_empty() {

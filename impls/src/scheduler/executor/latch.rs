@@ -67,6 +67,7 @@ impl Latch {
 
     /// Blocks the thread until the latch is set.
     pub(super) fn block(&self) {
+        sync::spin_until(|| self.is_set());
         while !self.is_set() {
             // If this fails, the latch was set meanwhile: no other thread blocks here.
             let _ = self.word.compare_exchange(UNSET, BLOCKED, Relaxed, Relaxed);

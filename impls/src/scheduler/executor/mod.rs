@@ -90,8 +90,19 @@ pub use sleep::Sleep;
 /// # Order
 ///
 /// Tasks start in no guaranteed order. A worker takes its newest task first, and other workers
-/// steal its oldest. Occasionally it takes its own oldest task, or one that a non-worker thread has
-/// submitted, so that tasks which keep spawning others cannot starve the rest.
+/// steal its oldest. But tasks that keep spawning others cannot starve the rest:
+///
+/// - From the moment when a task is the oldest in a worker's deque, that worker starts at most 128
+///   other spawned tasks before it. It then continues with the next oldest, up to 64 of them, until
+///   one of these spawns a task.
+/// - The tasks of non-worker threads wait in one shared queue. From the moment when a task is the
+///   oldest there, each worker starts at most 128 other spawned tasks before one takes it. That
+///   worker also moves up to 32 further tasks to its deque.
+/// - Due timers wait in a FIFO queue of their own, and take turns with all other tasks. From the
+///   moment when the timer thread has queued a timer behind `n` others, each worker starts at most
+///   `n + 1` tasks that are not timers before one takes it.
+///
+/// These bounds do not count the tasks that a worker runs while it waits inside another task.
 ///
 /// # No workers
 ///

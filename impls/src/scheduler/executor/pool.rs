@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use super::injector::Injector;
 use super::job::JobRef;
 use super::latch::Latch;
 use super::queues::{Own, Queues};
 use super::sleepers::{Host, Sleepers};
 use crate::lock::Mutex;
-use crate::scheduler::task::{Shutdown, discard};
+use crate::scheduler::task::Shutdown;
 use crate::scheduler::timers::Timers;
 use crate::sync::Ordering::Relaxed;
 use crate::sync::{AtomicU64, ThreadId, thread_id};
@@ -22,6 +23,8 @@ pub(super) struct Pool {
     pub(super) tasks: Queues,
     /// The queues of subtasks: the second closures of joins, and the tasks of a worker's scopes.
     pub(super) subtasks: Queues,
+    /// The jobs of expired timers. They never move to a deque, where newer tasks could bury them.
+    pub(super) due: Injector,
     pub(super) sleepers: Sleepers,
     pub(super) timers: Arc<Timers>,
     /// For each worker, the host (top-level task) of the job that it is running. Initially each
@@ -43,6 +46,7 @@ impl Pool {
         let pool = Self {
             tasks,
             subtasks,
+            due: Injector::new(),
             sleepers: Sleepers::new(workers),
             timers,
             hosts: (1..=workers as u64).map(AtomicU64::new).collect(),
@@ -57,18 +61,23 @@ impl Pool {
         self.hosts.len()
     }
 
-    /// Returns whether any queue holds a task or a subtask.
+    /// Returns whether any queue holds a job.
     pub(super) fn has_jobs(&self) -> bool {
-        !self.tasks.is_empty() || !self.subtasks.is_empty()
+        !self.tasks.is_empty() || !self.subtasks.is_empty() || !self.due.is_empty()
     }
 
     /// Accepts no more tasks, cancels the timers, and begins the shutdown. Subtasks are still
     /// accepted, because the thread that waits for them runs them.
     pub(super) fn shut_down(&self, how: Shutdown) {
         let cancelled = self.timers.close();
+        self.due.close();
         self.tasks.injector.close();
         self.sleepers.shut_down(how);
-        cancelled.for_each(discard);
+        cancelled.iter().for_each(|key| self.timers.drop_cancelled(*key));
+        // Another thread may have taken over a closure. Its destructor may wait for a runner.
+        if !cancelled.is_empty() && !self.is_runner() {
+            self.timers.dropping.wait();
+        }
     }
 
     /// Returns whether `worker` is running the top-level task `host` or one of its subtasks.

@@ -29,6 +29,8 @@ pub(super) struct Own {
     deque: Deque<JobRef>,
     /// The number of searches so far, which drives the fairness interval.
     looks: Cell<u32>,
+    /// Whether the last job came from the oldest end of the deque, and has pushed no other.
+    takes_oldest: Cell<bool>,
     leftovers: Cell<Leftovers>,
 }
 
@@ -39,6 +41,7 @@ impl Queues {
             number,
             deque: Deque::new(CAPACITY),
             looks: Cell::new(0),
+            takes_oldest: Cell::new(false),
             leftovers: Cell::new(Leftovers::among(0)),
         };
         let owns: Vec<_> = (0..workers).map(own).collect();
@@ -83,6 +86,7 @@ impl Own {
     /// Pushes a job onto this worker's deque, where others can steal it.
     #[inline]
     pub(super) fn push(&self, job: JobRef) {
+        self.takes_oldest.set(false);
         self.deque.push(job);
     }
 
@@ -153,6 +157,10 @@ impl Own {
     /// Occasionally returns a job that may have waited for long, alternating between the injector
     /// and the oldest end of this deque. It tries on every 64th search.
     ///
+    /// The turn of the oldest end lasts until a job pushes another, or until the injector's turn.
+    /// So one turn frees many jobs that lie below a job which keeps respawning itself. It starts
+    /// only one job that spawns more, so the deque does not grow as in a breadth-first search.
+    ///
     /// The interval doubles for each of the `early` jobs on this stack that were found in this way.
     /// Otherwise such jobs would nest ever deeper.
     fn find_out_of_turn(
@@ -165,9 +173,14 @@ impl Own {
         self.looks.set(looks);
         // A power of two, so that no division is needed.
         let (looks, distance) = (u64::from(looks), u64::from(FAIRNESS) << early.min(32));
-        if looks & (distance - 1) != 0 {
+        let continues = self.takes_oldest.replace(false) && early == 0;
+        let is_new_turn = looks & (distance - 1) == 0;
+        if is_new_turn && looks & distance != 0 {
+            return outside(&self.deque);
+        }
+        if !is_new_turn && !continues {
             return None;
         }
-        if looks & distance == 0 { queues.steal(self.number) } else { outside(&self.deque) }
+        queues.steal(self.number).inspect(|_| self.takes_oldest.set(true))
     }
 }

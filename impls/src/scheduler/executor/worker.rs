@@ -18,10 +18,6 @@ use crate::sync;
 
 pub(super) use join::in_turn;
 
-/// The number of searches for a job before a worker announces that it is idle. Together they take
-/// about as long as waking the worker would.
-const ROUNDS: u32 = sync::production_or_explored(64, 1);
-
 /// The state of one worker thread, including its deques for tasks and for subtasks.
 pub(super) struct Worker {
     pool: Arc<Pool>,
@@ -35,13 +31,15 @@ pub(super) struct Worker {
     looks: Cell<u32>,
     /// The number of subtasks nested on this worker's stack that were started out of turn.
     early: Cell<u32>,
+    /// Whether the last search found a due timer.
+    took_timer: Cell<bool>,
 }
 
 impl Worker {
     pub(super) fn new(pool: Arc<Pool>, number: usize, tasks: Own, subtasks: Own) -> Self {
         let own_host = Host::MIN.saturating_add(number);
         let (host, looks, early) = (Cell::new(own_host), Cell::new(0), Cell::new(0));
-        Self { pool, own_host, tasks, subtasks, host, looks, early }
+        Self { pool, own_host, tasks, subtasks, host, looks, early, took_timer: Cell::new(false) }
     }
 
     /// Returns the current thread's worker, or `None` if the thread is not a worker of `pool`.
@@ -117,25 +115,31 @@ impl Worker {
         self.early.set(early);
     }
 
-    /// Searches for a job up to `ROUNDS` times with backoff, unless it is interrupted.
+    /// Searches for a job for a few microseconds, unless it is interrupted.
     fn search(find: impl Fn() -> Option<JobRef>, interrupted: impl Fn() -> bool) -> Option<JobRef> {
-        for round in 0..ROUNDS {
-            let job = find();
-            if job.is_some() || interrupted() {
-                return job;
-            }
-            if 2 * round + 1 < ROUNDS {
-                (0..32).for_each(|_| sync::spin_loop());
-            } else if round + 1 < ROUNDS {
-                sync::yield_now();
-            }
-        }
-        None
+        let attempt = || match find() {
+            None if !interrupted() => None,
+            job => Some(job),
+        };
+        attempt().or_else(|| sync::retry(attempt)).flatten()
     }
 
-    /// Searches each queue once for a job of any kind. Prefers top-level tasks, because waiting
-    /// workers cannot run them, but occasionally prefers subtasks for fairness.
+    /// Searches each queue once for a job of any kind. Due timers and other jobs take turns, so
+    /// that neither can starve the other.
     fn find(&self) -> Option<JobRef> {
+        if !self.took_timer.replace(false) {
+            return self.find_timer().or_else(|| self.find_task());
+        }
+        self.find_task().or_else(|| self.find_timer())
+    }
+
+    fn find_timer(&self) -> Option<JobRef> {
+        self.pool.due.pop().inspect(|_| self.took_timer.set(true))
+    }
+
+    /// Searches for a task or a subtask. Prefers top-level tasks, because waiting workers cannot
+    /// run them, but occasionally prefers subtasks for fairness.
+    fn find_task(&self) -> Option<JobRef> {
         let looks = self.looks.get().wrapping_add(1);
         self.looks.set(looks);
         let Pool { tasks, subtasks, .. } = &*self.pool;

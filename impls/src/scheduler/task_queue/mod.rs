@@ -12,8 +12,15 @@ use crate::lock::Mutex;
 use crate::scheduler::task::{JoinError, Shutdown, SubmitError, discard};
 use crate::sync::{self, Thread, ThreadId};
 
-/// A type-erased task that also sends its outcome to its handle. It does not unwind.
-type Job = Box<dyn FnOnce() + Send>;
+/// A queued task, without its type.
+struct Job {
+    /// Runs the task and sends its outcome to its handle, without unwinding. Dropping it instead
+    /// closes the handle's channel, which reports the cancellation.
+    run: Box<dyn FnOnce() + Send>,
+    /// A second owner of the task's closure, so that dropping `run` calls no destructor of the
+    /// user.
+    task: Arc<dyn Send + Sync>,
+}
 
 /// A handle for waiting for a task of a [`TaskQueue`] and taking its result.
 ///
@@ -52,8 +59,9 @@ impl<R> Drop for Submitted<R> {
 /// The textbook thread pool: a bounded FIFO queue of tasks, and threads that run them.
 ///
 /// The queue is one of this crate's channels, and each *executor* is a thread that receives from
-/// it. Tasks start in the order in which they were submitted. For many small tasks, or tasks that
-/// wait for each other, use [`Executor`](super::Executor).
+/// it. From the moment when `submit` has returned, no task that is submitted later leaves the queue
+/// before this one. Several executors may still begin their tasks in any order. For many small
+/// tasks, or tasks that wait for each other, use [`Executor`](super::Executor).
 ///
 /// ```
 /// use bisim::scheduler::{Shutdown, TaskQueue};
@@ -108,7 +116,7 @@ impl TaskQueue {
             let (receiver, names) = (queue.receiver.clone(), Arc::clone(&queue.names));
             let body = move || {
                 names.lock().push(sync::thread_id());
-                receiver.iter().for_each(|job| job());
+                receiver.iter().for_each(|job| (job.run)());
             };
             let thread = Thread::start(format!("executor {number}"), stack_size, body);
             let thread = thread.unwrap_or_else(|why| panic!("no thread for an executor: {why}"));
@@ -158,12 +166,12 @@ impl TaskQueue {
         let place = Arc::new(Mutex::new(Some(task)));
         let source = Arc::clone(&place);
         let (told, outcome) = channel::bounded(1);
-        let job = move || {
+        let run = move || {
             let task = source.lock().take().expect("only a job that comes back has no task");
             let unheard = told.send(catch_unwind(AssertUnwindSafe(task)));
             discard(unheard);
         };
-        let Err(error) = send(Box::new(job)) else {
+        let Err(error) = send(Job { run: Box::new(run), task: place.clone() }) else {
             // If the job was already cancelled, this drops the task, which may panic.
             discard(place);
             return Ok(Submitted { outcome: Some(outcome) });
@@ -188,12 +196,16 @@ impl TaskQueue {
     /// Closes the queue, and waits until every submitted task has finished or been cancelled and
     /// all executors have exited.
     ///
+    /// A cancellation reaches all handles before the first closure is dropped, so the destructor of
+    /// one task may join another.
+    ///
     /// A call from one of this queue's own tasks does not wait, because it would wait for itself.
     pub fn shutdown(&self, how: Shutdown) {
         self.sender.close();
         if how == Shutdown::Cancel {
-            // Dropping a job closes its outcome channel, so its handle reports the cancellation.
-            self.receiver.try_iter().for_each(discard);
+            // Report all cancellations first: the destructor of one task may join a later one.
+            let tasks: Vec<_> = self.receiver.try_iter().map(|job| job.task).collect();
+            tasks.into_iter().for_each(discard);
         }
         if self.names.lock().contains(&sync::thread_id()) {
             return;

@@ -16,10 +16,10 @@ use crate::scheduler::task::{JoinError, discard};
 /// # Time
 ///
 /// A deadline is rounded up to a whole millisecond of the executor's monotonic clock, so no run
-/// begins early. A run begins late if all workers are busy, and tasks that are due begin in any
-/// order. A delay of zero means the next millisecond, and a period below one millisecond counts as
-/// one. No duration is too long: a task with [`Duration::MAX`](std::time::Duration::MAX) waits
-/// until it is cancelled.
+/// begins early. A run begins late if all workers are busy: the executor's page
+/// [bounds the tasks that overtake it](crate::scheduler::Executor#order). A delay of zero means the
+/// next millisecond, and a period below one millisecond counts as one. No duration is too long: a
+/// task with [`Duration::MAX`](std::time::Duration::MAX) waits until it is cancelled.
 ///
 /// # Periods
 ///
@@ -36,7 +36,9 @@ use crate::scheduler::task::{JoinError, discard};
 /// executor. It waits for runs in progress, but not for any deadline. A closure that owns an `Arc`
 /// of its executor prevents the drop, so give it a `Weak` instead.
 ///
-/// A task may cancel itself or others, schedule more tasks, and shut its executor down.
+/// A task may cancel itself or others, schedule more tasks, and shut its executor down. The
+/// destructor of a closure may cancel and join other timers, even during the shutdown. It must not
+/// join its own timer, because a join waits until the closure has been dropped.
 ///
 /// # Threads
 ///
@@ -85,6 +87,12 @@ impl<R> Timer<R> {
     /// in one of these ways.
     pub fn join(self) -> Result<R, JoinError> {
         self.outcome.ended.acquire();
+        if !self.is_finished() {
+            // The shutdown has cancelled the timer. It may be waiting for this thread, in the
+            // destructor of another closure.
+            self.timers.drop_cancelled(self.key);
+            self.outcome.ended.acquire();
+        }
         self.outcome.result.lock().take().expect("the result comes before the permit")
     }
 }
@@ -98,7 +106,8 @@ impl<R> fmt::Debug for Timer<R> {
 /// The state that a task and its handle share.
 pub(super) struct Outcome<R> {
     result: Mutex<Option<Result<R, JoinError>>>,
-    /// Receives its only permit after `result` is set.
+    /// Receives one permit after `result` is set, and one before that if the shutdown cancels the
+    /// task while it is not running.
     ended: Semaphore,
 }
 
@@ -151,6 +160,10 @@ impl<F: FnOnce() -> R + Send, R: Send> Task for Delayed<F, R> {
         let result = catch_unwind(AssertUnwindSafe(task)).map_err(JoinError::panicked);
         self.promise.result.insert(result).is_ok()
     }
+
+    fn wake_joiner(&self) {
+        self.promise.outcome.ended.release();
+    }
 }
 
 /// A task that runs once per period.
@@ -171,5 +184,9 @@ impl<F: FnMut() + Send> Task for Periodic<F> {
         let Err(panic) = catch_unwind(AssertUnwindSafe(&mut self.task)) else { return true };
         self.promise.result = Some(Err(JoinError::panicked(panic)));
         false
+    }
+
+    fn wake_joiner(&self) {
+        self.promise.outcome.ended.release();
     }
 }

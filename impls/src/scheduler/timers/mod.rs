@@ -17,7 +17,7 @@ mod wheel;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::lock::Mutex;
+use crate::lock::{Mutex, WaitGroup};
 use crate::scheduler::task::{SubmitError, discard};
 use crate::sync::Ordering::Relaxed;
 use crate::sync::{self, AtomicU32};
@@ -42,11 +42,14 @@ pub(super) struct Timers {
     rung: AtomicU32,
     table: Mutex<Table>,
     pub(super) clock: Clock,
+    /// The threads that are dropping the closure of a timer that the shutdown has cancelled.
+    pub(super) dropping: WaitGroup,
 }
 
 impl Timers {
     pub(super) fn new() -> Self {
-        Self { rung: AtomicU32::new(0), table: Mutex::new(Table::new()), clock: Clock::new() }
+        let (rung, table) = (AtomicU32::new(0), Mutex::new(Table::new()));
+        Self { rung, table, clock: Clock::new(), dropping: WaitGroup::new() }
     }
 
     /// Adds a timer that runs `task` once. The first timer calls `start_thread`.
@@ -94,24 +97,40 @@ impl Timers {
         Ok(Timer::new(Arc::clone(self), key, outcome))
     }
 
-    /// Cancels all timers, refuses new ones, and ends the timer thread. Returns the waiting tasks,
-    /// for the caller to drop.
-    pub(super) fn close(&self) -> impl Iterator<Item = Box<dyn Task>> + use<> {
+    /// Cancels all timers, refuses new ones, and ends the timer thread. Returns the keys of the
+    /// waiting tasks, which the caller must pass to [`drop_cancelled`](Self::drop_cancelled).
+    pub(super) fn close(&self) -> Vec<Key> {
         let mut table = self.table.lock();
-        let (tasks, rings) = table.close();
+        let (keys, rings) = table.close();
         self.clock.note(TimerStep::Close);
         drop(table);
         self.ring_if(rings);
-        tasks
+        keys
+    }
+
+    /// Drops the closure of a timer that the shutdown has cancelled, unless another thread has
+    /// taken it.
+    ///
+    /// The destructor of one closure may wait for the end of another timer. So the closures stay in
+    /// the table until they are dropped, and a thread that needs one to be gone drops it itself.
+    pub(super) fn drop_cancelled(&self, key: Key) {
+        let mut table = self.table.lock();
+        let Some(task) = table.take_cancelled(key) else { return };
+        let _dropping = self.dropping.enter();
+        drop(table);
+        discard(task);
     }
 
     fn cancel(&self, key: Key) -> bool {
         let mut table = self.table.lock();
         let task = table.cancel(key);
-        let found = task.is_some();
+        let (found, is_closed) = (task.is_some(), table.is_closed());
         self.clock.note(TimerStep::Cancel { timer: key.serial, found });
         drop(table);
         discard(task);
+        if is_closed {
+            self.drop_cancelled(key);
+        }
         found
     }
 

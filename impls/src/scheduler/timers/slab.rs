@@ -87,9 +87,9 @@ impl<T> Slab<T> {
         }
     }
 
-    pub(super) fn into_values(self) -> impl Iterator<Item = T> {
-        self.entries.into_iter().filter_map(|entry| match entry {
-            Entry::Occupied { value, .. } => Some(value),
+    pub(super) fn iter(&self) -> impl Iterator<Item = (Key, &T)> {
+        self.entries.iter().zip(0..).filter_map(|(entry, index)| match entry {
+            Entry::Occupied { serial, value } => Some((Key { index, serial: *serial }, value)),
             Entry::Vacant { .. } => None,
         })
     }

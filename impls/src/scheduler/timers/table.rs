@@ -13,9 +13,12 @@ const TICK: u128 = 1_000_000;
 const AWAKE: u64 = 0;
 
 /// A timer's type-erased closure, with the promise that reports its outcome.
-pub(in crate::scheduler) trait Task: Send {
+pub(super) trait Task: Send {
     /// Runs the closure, and catches its panic. Returns false if it panicked.
     fn run(&mut self) -> bool;
+
+    /// Wakes the thread that waits in `Timer::join`, although the task has not been dropped yet.
+    fn wake_joiner(&self);
 }
 
 /// The deadlines of a new timer.
@@ -41,6 +44,8 @@ struct Record {
 pub(super) struct Table {
     /// The timers that may still start a run. It is empty once the table is closed.
     records: Slab<Record>,
+    /// The timers that the shutdown has cancelled. Each stays here until a thread takes its task.
+    cancelled: Slab<Record>,
     /// The pending deadlines. Each value is a key into `records`.
     wheel: TimingWheel<Key>,
     /// The tick by which the timer thread will poll again. No timer in the wheel expires earlier.
@@ -83,8 +88,8 @@ impl Finished {
 
 impl Table {
     pub(super) fn new() -> Self {
-        let (records, wheel) = (Slab::new(), TimingWheel::new());
-        Self { records, wheel, alarm: AWAKE, has_thread: false, closed: false }
+        let (records, cancelled, wheel) = (Slab::new(), Slab::new(), TimingWheel::new());
+        Self { records, cancelled, wheel, alarm: AWAKE, has_thread: false, closed: false }
     }
 
     pub(super) fn is_closed(&self) -> bool {
@@ -182,11 +187,24 @@ impl Table {
         Finished::Again(self.arm(key))
     }
 
-    /// Removes all timers. Returns their waiting tasks, and whether the caller must wake the timer
-    /// thread.
-    pub(super) fn close(&mut self) -> (impl Iterator<Item = Box<dyn Task>> + use<>, bool) {
+    /// Cancels all timers, and wakes the threads that join them. Returns the keys of the tasks that
+    /// are not running, and whether the caller must wake the timer thread.
+    pub(super) fn close(&mut self) -> (Vec<Key>, bool) {
+        if self.closed {
+            return (Vec::new(), false);
+        }
         let open = mem::replace(self, Self { closed: true, ..Self::new() });
-        (open.records.into_values().filter_map(|record| record.task), open.alarm != AWAKE)
+        self.cancelled = open.records;
+        let keys = self.cancelled.iter().filter_map(|(key, record)| {
+            record.task.as_ref()?.wake_joiner();
+            Some(key)
+        });
+        (keys.collect(), open.alarm != AWAKE)
+    }
+
+    /// Takes the task of a timer that the shutdown has cancelled, unless another thread has it.
+    pub(super) fn take_cancelled(&mut self, key: Key) -> Option<Box<dyn Task>> {
+        self.cancelled.remove(self.cancelled.find(key)?).task
     }
 }
 

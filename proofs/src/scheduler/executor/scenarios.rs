@@ -4,11 +4,12 @@
 use bisim_models::common::{SmallSet, Spec as _};
 use bisim_models::scheduler::executor::{Executor, State};
 use bisim_shuttle::scheduler::Executor as Shipped;
+use proptest::bool::weighted;
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
 
 use super::ExecutorMapping;
-use crate::scheduler::tasks::{Call, Outcome, Pool, TaskStep, Tasks, lanes};
+use crate::scheduler::tasks::{Call, Outcome, Pool, TaskStep, Tasks, lanes, with_shutdown};
 use crate::threads::{Absent, Algorithm, Loom, Samples, Scenario};
 
 /// The executor, compared with its model.
@@ -35,6 +36,8 @@ impl Algorithm for ExecutorAlgorithm {
     type OnLoom = Absent<Loom>;
     type OnShuttle = Tasks<Shipped>;
 
+    const STALLED_CASES: u32 = 1;
+
     fn constants(scenarios: &[Scenario<Call, Pool>]) -> Vec<(&'static str, usize)> {
         let tasks = scenarios.iter().map(|scenario| graph(scenario).len()).max();
         let workers = scenarios.iter().map(|scenario| scenario.setup.workers.into()).max();
@@ -54,7 +57,8 @@ impl Algorithm for ExecutorAlgorithm {
     /// One client submits one to four tasks, each of which one later task joins, or the client.
     fn sampled() -> Vec<Samples<Self>> {
         let tasks = vec((0..8_usize, prop_oneof![4 => Just(false), 1 => Just(true)]), 1..=4);
-        let scenarios = (1..=2_u8, tasks, any::<bool>()).prop_map(|(workers, tasks, cancels)| {
+        let scenarios = (1..=2_u8, tasks, any::<bool>(), weighted(0.25));
+        let scenarios = scenarios.prop_map(|(workers, tasks, cancels, is_late)| {
             let mut joins = vec![Vec::new(); tasks.len()];
             let mut left = Vec::new();
             for (task, (after, _)) in tasks.iter().enumerate() {
@@ -67,7 +71,7 @@ impl Algorithm for ExecutorAlgorithm {
             let submits = (0..).zip(joins).zip(&tasks).map(|((task, joins), (_, panics))| {
                 Call::Submit { task, joins: joins.into_iter().collect(), panics: *panics }
             });
-            let calls = vec![submits.chain(left).collect(), vec![Call::ShutDown]];
+            let calls = with_shutdown(vec![submits.chain(left).collect()], is_late);
             Scenario { setup: Pool { workers, capacity: 0, cancels }, calls }
         });
         let what = "1 or 2 workers, graphs of 1 to 4 tasks, panics, a shutdown at any time";

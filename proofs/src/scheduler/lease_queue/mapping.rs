@@ -247,7 +247,7 @@ fn run(state: &QueueState, task: TaskId, revision: Revision) -> Run {
         Sent::Claimed(_, run, at) if (run.task, at) == (task, revision) => Some(run),
         _ => None,
     });
-    named.expect("a client knows the revision from the store")
+    named.expect("a worker ends a task by comparing the revision of one of its claims")
 }
 
 fn running(client: &Client) -> Option<Run> {

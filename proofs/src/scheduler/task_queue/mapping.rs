@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use bisim_models::scheduler::task_queue::{self as model, Action, Executor, State};
 
 use super::QueueAlgorithm;
-use crate::scheduler::tasks::{Call, Joined, Outcome, TaskStep};
+use crate::scheduler::tasks::{Call, Joined, Outcome, SHUTS_DOWN, TaskStep};
 use crate::threads::{At, ChannelSeen, ChannelStep, Mapping, Noted, same};
 
 /// The mapping from `impls/src/scheduler/task_queue` to `models/src/scheduler/task_queue.rs`.
@@ -24,6 +24,10 @@ pub struct QueueMapping {
     receivers: VecDeque<u8>,
     /// The executors that waited when the queue was closed.
     released: Vec<u8>,
+    /// The executor whose task shuts the queue down, while that task runs.
+    closer: Option<u8>,
+    /// The threads whose cancelling shutdown has found the queue empty.
+    emptied: Vec<usize>,
     /// True if the last step was one of the queue, and not of a channel for an outcome.
     queue: bool,
 }
@@ -77,9 +81,19 @@ impl QueueMapping {
             }
             ChannelStep::Close => Vec::new(),
             ChannelStep::Take if cancels => vec![Action::Cancel],
-            ChannelStep::Drained if cancels => Vec::new(),
+            ChannelStep::Drained if cancels => {
+                self.emptied.push(at.thread);
+                Vec::new()
+            }
             _ => return Err(NO_STEP.to_owned()),
         })
+    }
+
+    /// Checks that the shutdown of this thread has closed the queue, and emptied it if it cancels.
+    fn has_shut_down(&self, at: &Place<'_>) -> Result<(), String> {
+        same("the queue is closed:", true, at.state.closed)?;
+        let emptied = self.emptied.contains(&at.thread);
+        same("the shutdown has cancelled the queued tasks:", emptied, at.scenario.setup.cancels)
     }
 
     fn executor(
@@ -89,8 +103,18 @@ impl QueueMapping {
         step: TaskStep,
     ) -> Result<Vec<Action>, String> {
         self.queue = false;
+        if self.closer == Some(executor) {
+            if let TaskStep::Channel(noted) = step {
+                return self.shutdown(at, noted);
+            }
+            self.closer = None;
+            self.has_shut_down(at)?;
+        }
         let noted = match step {
             TaskStep::Begins { task } => {
+                if task == SHUTS_DOWN {
+                    self.closer = Some(executor);
+                }
                 let model = at.state.executors[usize::from(executor)];
                 return match self.numbers.get(&task) {
                     Some(&number) if model == Executor::Running(number) => Ok(Vec::new()),
@@ -169,6 +193,7 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
         let task = match at.call()? {
             Call::Submit { task, .. } | Call::Join { task } => task,
             Call::ShutDown => {
+                self.has_shut_down(at)?;
                 let ended = at.state.executors.iter().all(|e| *e == Executor::Ended);
                 return if ended { Ok(()) } else { Err("it has left an executor".to_owned()) };
             }

@@ -3,11 +3,14 @@
 use bisim_models::common::SmallSet;
 use bisim_models::scheduler::task_queue::TaskQueue;
 use bisim_shuttle::scheduler::TaskQueue as Shipped;
+use proptest::bool::weighted;
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
 
 use super::QueueMapping;
-use crate::scheduler::tasks::{Call, Outcome, Pool, TaskStep, Tasks, lanes};
+use crate::scheduler::tasks::{
+    BLOCKS, Call, Outcome, Pool, SHUTS_DOWN, TaskStep, Tasks, lanes, with_shutdown,
+};
 use crate::threads::{Absent, Algorithm, Loom, Samples, Scenario};
 
 /// The queue of tasks, compared with its model.
@@ -41,25 +44,42 @@ impl Algorithm for QueueAlgorithm {
         lanes(scenario)
     }
 
-    /// Each client submits its tasks and then joins them.
     fn sampled() -> Vec<Samples<Self>> {
-        let tasks = vec(prop_oneof![4 => Just(false), 1 => Just(true)], 1..=3);
-        let scenarios = (1..=2_u8, 1..=2_u8, vec(tasks, 1..=2), any::<bool>());
-        let scenarios = scenarios.prop_map(|(workers, capacity, clients, cancels)| {
-            let mut next = 0..;
-            let client = |panics: Vec<bool>| {
-                let tasks: Vec<_> = next.by_ref().zip(panics).collect();
-                let joins = SmallSet::default();
-                let submit = |&(task, panics): &_| Call::Submit { task, joins, panics };
-                let join = |&(task, _): &_| Call::Join { task };
-                tasks.iter().map(submit).chain(tasks.iter().map(join)).collect()
-            };
-            let mut calls: Vec<_> = clients.into_iter().map(client).collect();
-            calls.push(vec![Call::ShutDown]);
-            Scenario { setup: Pool { workers, capacity, cancels }, calls }
-        });
+        let plain = (1..=2_u8, any::<bool>()).prop_map(|(workers, late)| (workers, late, None));
+        let inside = (1..=2_u8, weighted(0.8), 0..3_usize)
+            .prop_map(|(workers, is_late, at)| (workers, is_late, Some((SHUTS_DOWN, at))));
+        let blocking = Just((2, true, Some((BLOCKS, 0))));
         let what = "1 or 2 executors, 1 or 2 clients with 1 to 3 tasks each, panics, a shutdown at \
                     any time";
-        vec![Samples::new(what, scenarios)]
+        let special = "a task that shuts its own queue down, or waits until another has begun";
+        vec![
+            Samples::new(what, scenarios(plain)),
+            Samples::new(special, scenarios(prop_oneof![3 => inside, 1 => blocking])),
+        ]
     }
+}
+
+/// The number of executors, whether the shutdown is late, and a special task with its position
+/// among the tasks of the first client.
+type Shape = (u8, bool, Option<(u8, usize)>);
+
+/// Returns scenarios in which each client submits its tasks and then joins them.
+fn scenarios(shapes: impl Strategy<Value = Shape>) -> impl Strategy<Value = Scenario<Call, Pool>> {
+    let clients = vec(vec(weighted(0.2), 1..=3), 1..=2);
+    let scenarios = (shapes, 1..=2_u8, clients, any::<bool>());
+    scenarios.prop_map(|((workers, is_late, mut special), capacity, clients, cancels)| {
+        let mut next = 0..;
+        let client = |panics: Vec<bool>| {
+            let mut tasks: Vec<_> = panics.into_iter().zip(next.by_ref()).collect();
+            if let Some((task, at)) = special.take() {
+                tasks.insert(at.min(tasks.len()), (false, task));
+            }
+            let joins = SmallSet::default();
+            let submit = |&(panics, task): &_| Call::Submit { task, joins, panics };
+            let join = |&(_, task): &_| Call::Join { task };
+            tasks.iter().map(submit).chain(tasks.iter().map(join)).collect()
+        };
+        let calls = with_shutdown(clients.into_iter().map(client).collect(), is_late);
+        Scenario { setup: Pool { workers, capacity, cancels }, calls }
+    })
 }

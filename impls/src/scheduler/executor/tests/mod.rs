@@ -1,6 +1,8 @@
 //! The executor on real threads.
 
 mod depth;
+mod destructors;
+mod order;
 mod shutdown;
 mod sleep;
 mod stress;

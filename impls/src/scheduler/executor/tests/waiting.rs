@@ -6,16 +6,11 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::thread;
 
 use crate::scheduler::{Executor, Handle, Scope};
+use crate::sync::watchdog::{until, watched};
 
 /// Gives the other threads time to do what they are not to do.
 fn linger() {
     thread::sleep(std::time::Duration::from_millis(20));
-}
-
-fn until(condition: impl Fn() -> bool) {
-    while !condition() {
-        thread::yield_now();
-    }
 }
 
 /// A task that joins two things; the second one is in another worker, and ends some time after a
@@ -46,23 +41,27 @@ fn waits_for_a_joining_task(workers: usize, wait_for: fn(&Executor, Handle<u32>)
 
 #[test]
 fn a_worker_that_waits_begins_no_task_that_waits_for_what_lies_below_it() {
-    waits_for_a_joining_task(2, |_, below| below.join().expect("it returns"));
+    watched(|| {
+        waits_for_a_joining_task(2, |_, below| below.join().expect("it returns"));
+    });
 }
 
 #[test]
 fn a_worker_that_waits_takes_no_subtask_that_waits_for_what_lies_below_it() {
-    waits_for_a_joining_task(3, |executor, below| {
-        let wait = || below.join().expect("it returns");
-        // The second part is there for others, for a while.
-        executor.join(linger, wait).1
-    });
-    waits_for_a_joining_task(3, |executor, below| {
-        let mut result = 0;
-        executor.scope(|scope| {
-            scope.spawn(|| result = below.join().expect("it returns"));
-            linger();
+    watched(|| {
+        waits_for_a_joining_task(3, |executor, below| {
+            let wait = || below.join().expect("it returns");
+            // The second part is there for others, for a while.
+            executor.join(linger, wait).1
         });
-        result
+        waits_for_a_joining_task(3, |executor, below| {
+            let mut result = 0;
+            executor.scope(|scope| {
+                scope.spawn(|| result = below.join().expect("it returns"));
+                linger();
+            });
+            result
+        });
     });
 }
 
@@ -80,31 +79,36 @@ fn count_below(deepest: &AtomicUsize, run: impl FnOnce()) {
 
 #[test]
 fn tasks_from_outside_do_not_pile_up_on_one_stack() {
-    let executor = Arc::new(Executor::new(1));
-    let deepest = Arc::new(AtomicUsize::new(0));
-    let tasks: Vec<_> = (0..500)
-        .map(|_| {
-            let (theirs, deepest) = (Arc::clone(&executor), Arc::clone(&deepest));
-            let scopes = move || (0..200).for_each(|_| theirs.scope(|scope| scope.spawn(|| ())));
-            executor.spawn(move || count_below(&deepest, scopes)).expect("it is open")
-        })
-        .collect();
-    assert!(tasks.into_iter().all(|task| task.join().is_ok()));
-    assert_eq!(deepest.load(SeqCst), 1);
+    watched(|| {
+        let executor = Arc::new(Executor::new(1));
+        let deepest = Arc::new(AtomicUsize::new(0));
+        let tasks: Vec<_> = (0..500)
+            .map(|_| {
+                let (theirs, deepest) = (Arc::clone(&executor), Arc::clone(&deepest));
+                let scopes =
+                    move || (0..200).for_each(|_| theirs.scope(|scope| scope.spawn(|| ())));
+                executor.spawn(move || count_below(&deepest, scopes)).expect("it is open")
+            })
+            .collect();
+        assert!(tasks.into_iter().all(|task| task.join().is_ok()));
+        assert_eq!(deepest.load(SeqCst), 1);
+    });
 }
 
 #[test]
 fn subtasks_do_not_pile_up_on_one_stack() {
-    let executor = Executor::new(1);
-    let deepest = AtomicUsize::new(0);
-    let scopes = || (0..200).for_each(|_| executor.scope(|scope| scope.spawn(|| ())));
-    executor.run(|| {
-        executor.scope(|scope| {
-            (0..500).for_each(|_| scope.spawn(|| count_below(&deepest, scopes)));
+    watched(|| {
+        let executor = Executor::new(1);
+        let deepest = AtomicUsize::new(0);
+        let scopes = || (0..200).for_each(|_| executor.scope(|scope| scope.spawn(|| ())));
+        executor.run(|| {
+            executor.scope(|scope| {
+                (0..500).for_each(|_| scope.spawn(|| count_below(&deepest, scopes)));
+            });
         });
+        let deepest = deepest.into_inner();
+        assert!(deepest < 10, "{deepest} on one stack");
     });
-    let deepest = deepest.into_inner();
-    assert!(deepest < 10, "{deepest} on one stack");
 }
 
 /// Leaves the next step to the scope, in the middle of a join.
@@ -122,23 +126,27 @@ fn step<'scope>(
 
 #[test]
 fn what_the_middle_of_a_join_has_left_does_not_pile_up_on_one_stack() {
-    let executor = Executor::new(1);
-    let deepest = AtomicUsize::new(0);
-    executor.run(|| executor.scope(|scope| step(&executor, scope, &deepest, 500)));
-    let deepest = deepest.into_inner();
-    assert!(deepest < 10, "{deepest} on one stack");
+    watched(|| {
+        let executor = Executor::new(1);
+        let deepest = AtomicUsize::new(0);
+        executor.run(|| executor.scope(|scope| step(&executor, scope, &deepest, 500)));
+        let deepest = deepest.into_inner();
+        assert!(deepest < 10, "{deepest} on one stack");
+    });
 }
 
 #[test]
 fn a_subtask_below_others_that_spawn_for_ever_has_its_turn() {
-    let executor = Executor::new(1);
-    let stop = AtomicBool::new(false);
-    executor.run(|| {
-        executor.scope(|outer| {
-            executor.scope(|inner| {
-                inner.spawn(|| stop.store(true, SeqCst));
-                // The worker waits for the first one, and always has a newer one.
-                go_on(outer, &stop);
+    watched(|| {
+        let executor = Executor::new(1);
+        let stop = AtomicBool::new(false);
+        executor.run(|| {
+            executor.scope(|outer| {
+                executor.scope(|inner| {
+                    inner.spawn(|| stop.store(true, SeqCst));
+                    // The worker waits for the first one, and always has a newer one.
+                    go_on(outer, &stop);
+                });
             });
         });
     });
@@ -153,48 +161,52 @@ fn go_on<'scope>(scope: &'scope Scope<'scope, '_>, stop: &'scope AtomicBool) {
 
 #[test]
 fn a_join_returns_although_its_first_task_has_left_others_for_ever() {
-    for workers in 1..3 {
-        let executor = Executor::new(workers);
-        let stop = AtomicBool::new(false);
-        executor.run(|| {
-            executor.scope(|scope| {
-                (0..3).for_each(|_| _ = executor.join(|| go_on(scope, &stop), || ()));
-                stop.store(true, SeqCst);
+    watched(|| {
+        for workers in 1..3 {
+            let executor = Executor::new(workers);
+            let stop = AtomicBool::new(false);
+            executor.run(|| {
+                executor.scope(|scope| {
+                    (0..3).for_each(|_| _ = executor.join(|| go_on(scope, &stop), || ()));
+                    stop.store(true, SeqCst);
+                });
             });
-        });
-    }
+        }
+    });
 }
 
 #[test]
 fn without_workers_a_thread_that_waits_misses_no_task() {
-    let executor = Executor::new(0);
-    let over = |flag: &AtomicBool| until(|| flag.load(SeqCst));
-    let flags: [AtomicBool; 4] = Default::default();
-    let [first_queued, second_queued, second_begun, first_over] = &flags;
-    thread::scope(|threads| {
-        threads.spawn(|| {
-            over(first_queued);
-            executor.scope(|scope| {
-                scope.spawn(|| {
-                    second_begun.store(true, SeqCst);
-                    over(first_over);
-                    // By now the other thread has found nothing, and sleeps.
-                    linger();
-                    scope.spawn(|| ());
+    watched(|| {
+        let executor = Executor::new(0);
+        let over = |flag: &AtomicBool| until(|| flag.load(SeqCst));
+        let flags: [AtomicBool; 4] = Default::default();
+        let [first_queued, second_queued, second_begun, first_over] = &flags;
+        thread::scope(|threads| {
+            threads.spawn(|| {
+                over(first_queued);
+                executor.scope(|scope| {
+                    scope.spawn(|| {
+                        second_begun.store(true, SeqCst);
+                        over(first_over);
+                        // By now the other thread has found nothing, and sleeps.
+                        linger();
+                        scope.spawn(|| ());
+                    });
+                    second_queued.store(true, SeqCst);
                 });
-                second_queued.store(true, SeqCst);
             });
-        });
-        threads.spawn(|| {
-            executor.scope(|scope| {
-                scope.spawn(|| {
-                    over(second_begun);
-                    first_over.store(true, SeqCst);
+            threads.spawn(|| {
+                executor.scope(|scope| {
+                    scope.spawn(|| {
+                        over(second_begun);
+                        first_over.store(true, SeqCst);
+                    });
+                    first_queued.store(true, SeqCst);
+                    over(second_queued);
+                    // The other thread takes the first task, and this one the second.
+                    linger();
                 });
-                first_queued.store(true, SeqCst);
-                over(second_queued);
-                // The other thread takes the first task, and this one the second.
-                linger();
             });
         });
     });
@@ -202,78 +214,44 @@ fn without_workers_a_thread_that_waits_misses_no_task() {
 
 #[test]
 fn a_task_from_a_foreign_thread_is_run_by_the_worker_that_waits_for_it() {
-    let executor = Executor::new(1);
-    let number = AtomicUsize::new(0);
-    executor.run(|| {
-        executor.scope(|scope| {
-            let (number, executor) = (&number, &executor);
-            thread::scope(|threads| {
-                threads.spawn(|| scope.spawn(|| _ = number.fetch_add(1, SeqCst)));
-            });
-            scope.spawn(move || {
-                executor.join(|| number.fetch_add(1, SeqCst), || number.fetch_add(1, SeqCst));
+    watched(|| {
+        let executor = Executor::new(1);
+        let number = AtomicUsize::new(0);
+        executor.run(|| {
+            executor.scope(|scope| {
+                let (number, executor) = (&number, &executor);
+                thread::scope(|threads| {
+                    threads.spawn(|| scope.spawn(|| _ = number.fetch_add(1, SeqCst)));
+                });
+                scope.spawn(move || {
+                    executor.join(|| number.fetch_add(1, SeqCst), || number.fetch_add(1, SeqCst));
+                });
             });
         });
+        assert_eq!(number.into_inner(), 3);
     });
-    assert_eq!(number.into_inner(), 3);
 }
 
 #[test]
 fn a_subtask_that_another_task_has_spawned_is_found_by_the_thread_that_waits_for_it() {
-    let executor = Executor::new(3);
-    let [begun, run]: [AtomicBool; 2] = Default::default();
-    executor.run(|| {
-        executor.scope(|scope| {
-            let (executor, begun, run) = (&executor, &begun, &run);
-            let spawns = move || {
-                scope.spawn(|| run.store(true, SeqCst));
-                until(|| run.load(SeqCst));
-            };
-            scope.spawn(move || {
-                begun.store(true, SeqCst);
-                thread::scope(|threads| _ = threads.spawn(|| executor.run(spawns)));
+    watched(|| {
+        let executor = Executor::new(3);
+        let [begun, run]: [AtomicBool; 2] = Default::default();
+        executor.run(|| {
+            executor.scope(|scope| {
+                let (executor, begun, run) = (&executor, &begun, &run);
+                let spawns = move || {
+                    scope.spawn(|| run.store(true, SeqCst));
+                    until(|| run.load(SeqCst));
+                };
+                scope.spawn(move || {
+                    begun.store(true, SeqCst);
+                    thread::scope(|threads| _ = threads.spawn(|| executor.run(spawns)));
+                });
+                // Now the second worker waits for the third, and this one for them.
+                until(|| begun.load(SeqCst));
             });
-            // Now the second worker waits for the third, and this one for them.
-            until(|| begun.load(SeqCst));
         });
+        assert!(run.into_inner());
     });
-    assert!(run.into_inner());
-}
-
-/// Spawns itself until it is told to stop.
-fn spawn_on(executor: &Arc<Executor>, stop: &Arc<AtomicBool>) {
-    if !stop.load(SeqCst) {
-        let (theirs, their_stop) = (Arc::clone(executor), Arc::clone(stop));
-        drop(executor.spawn(move || spawn_on(&theirs, &their_stop)).expect("it is open"));
-    }
-}
-
-#[test]
-fn the_oldest_task_of_a_worker_has_its_turn_before_all_from_outside() {
-    const OUTSIDE: usize = 10_000;
-    let executor = Arc::new(Executor::new(1));
-    let (run, ready) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicBool::new(false)));
-    let (theirs, their_run, their_ready) =
-        (Arc::clone(&executor), Arc::clone(&run), Arc::clone(&ready));
-    let first = executor.spawn(move || {
-        let stop = Arc::new(AtomicBool::new(false));
-        let their_stop = Arc::clone(&stop);
-        let oldest = move || {
-            their_stop.store(true, SeqCst);
-            their_run.load(SeqCst)
-        };
-        let oldest = theirs.spawn(oldest).expect("it is open");
-        // From now on the worker always has a newer one.
-        spawn_on(&theirs, &stop);
-        until(|| their_ready.load(SeqCst));
-        oldest
-    });
-    for _ in 0..OUTSIDE {
-        let run = Arc::clone(&run);
-        drop(executor.spawn(move || run.fetch_add(1, SeqCst)).expect("it is open"));
-    }
-    ready.store(true, SeqCst);
-    let oldest = first.expect("it is open").join().expect("it returns");
-    let before = oldest.join().expect("it returns");
-    assert!(before < OUTSIDE / 2, "{before} were first");
 }

@@ -10,6 +10,8 @@ impl Task for Nothing {
     fn run(&mut self) -> bool {
         true
     }
+
+    fn wake_joiner(&self) {}
 }
 
 const YEAR: Duration = Duration::from_hours(365 * 24);

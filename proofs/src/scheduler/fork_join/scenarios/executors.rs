@@ -1,5 +1,6 @@
 //! The three copies of the shipped executor behind one trait.
 
+use std::any::Any;
 use std::panic::resume_unwind;
 
 use super::Job;
@@ -23,6 +24,9 @@ pub(in super::super) trait Forks: Sized + Send + Sync + 'static {
     /// Lets other threads run, where they need that hint.
     fn yield_now();
 
+    /// Fails the execution with the panic of a check inside a task.
+    fn fail(failure: Box<dyn Any + Send>) -> !;
+
     fn run(&self, job: Job<Self>, scope: InScope<'_, Self>);
 
     fn join(&self, first: Job<Self>, second: Job<Self>, scope: InScope<'_, Self>);
@@ -36,7 +40,7 @@ pub(in super::super) trait Forks: Sized + Send + Sync + 'static {
 }
 
 macro_rules! shipped {
-    ($($copy:ident $runtime:ident $yield_now:block)*) => {$(
+    ($($copy:ident $runtime:ident $yield_now:block $fail:ident)*) => {$(
         impl<'s, E: Forks> Spawns<'s, E> for $copy::scheduler::Scope<'s, '_> {
             fn spawn(&'s self, call: u8, job: Job<E>) {
                 self.spawn(move || job.run(Some((call, self))));
@@ -51,6 +55,10 @@ macro_rules! shipped {
             }
 
             fn yield_now() $yield_now
+
+            fn fail(failure: Box<dyn Any + Send>) -> ! {
+                $fail(failure)
+            }
 
             fn run(&self, job: Job<Self>, scope: InScope<'_, Self>) {
                 self.run(|| job.run(scope));
@@ -83,8 +91,17 @@ macro_rules! shipped {
     )*};
 }
 
+/// Raises a failure on a thread of its own, which ends shuttle's execution at once.
+///
+/// The executor would catch the panic and go on. But a lost wake-up is raised inside a wait, and
+/// unwinds a `join` whose job another worker still uses.
+fn halt(failure: Box<dyn Any + Send>) -> ! {
+    Shuttle::join(Shuttle::spawn(Box::new(move || resume_unwind(failure))));
+    unreachable!("no thread runs after a failure")
+}
+
 shipped! {
-    bisim Std { std::thread::yield_now(); }
-    bisim_loom Loom {}
-    bisim_shuttle Shuttle { shuttle::thread::yield_now(); }
+    bisim Std { std::thread::yield_now(); } resume_unwind
+    bisim_loom Loom {} resume_unwind
+    bisim_shuttle Shuttle { shuttle::thread::yield_now(); } halt
 }

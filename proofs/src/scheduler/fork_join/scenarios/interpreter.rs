@@ -35,6 +35,10 @@ struct Ledger {
     calls: u8,
     /// The call of each task.
     tasks: Vec<u8>,
+    /// The calls whose tasks have handles.
+    with_handles: Vec<u8>,
+    /// The threads in which a shutdown that cancels has returned.
+    cancellers: Vec<usize>,
     /// True once a shutdown has been reported.
     closed: bool,
 }
@@ -67,11 +71,23 @@ impl<E: Forks> Job<E> {
     pub(in super::super) fn run(mut self, scope: InScope<'_, E>) {
         let script = self.script.take().expect("a job runs once");
         self.shared.report(ForkStep::Begins { task: self.task });
-        let panics = self.shared.interpret(script, scope);
+        let body = || {
+            assert!(!self.is_cancelled(), "tasks: task {} runs after its cancellation", self.task);
+            self.shared.interpret(script, scope)
+        };
+        let panics = catch_unwind(AssertUnwindSafe(body)).unwrap_or_else(|it| E::fail(it));
         self.end(ForkStep::Ends { panics });
         if panics {
             resume_unwind(Box::new(Panicked(self.task)));
         }
+    }
+
+    /// Returns whether the task has a handle, and this thread has made a shutdown that cancels. The
+    /// model cannot tell, because another thread may have claimed the task before that shutdown.
+    fn is_cancelled(&self) -> bool {
+        let ledger = self.shared.ledger();
+        ledger.with_handles.contains(&ledger.tasks[usize::from(self.task)])
+            && E::Runtime::thread().is_some_and(|thread| ledger.cancellers.contains(&thread))
     }
 
     fn end(&self, step: ForkStep) {
@@ -125,6 +141,7 @@ impl<E: Forks> Shared<E> {
         let mut ledger = self.ledger();
         let call = ledger.calls;
         ledger.calls += 1;
+        ledger.with_handles.extend((kind == Kind::Handles).then_some(call));
         self.report(ForkStep::Calls(kind));
         let jobs = scripts.map(|script| self.job(&mut ledger, call, script));
         drop(ledger);
@@ -153,6 +170,7 @@ impl<E: Forks> Shared<E> {
         }
         drop(ledger);
         self.executor.shut_down(self.cancels);
+        self.ledger().cancellers.extend(E::Runtime::thread().filter(|_| self.cancels));
     }
 
     /// Runs a script. Returns whether it ends with a panic.

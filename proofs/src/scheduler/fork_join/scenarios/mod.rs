@@ -13,7 +13,7 @@ use crate::threads::{Algorithm, Compared, Group, Samples, Survivor};
 pub(super) use executors::InScope;
 pub(super) use interpreter::{Interpreter, Job};
 pub(super) use program::{Call, Case, Op, blocked_client, single};
-use program::{Program, cases, helping_owner, stolen_half, stolen_task};
+use program::{Program, cases, helping_owner, rare_cases, stolen_half, stolen_task};
 pub use real::on_real_threads;
 
 /// The executor's joins and scopes, compared with their model.
@@ -36,6 +36,7 @@ impl Algorithm for ForkJoinAlgorithm {
         "its Acquire is for a worker that sleeps; the weakened scenario has a client that blocks",
     )];
     const CHOICES: usize = 800;
+    const STALLED_CASES: u32 = 1;
 
     fn constants(cases: &[Case]) -> Vec<(&'static str, usize)> {
         let most = |count: fn(&Case) -> usize| cases.iter().map(count).max().unwrap_or(1);
@@ -66,6 +67,7 @@ impl Algorithm for ForkJoinAlgorithm {
     fn sampled() -> Vec<Samples<Self>> {
         let what = "0 to 3 workers, 1 or 2 clients, joins, scopes and handles three deep or \
                     140 wide, chains, panics, a shutdown at any time or from a task";
-        vec![Samples::new(what, cases())]
+        let rare = "a theft from a worker that turns to another task, and shutdowns from tasks";
+        vec![Samples::new(what, cases()), Samples::new(rare, rare_cases())]
     }
 }

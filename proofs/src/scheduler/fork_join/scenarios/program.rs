@@ -16,7 +16,7 @@ use Op::{
 pub(in super::super) type Script = Vec<Op>;
 
 /// The number of flags of a program.
-pub(super) const FLAGS: usize = 3;
+pub(super) const FLAGS: usize = 4;
 
 /// An operation of a script. The script catches the panics that its calls pass on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -153,6 +153,17 @@ fn turning_thief(owner: Op) -> Case {
     Program { workers: 2, cancels: false, scripts: vec![scope, join] }.scenario()
 }
 
+/// A worker may choose a victim that runs its own top-level task, and then steal from it after the
+/// victim has turned to another client's join. It must not run the subtask of that join.
+fn turning_victim(leftovers: usize) -> Case {
+    let spawns = vec![Spawn(vec![Signal(3)]); leftovers];
+    let stolen = [vec![Signal(2), Await(1)], spawns, vec![Signal(0)]].concat();
+    let scope = vec![Run(vec![Scope(vec![Spawn(stolen), Await(0)])])];
+    let join =
+        vec![Await(2), Scope(vec![Spawn(vec![Join(vec![Await(3)], Vec::new())]), Signal(1)])];
+    Program { workers: 2, cancels: false, scripts: vec![scope, join] }.scenario()
+}
+
 /// A scope whose client blocks on the latch, with this many tasks.
 pub(in super::super) fn blocked_client(tasks: usize) -> Case {
     single(1, Scope(vec![Spawn(Vec::new()); tasks]))
@@ -234,7 +245,12 @@ fn unruly() -> impl Strategy<Value = Case> {
     })
 }
 
-/// All programs that are sampled.
+/// The programs that get a sample of their own, because a fault shows only in few of their runs.
+pub(super) fn rare_cases() -> impl Strategy<Value = Case> {
+    prop_oneof![3 => (1..=3_usize).prop_map(turning_victim), 1 => unruly()]
+}
+
+/// The programs of the main sample.
 pub(super) fn cases() -> impl Strategy<Value = Case> {
     let races = select(vec![stolen_task(), stolen_half(), helping_owner()]);
     let strangers = select(vec![stranger_from_outside(), stranger_in_own_deque()]);

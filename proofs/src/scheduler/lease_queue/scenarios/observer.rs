@@ -1,6 +1,6 @@
-//! The checks of how a simulated worker takes a listing and a refusal.
+//! The checks of how a simulated worker takes a listing, a refusal and the end of its lease.
 
-use bisim::protocol::Effect;
+use bisim::protocol::{Effect, Event};
 use bisim::scheduler::lease_queue::{Ignored, Phase, Reply, Timer};
 use bisim::store::{Answer, Error, Message};
 
@@ -8,7 +8,8 @@ use super::super::QueueNode;
 use crate::cluster::{Role, Scene};
 use crate::simulation::Observer;
 
-/// A worker waits only when it has seen every task, and keeps a task whose effect is refused.
+/// A worker waits only when it has seen every task, keeps a task whose effect is refused, and stops
+/// when either of its lease timers fires.
 pub(super) struct Workers;
 
 impl Observer<QueueNode> for Workers {
@@ -17,11 +18,14 @@ impl Observer<QueueNode> for Workers {
         scene: &Scene<'_, QueueNode>,
         effects: &[Effect<QueueNode>],
     ) -> Result<(), String> {
-        let (Role::Client(client), Some((_, Message::Response { result, .. }))) =
-            (scene.node, scene.message())
-        else {
-            return Ok(());
-        };
+        let Role::Client(client) = scene.node else { return Ok(()) };
+        let has_stopped =
+            matches!(client.phase(), Phase::Idle | Phase::Submitting | Phase::Leaving);
+        if matches!(scene.event, Some(Event::Fired(Role::Client(Timer::Lease(_))))) && !has_stopped
+        {
+            return Err(format!("{} works on although its lease may have expired", scene.id));
+        }
+        let Some((_, Message::Response { result, .. })) = scene.message() else { return Ok(()) };
         match result.as_ref().map(|response| &response.answer) {
             Ok(Answer::Txn { answers, .. })
                 if effects.contains(&Effect::Arm(Role::Client(Timer::Look)))

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
-use std::panic::resume_unwind;
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -58,6 +58,8 @@ struct Record {
     cancelled: Option<usize>,
     /// True if it ends before the horizon even without a cancel.
     ends: bool,
+    /// True if a destructor has waited for this task in vain.
+    blocks_destructor: bool,
     handle: Option<Arc<Box<dyn Handle>>>,
 }
 
@@ -79,6 +81,8 @@ impl Record {
             "runs twice"
         } else if !runs.is_sorted_by(|one, next| one.as_millis() < next.as_millis()) {
             "runs twice in one tick"
+        } else if self.blocks_destructor {
+            "blocks the destructor that cancels and joins it"
         } else if Arc::strong_count(&self.runs) > 1 {
             "keeps its closure after the shutdown"
         } else {
@@ -88,10 +92,51 @@ impl Record {
     }
 }
 
+/// The histories of all tasks, by their numbers.
+#[derive(Clone, Default)]
+struct Records(Arc<Mutex<BTreeMap<u8, Record>>>);
+
+impl Records {
+    fn cancel(&self, task: u8) -> Option<Outcome> {
+        let handle = lock(&self.0).get(&task)?.handle.clone()?;
+        let cancelled = handle.cancel();
+        if cancelled {
+            let mut records = lock(&self.0);
+            let record = records.get_mut(&task)?;
+            record.cancelled = Some(lock(&record.runs).len());
+        }
+        Some(Outcome::Cancelled(cancelled))
+    }
+
+    /// Joins a task if `ends` says that it ends.
+    fn join(&self, task: u8, ends: fn(&Record) -> bool) -> Option<Outcome> {
+        let handle = lock(&self.0).get_mut(&task).filter(|record| ends(record))?.handle.take()?;
+        Some(Outcome::Joined(Arc::into_inner(handle)?.join()))
+    }
+}
+
+/// A value that cancels and joins a task when it is dropped, if that task has a handle by then.
+struct Stopper(Records, u8);
+
+impl Drop for Stopper {
+    fn drop(&mut self) {
+        // No explorer may switch threads while a failed execution unwinds.
+        if std::thread::panicking() {
+            return;
+        }
+        let Self(records, task) = self;
+        let stop = || records.cancel(*task).and_then(|_| records.join(*task, |_| true));
+        // The executor ignores a panic in a destructor, even one that reports a lost wake-up.
+        if catch_unwind(AssertUnwindSafe(stop)).is_err() {
+            lock(&records.0).entry(*task).and_modify(|record| record.blocks_destructor = true);
+        }
+    }
+}
+
 /// The part of a client that is compiled once.
 struct Calls {
     scheduler: Box<dyn Scheduler>,
-    records: Mutex<BTreeMap<u8, Record>>,
+    records: Records,
     /// Lets the explorer switch threads, and then reports a step.
     step: Arc<dyn Fn(Option<TimerStep>) + Send + Sync>,
 }
@@ -100,7 +145,9 @@ impl Calls {
     fn schedule(&self, task: Task) -> Outcome {
         let (since, runs) = (self.scheduler.now(), Arc::<Mutex<Vec<_>>>::default());
         let (shared, step) = (Arc::clone(&runs), Arc::clone(&self.step));
+        let stopper = task.stops.map(|other| Stopper(self.records.clone(), other));
         let body = Box::new(move |now| {
+            let _owned = &stopper;
             lock(&shared).push(now);
             step(Some(TimerStep::Runs(task.number)));
             if task.panics {
@@ -111,30 +158,17 @@ impl Calls {
         let first = if task.is_periodic { task.time.max(TICK) } else { task.time };
         let is_due = self.scheduler.now() + UNIT * first.into() <= UNIT * HORIZON.into();
         let (ends, accepted) = (is_due && (task.panics || !task.is_periodic), handle.is_some());
-        let record =
-            Record { task, since, runs, cancelled: None, ends, handle: handle.map(Arc::new) };
-        lock(&self.records).insert(task.number, record);
-        Outcome::Scheduled(accepted)
-    }
-
-    fn cancel(&self, task: u8) -> Option<Outcome> {
-        let handle = lock(&self.records).get(&task)?.handle.clone()?;
-        let cancelled = handle.cancel();
-        if cancelled {
-            let mut records = lock(&self.records);
-            let record = records.get_mut(&task)?;
-            record.cancelled = Some(lock(&record.runs).len());
-        }
-        Some(Outcome::Cancelled(cancelled))
-    }
-
-    fn join(&self, task: u8) -> Option<Outcome> {
-        let handle = {
-            let mut records = lock(&self.records);
-            let record = records.get_mut(&task).filter(|it| it.ends || it.cancelled.is_some())?;
-            record.handle.take()?
+        let record = Record {
+            task,
+            since,
+            runs,
+            cancelled: None,
+            ends,
+            blocks_destructor: false,
+            handle: handle.map(Arc::new),
         };
-        Some(Outcome::Joined(Arc::into_inner(handle)?.join()))
+        lock(&self.records.0).insert(task.number, record);
+        Outcome::Scheduled(accepted)
     }
 
     fn elapse(&self, thread: usize, tell: &Tell<TimersAlgorithm>) {
@@ -167,15 +201,17 @@ impl<S: Start> System<TimersAlgorithm> for Client<S> {
             turn.fetch_add(1, Relaxed);
             step.into_iter().for_each(&report);
         });
-        let calls = Calls { scheduler, records: Mutex::default(), step };
+        let calls = Calls { scheduler, records: Records::default(), step };
         Self { calls, tell: Arc::clone(tell), kind: PhantomData }
     }
 
     fn call(&self, thread: usize, call: Call) -> Outcome {
+        let records = &self.calls.records;
+        let ends = |record: &Record| record.ends || record.cancelled.is_some();
         match call {
             Call::Schedule(task) => return self.calls.schedule(task),
-            Call::Cancel(task) => return self.calls.cancel(task).unwrap_or(Outcome::Nothing),
-            Call::Join(task) => return self.calls.join(task).unwrap_or(Outcome::Nothing),
+            Call::Cancel(task) => return records.cancel(task).unwrap_or(Outcome::Nothing),
+            Call::Join(task) => return records.join(task, ends).unwrap_or(Outcome::Nothing),
             Call::Elapse => self.calls.elapse(thread, &self.tell),
             Call::ShutDown => self.calls.scheduler.shut_down(),
         }
@@ -183,6 +219,6 @@ impl<S: Start> System<TimersAlgorithm> for Client<S> {
     }
 
     fn end(self, _results: &[(Call, Outcome)]) -> Result<(), String> {
-        lock(&self.calls.records).values().try_for_each(Record::judge)
+        lock(&self.calls.records.0).values().try_for_each(Record::judge)
     }
 }

@@ -6,6 +6,7 @@ mod shipped;
 use std::time::Duration;
 
 use bisim_models::scheduler::timers::{TICK, Timers};
+use proptest::bool::weighted;
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
 use proptest::sample::select;
@@ -43,6 +44,9 @@ pub(super) struct Task {
     pub(super) time: u8,
     pub(super) is_periodic: bool,
     pub(super) panics: bool,
+    /// Another task, which the destructor of this one's closure cancels and joins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) stops: Option<u8>,
 }
 
 /// A call of a thread. One that names a task does nothing if the task has no handle yet.
@@ -69,11 +73,11 @@ pub(super) enum Outcome {
 pub(super) type Script = Scenario<Call, Workers>;
 
 pub(super) fn after(number: u8, time: u8) -> Call {
-    Call::Schedule(Task { number, time, is_periodic: false, panics: false })
+    Call::Schedule(Task { number, time, is_periodic: false, panics: false, stops: None })
 }
 
 pub(super) fn every(number: u8, time: u8) -> Call {
-    Call::Schedule(Task { number, time, is_periodic: true, panics: false })
+    Call::Schedule(Task { number, time, is_periodic: true, panics: false, stops: None })
 }
 
 /// The timers, compared with their model.
@@ -130,20 +134,23 @@ impl Algorithm for TimersAlgorithm {
     /// Each task is followed by some calls on it. The first thread shuts down in the end.
     fn sampled() -> Vec<Samples<Self>> {
         let panics = prop_oneof![4 => Just(false), 1 => Just(true)];
-        let task = (select(vec![0, 1, 2, 3, 5, FAR]), any::<bool>(), panics);
+        let task = (select(vec![0, 1, 2, 3, 5, FAR]), any::<bool>(), panics, weighted(0.3));
         let later: Vec<fn(u8) -> Call> = vec![Cancel, Join, |_| Elapse, |_| Elapse];
         let threads = || prop_oneof![2 => Just(0), 1 => Just(1_usize)];
         let tasks = vec((threads(), task, vec((threads(), select(later)), 0..=4)), 1..=3);
         let scenarios = (0..=2_u8, tasks).prop_map(|(workers, tasks)| {
             let mut calls = vec![Vec::new(); 2];
-            for (number, (thread, (time, is_periodic, panics), later)) in (0..).zip(tasks) {
-                calls[thread].push(Call::Schedule(Task { number, time, is_periodic, panics }));
+            for (number, (thread, (time, is_periodic, panics, stops), later)) in (0..).zip(tasks) {
+                let stops = stops.then_some(number + 1);
+                let task = Task { number, time, is_periodic, panics, stops };
+                calls[thread].push(Call::Schedule(task));
                 later.into_iter().for_each(|(thread, call)| calls[thread].push(call(number)));
             }
             calls[0].push(ShutDown);
             Scenario { setup: Workers(workers), calls }
         });
-        let what = "0 to 2 workers, 1 to 3 timers, cancels, panics and a shutdown, in 4 ticks";
+        let what = "0 to 2 workers, 1 to 3 timers, cancels, also by destructors, panics and a \
+                    shutdown, in 4 ticks";
         vec![Samples::new(what, scenarios)]
     }
 }
