@@ -29,7 +29,8 @@ impl Book {
     /// Returns the chapters. `below` gives the Markdown that follows a rule's links.
     ///
     /// # Errors
-    /// When a generated part is malformed, or a target's rules do not stand in exactly one chapter.
+    /// When a generated part is malformed, a target's rules do not stand in exactly one chapter,
+    /// or a chapter does not show one or two of its edits.
     pub fn chapters(&self, below: &dyn Fn(&Rule) -> String) -> Result<Vec<Chapter>, String> {
         let paths = files(&self.root, CHAPTERS).into_iter().filter(|path| path.ends_with(".md"));
         let fresh =
@@ -50,6 +51,7 @@ impl Book {
         let mut parts = written.split(BEGIN);
         let mut text = parts.next().unwrap_or_default().to_owned();
         let (mut targets, mut titles) = (Vec::new(), BTreeSet::new());
+        let mut edits = Vec::new();
         for part in parts {
             let (marker, rest) = part.split_once(" -->").ok_or("a marker lacks its ` -->`")?;
             let (_, rest) = rest.split_once(END).ok_or(format!("{marker} lacks its `{END}`"))?;
@@ -65,12 +67,17 @@ impl Book {
                         return Err(format!("two rules have the title \"{}\"", twice.title));
                     }
                     targets.push(target.name.clone());
+                    edits.extend(rules.iter().flat_map(|rule| &rule.edit));
                     rules.iter().map(|rule| markdown::rule(rule) + &below(rule)).collect()
                 }
                 ("checks", _) => markdown::checks(named.iter().map(|(target, _)| target)),
                 _ => return Err(format!("{marker}: write `rules TARGET` or `checks TARGET...`")),
             };
             text += &format!("{BEGIN}{marker} -->\n{generated}\n{END}{rest}");
+        }
+        let shown = edits.iter().filter(|edit| edit.shown).count();
+        if !edits.is_empty() && !(1..=2).contains(&shown) {
+            return Err(format!("{shown} edits of its rules have `shown = true`: mark one or two"));
         }
         Ok(Chapter { path: path.to_owned(), text, targets })
     }

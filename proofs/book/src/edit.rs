@@ -51,6 +51,17 @@ pub(crate) fn of_rule(
     Ok(Some(Edit { item, from, to, fails, shown: *shown }))
 }
 
+/// Returns the fault of a rule that has code but neither an edit nor a reason, or has both.
+pub(crate) fn fault(rule: &Written) -> Option<&'static str> {
+    match (rule.edit.is_some(), rule.unbreakable.trim().is_empty()) {
+        (false, true) if !rule.code.is_empty() => Some(
+            "the rule needs an `edit`, or in `unbreakable` the reason why no line can break it",
+        ),
+        (true, false) => Some("the rule has an `edit`, so remove `unbreakable`"),
+        _ => None,
+    }
+}
+
 /// An edit, with what it takes to run its test.
 pub struct NamedEdit {
     /// The rule's family, target and title, as in `lock::mutex::lose_no_wake_up`.

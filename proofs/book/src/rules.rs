@@ -37,7 +37,7 @@ pub(crate) struct Written {
     pub(crate) tests: Vec<String>,
     bugs: Vec<String>,
     pub(crate) edit: Option<WrittenEdit>,
-    unbreakable: String,
+    pub(crate) unbreakable: String,
 }
 
 /// A rule of an algorithm, with the places that state it.
@@ -141,6 +141,7 @@ impl Resolver<'_> {
         ] {
             self.errors.extend(is_missing.then(|| format!("the rule needs `{key}`")));
         }
+        self.errors.extend(edit::fault(written).map(str::to_owned));
         self.each(&written.actions, |this, name| {
             let is_known = this.target.actions.iter().any(|action| action.name == name);
             is_known.then_some(()).ok_or_else(|| format!("the model has no action {name}"))
