@@ -25,8 +25,8 @@ fn overtakers(
     thread::scope(|scope| {
         scope.spawn(move || {
             pauses::before_next(move || {
-                has_paused.send(()).unwrap();
-                resumed.recv().unwrap_err();
+                has_paused.send(()).expect("the test waits");
+                resumed.recv().expect_err("the test only drops its end");
             });
             wait();
         });
@@ -166,8 +166,8 @@ fn with_blocked_calls(test: impl FnOnce(&[TimedCall<'_>], Box<dyn FnOnce() + '_>
         semaphore.release();
         *ready.lock() = true;
         condvar.notify_all();
-        (0..2).for_each(|_| to_empty.send(()).unwrap());
-        from_full.recv().unwrap();
+        (0..2).for_each(|_| to_empty.send(()).expect("there is a receiver"));
+        from_full.recv().expect("there is a value");
     };
     test(&calls, Box::new(release));
 }

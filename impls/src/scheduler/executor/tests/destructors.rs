@@ -11,7 +11,7 @@ use crate::sync::watchdog::watched;
 
 /// Starts a timer that never expires, and whose closure owns `value`.
 fn owning(executor: &Executor, value: impl Send + 'static) -> Timer<()> {
-    executor.spawn_after(Duration::MAX, move || drop(value)).unwrap()
+    executor.spawn_after(Duration::MAX, move || drop(value)).expect("the executor accepts timers")
 }
 
 /// Starts a timer that owns `value`, and a second timer whose destructor passes the first one to

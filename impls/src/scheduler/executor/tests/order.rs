@@ -22,8 +22,12 @@ impl Race {
     /// Calls `prepare` while the worker is blocked. The count starts when the worker resumes.
     fn while_blocked<R>(&self, prepare: impl FnOnce() -> R) -> R {
         let ((begins, begun), (_resume, resumed)) = (mpsc::channel(), mpsc::channel::<()>());
-        drop(self.executor.spawn(move || (begins.send(()), resumed.recv())).unwrap());
-        begun.recv().unwrap();
+        drop(
+            self.executor
+                .spawn(move || (begins.send(()), resumed.recv()))
+                .expect("the executor accepts tasks"),
+        );
+        begun.recv().expect("the task begins");
         self.overtakers.store(0, SeqCst);
         prepare()
     }
