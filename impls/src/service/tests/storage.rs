@@ -10,7 +10,6 @@ for_each_core!(
     a_transfer_outlives_newer_snapshots_and_a_damaged_chunk,
     another_donor_continues_a_transfer,
     a_donor_offers_no_snapshot_that_the_member_has,
-    a_core_installs_no_prefix_that_its_member_lacks,
     journal_and_memory_stay_bounded,
 );
 
@@ -141,7 +140,15 @@ fn a_donor_offers_no_snapshot_that_the_member_has<C: Core>() {
     assert!(offered(&mut service, pinned) > pinned);
 }
 
-fn a_core_installs_no_prefix_that_its_member_lacks<C: Core>() {
+// A rule of the book names this test, so it is a function of its own.
+#[test]
+fn a_core_installs_no_prefix_that_its_member_lacks() {
+    installs_no_missing_prefix::<crate::service::Raft>();
+    installs_no_missing_prefix::<crate::service::Zab>();
+    installs_no_missing_prefix::<crate::service::MultiPaxos>();
+}
+
+fn installs_no_missing_prefix<C: Core>() {
     // In a later configuration, the core's indices are far below those of the service.
     let mut service = Service::<C>::new();
     (0..110).for_each(|_| service.write(""));

@@ -1,8 +1,8 @@
 //! Each rule's edit compiles, and fails the test that the rule names, at that test's defaults.
 //!
 //! A build for each edit would take hours. So one copy of the repository holds all edits, and the
-//! variable `BISIM_EDIT` turns one of them on. A filter such as `lock::,channel::` chooses the edits
-//! that run, and so the families that are built.
+//! variable `BISIM_EDIT` turns one of them on. A filter such as `lock::,channel::` chooses the
+//! edits that run, and so the families that are built.
 
 mod copy;
 mod switch;

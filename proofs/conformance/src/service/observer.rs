@@ -163,8 +163,8 @@ impl Checks {
     }
 }
 
-/// Returns the last index that a member knows to be decided. Its core's entries count only up to the
-/// first stop.
+/// Returns the last index that a member knows to be decided. Its core's entries count only up to
+/// the first stop.
 fn last_decided<C: Core>(member: &Member<C, Table>) -> u64 {
     let (base, applied) = (member.base(), member.applied());
     let Some(core) = member.core() else { return applied };

@@ -1,6 +1,5 @@
 //! The distributed queue of tasks: clients of one store, with leases and attempts.
 
-mod backlog;
 mod bugs;
 mod mapping;
 mod recovery;
@@ -19,7 +18,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 /// The target.
 pub fn target() -> Target {
     let mut nodes = LeaseQueueNodes::target("scheduler");
-    nodes.systems.push(Box::new(backlog::Backlogs));
+    nodes.systems.push(Box::new(scenarios::Backlogs));
     nodes.systems.push(recovery::Check::boxed());
     Target {
         title: "a queue of tasks for workers on many machines, which may vanish",

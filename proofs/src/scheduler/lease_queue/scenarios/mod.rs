@@ -1,6 +1,9 @@
 //! The clients and stores that are explored, sampled and simulated.
 
+mod backlog;
 mod observer;
+
+pub(super) use backlog::Backlogs;
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;

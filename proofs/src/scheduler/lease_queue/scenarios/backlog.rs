@@ -13,7 +13,7 @@ use bisim::store::{
     Answer, Bytes, Error, LeaseId, Message, Operation, Put, Request as Ask, Response, Store, Txn,
 };
 
-use super::scenarios::NAME;
+use super::NAME;
 use crate::checker::Verdict;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, stale};
 use crate::report::{Replayed, TraceError, TraceFile};
@@ -43,7 +43,7 @@ const SIZES: [(u64, u64, bool); 10] = [
 ];
 
 /// The check of long queues.
-pub(super) struct Backlogs;
+pub(in crate::scheduler::lease_queue) struct Backlogs;
 
 impl Conformance for Backlogs {
     fn name(&self) -> &'static str {
