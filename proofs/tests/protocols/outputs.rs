@@ -174,7 +174,7 @@ fn the_simulator_checks_the_output_of_replicas() {
         }),
     );
     fails(
-        "does not step down",
+        "leads on although no majority answers",
         Bug::on_event(|node, event| match event {
             Event::Fired(multi_paxos::Timer::Election) if node.core().leads() => {
                 let message = Message::Accepted(node.core().promised(), LogIndex(0));
