@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::{escaped, in_flight};
+use super::escaped;
 
 /// One field that differs between two states.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -21,9 +21,6 @@ pub struct Change {
 }
 
 /// The fields in which two states differ, in the order of the states' own fields.
-///
-/// A list in a field named `messages`, `msgs`, `network` or `in_flight` holds messages. Its changes
-/// are the messages that were removed and added, whatever their positions.
 pub fn changes(before: &Value, after: &Value) -> Vec<Change> {
     let mut found = Vec::new();
     walk("", before, after, &mut found);
@@ -36,11 +33,6 @@ const SHORT: usize = 32;
 fn walk(path: &str, before: &Value, after: &Value, found: &mut Vec<Change>) {
     if before == after {
         return;
-    }
-    if let (Value::Array(old), Value::Array(new)) = (before, after)
-        && let Some(messages) = in_flight::changes(path, old, new)
-    {
-        return found.extend(messages);
     }
     let join = |key: &str| match path {
         "" => key.to_owned(),

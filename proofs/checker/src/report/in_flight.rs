@@ -2,11 +2,13 @@
 //!
 //! A message's position in such a list means nothing: it shifts whenever another message arrives or
 //! is sent. JSON does not tell a set from an array, so the name of the field decides.
+//!
+//! This is text for people. A trace's own changes, which its JSON has, keep their positions.
 
 use serde_json::Value;
 
-use super::Change;
 use super::change::member;
+use super::{Change, Trace, actors};
 
 /// The names of the fields that hold messages in flight, directly or in their parts.
 const FIELDS: [&str; 4] = ["messages", "msgs", "network", "in_flight"];
@@ -14,9 +16,70 @@ const FIELDS: [&str; 4] = ["messages", "msgs", "network", "in_flight"];
 /// One copy of a message, with the sender and the receiver if it is on a link.
 type Message<'a> = (Option<[u64; 2]>, &'a Value);
 
+/// Returns the fields in which two states differ, with messages as removed and added.
+#[doc(hidden)]
+pub fn changes_to_show(before: &Value, after: &Value) -> Vec<Change> {
+    reworded(super::changes(before, after), before, after)
+}
+
+/// Returns a trace whose changes show messages as removed and added.
+pub(super) fn to_show(trace: &Trace) -> Trace {
+    let mut shown = trace.clone();
+    let mut before = &shown.initial;
+    for step in shown.stem.iter_mut().chain(&mut shown.cycle) {
+        // The changes of an actor system already name its messages.
+        if actors::step(before, &step.state).is_none() {
+            step.changed = reworded(std::mem::take(&mut step.changed), before, &step.state);
+        }
+        before = &step.state;
+    }
+    shown
+}
+
+/// Replaces the changes within each list of messages by its removed and added messages.
+fn reworded(changed: Vec<Change>, before: &Value, after: &Value) -> Vec<Change> {
+    let mut lists = Vec::new();
+    find_lists("", before, after, &mut lists);
+    let mut shown = Vec::new();
+    for change in changed {
+        let is_within = |list: &str| {
+            change.path.strip_prefix(list).is_some_and(|it| it.is_empty() || it.starts_with('.'))
+        };
+        match lists.iter_mut().find(|(path, _)| is_within(path)) {
+            // The first change within a list takes all of its messages.
+            Some((_, messages)) => shown.append(messages),
+            None => shown.push(change),
+        }
+    }
+    shown
+}
+
+/// Collects the path of each list of messages that has changed, with its changes.
+fn find_lists(path: &str, before: &Value, after: &Value, found: &mut Vec<(String, Vec<Change>)>) {
+    let join = |key: &str| if path.is_empty() { key.to_owned() } else { format!("{path}.{key}") };
+    match (before, after) {
+        _ if before == after => {}
+        (Value::Object(old), Value::Object(new)) => {
+            for (key, old) in old {
+                find_lists(&join(key), old, new.get(key).unwrap_or(&Value::Null), found);
+            }
+        }
+        (Value::Array(old), Value::Array(new)) => match changes(path, old, new) {
+            Some(messages) => found.push((path.to_owned(), messages)),
+            None if old.len() == new.len() => {
+                for (index, (old, new)) in old.iter().zip(new).enumerate() {
+                    find_lists(&join(&index.to_string()), old, new, found);
+                }
+            }
+            None => {}
+        },
+        _ => {}
+    }
+}
+
 /// Returns the messages that only `old` has, and then those that only `new` has. Returns `None` if
 /// these are no lists of messages, or if only the order has changed.
-pub(super) fn changes(path: &str, old: &[Value], new: &[Value]) -> Option<Vec<Change>> {
+fn changes(path: &str, old: &[Value], new: &[Value]) -> Option<Vec<Change>> {
     let items = || old.iter().chain(new);
     // Counters, flags and empty slots have a position, and so has the queue of each node.
     let is_scalar = |item: &Value| item.is_null() || item.is_boolean() || item.is_number();
@@ -79,10 +142,10 @@ fn counted(item: &Value) -> Option<(&Value, u8)> {
 mod tests {
     use serde_json::{Value, json};
 
-    use crate::report::changes;
+    use super::changes_to_show;
 
     fn shown(field: &str, before: Value, after: Value) -> String {
-        let found = changes(&json!({ field: before }), &json!({ field: after }));
+        let found = changes_to_show(&json!({ field: before }), &json!({ field: after }));
         found.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ")
     }
 

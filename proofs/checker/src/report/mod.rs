@@ -23,6 +23,7 @@ pub use check::{CheckReport, PropertyInfo, PropertyReport};
 pub(crate) use check::{Note, OUTSIDE};
 pub use debug::from_debug;
 pub(crate) use debug::state_from_debug;
+pub use in_flight::changes_to_show;
 pub use input::{escaped, json_line, numbered_lines, read_text, shortened};
 pub use page::{Bar, Drawn, Picture, label, page, timeline_page};
 pub use remark::PartialAudit;

@@ -87,6 +87,7 @@ pub struct Bar {
 impl Picture {
     /// A trace with the text that says what it shows, and what is wrong at its end.
     pub fn new(name: String, text: Vec<String>, trace: &Trace, end: Option<String>) -> Self {
+        let trace = &super::in_flight::to_show(trace);
         let steps: Vec<_> = trace.stem.iter().chain(&trace.cycle).collect();
         let states: Vec<_> = steps.iter().map(|step| step.state.to_string()).collect();
         let initial = trace.initial.to_string();

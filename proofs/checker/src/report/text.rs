@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::sync::LazyLock;
 
-use super::{Trace, TraceStep, shortened};
+use super::{Trace, TraceStep, in_flight, shortened};
 
 /// The widest line where there is no terminal.
 const WIDTH: usize = 100;
@@ -40,6 +40,7 @@ pub fn line(text: &str) -> String {
 
 /// The trace with a mark at its last step.
 pub fn render(trace: &Trace, mark: &str) -> String {
+    let trace = &in_flight::to_show(trace);
     let steps = || trace.stem.iter().chain(&trace.cycle);
     let acting: Vec<usize> = (0..trace.lanes.len())
         .filter(|&lane| steps().any(|step| step.lane == Some(lane)))

@@ -3,7 +3,7 @@
 use bisim_models::common::Spec;
 
 use super::{AbstractAction, AbstractState, Failure, Refinement};
-use crate::report::{Change, brief, changes, to_value};
+use crate::report::{Change, brief, changes_to_show, to_value};
 
 /// Checks an edge between two states with these images: a stutter leaves the image as it is; the
 /// steps of a label are enabled in their turn and end in the image of the edge's end.
@@ -94,7 +94,7 @@ pub(super) fn names<A: serde::Serialize>(actions: &[A]) -> String {
 }
 
 fn difference<S: serde::Serialize>(one: &S, other: &S, show: fn(&Change) -> String) -> String {
-    let changes = changes(&to_value(one), &to_value(other));
+    let changes = changes_to_show(&to_value(one), &to_value(other));
     changes.iter().map(show).collect::<Vec<_>>().join("; ")
 }
 
