@@ -67,6 +67,7 @@ impl Conformance for Backlogs {
                 report.verdict = Verdict::Truncated;
                 break;
             }
+            crate::checker::heartbeat::beat();
             checked += 1;
             if let Err(why) = case.check() {
                 report.verdict = Verdict::Violated;
