@@ -126,7 +126,7 @@ impl Suite {
         }
     }
 
-    /// Adds the test `subject::kind`. It is ignored if `.ci/run` finds it by its name.
+    /// Adds the test `subject::kind`. A long one is ignored, and `.ci/deep named` runs it.
     fn add(
         &mut self,
         family: &'static str,

@@ -23,8 +23,8 @@ const SLOW_BUGS: [&str; 4] = [
     "service/votes-before-storing",
 ];
 
-/// Returns the mutants of `cargo test`, and those that are left to `.ci/run`. In a slow family, the
-/// former are the first mutant of each kind of evidence.
+/// Returns the mutants of `cargo test`, and those that are left to `.ci/deep`. In a slow family,
+/// the former are the first mutant of each kind of evidence.
 pub(super) fn of(target: &'static Target) -> (Mutants, Mutants) {
     let mut kinds = BTreeSet::new();
     let all =
