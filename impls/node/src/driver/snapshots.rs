@@ -191,7 +191,10 @@ impl Turn {
         };
         // While no majority answers, nothing commits anyway.
         let is_free = others.present < voters / 2;
-        let is_turn = now > self.since + tick * (PAUSE_TICKS + 1) * rank as u32;
+        // A peer that has just caught up counts for a majority only once its core has rejoined the
+        // leader. So before a long pause, even the first member leaves it time for that.
+        let places = rank as u32 + u32::from(self.is_slow);
+        let is_turn = now > self.since + tick * (PAUSE_TICKS + 1) * places;
         if !is_turn && !is_free && size.entries < limit {
             return Decision::Wait;
         }
