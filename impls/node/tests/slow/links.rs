@@ -9,10 +9,14 @@ use crate::host::order;
 
 /// Bytes a second, and round trips.
 const LINKS: [(u64, Micros); 3] = [(4 * MBIT, 1_000), (MBIT, 1_000), (4 * MBIT, 500_000)];
+/// The longest time until a node of the simulator notices a broken link.
+const NOTICED: Micros = 300_000;
 
 /// The follower lacks 2.5 MB. After a short absence the leader's core still has them.
 pub(super) fn a_follower_catches_up_at_the_speed_of_its_link<C: Subject>(seed: u64) -> Outcome {
-    for (absence, (rate, round_trip)) in LINKS.map(|it| [(0, it), (2 * SECOND, it)]).concat() {
+    let mut cases = LINKS.map(|it| [(0, it), (2 * SECOND, it)]).concat();
+    cases.push((NOTICED, LINKS[0]));
+    for (absence, (rate, round_trip)) in cases {
         let mut cluster = Cluster::<C>::start(seed)?;
         let [_, _, behind] = cluster.founders();
         cluster.script.crash(behind)?;
@@ -24,8 +28,9 @@ pub(super) fn a_follower_catches_up_at_the_speed_of_its_link<C: Subject>(seed: u
         let bound = 2_500_000 * SECOND / rate + SECOND + 6 * round_trip;
         at_most("µs to catch up", cluster.settle()?, bound)?;
         cluster.run(3 * SECOND)?;
-        // If the core's first piece takes three ticks to arrive, the follower asks a donor too.
-        let spare = if absence == 0 && (rate, round_trip) != LINKS[0] { 2 * MB } else { 0 };
+        // If the core's first piece takes three ticks to arrive, the follower asks a donor too. That
+        // happens on a slow link, or on any link until the leader notices that it was broken.
+        let spare = if absence == 0 { 2 * MB } else { 0 };
         at_most("bytes sent", cluster.sent_to(behind) - sent, 2_600_000 + spare)?;
         at_most("elections", cluster.elections, 0)?;
     }
