@@ -35,6 +35,7 @@ mod waiting;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 pub(crate) mod watchdog;
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::AtomicU64 as Plain;
 
 #[cfg(any(model_loom, model_shuttle))]
@@ -110,6 +111,16 @@ pub(crate) const fn production_or_explored(production: u32, explored: u32) -> u3
     match KIND {
         Kind::Std => production,
         Kind::Loom | Kind::Shuttle => explored,
+    }
+}
+
+/// Drops `value`, and ignores a panic in its destructor. Also drops the payload of that panic. If
+/// that panics too, leaks the second payload.
+pub(crate) fn discard<T>(value: T) {
+    if let Err(payload) = catch_unwind(AssertUnwindSafe(|| drop(value)))
+        && let Err(again) = catch_unwind(AssertUnwindSafe(|| drop(payload)))
+    {
+        std::mem::forget(again);
     }
 }
 

@@ -5,6 +5,7 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::thread::{self, ThreadId};
 
 use crate::channel::{Sender, bounded};
+use crate::sync::discard;
 
 /// An update to an [`ActorCounter`]: a function that maps the current count to the new one, or to
 /// `None` to refuse the update.
@@ -91,8 +92,7 @@ impl ActorCounter {
                     }
                     Ok(None) => Err(value),
                     Err(payload) => {
-                        // Leak the payload, because its destructor may panic too.
-                        std::mem::forget(payload);
+                        discard(payload);
                         Err(value)
                     }
                 };

@@ -119,6 +119,17 @@ fn an_actor_refuses_and_says_what_there_is() {
 }
 
 #[test]
+fn an_actor_frees_the_payload_of_a_panic() {
+    watched(|| {
+        let counter = ActorCounter::start();
+        let payload = std::sync::Arc::new(());
+        let thrown = payload.clone();
+        assert_eq!(counter.handle().update(|_| std::panic::panic_any(thrown)), Ok(Err(0)));
+        assert_eq!(std::sync::Arc::strong_count(&payload), 1);
+    });
+}
+
+#[test]
 fn an_actor_survives_updates_that_ask_it_and_panics_that_panic_again() {
     watched(|| {
         struct Again;

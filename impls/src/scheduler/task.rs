@@ -2,8 +2,7 @@
 
 use std::any::Any;
 use std::error::Error;
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::{fmt, mem};
+use std::fmt;
 
 /// The payload of a panic.
 pub(super) type Payload = Box<dyn Any + Send>;
@@ -108,13 +107,3 @@ impl fmt::Display for JoinError {
 }
 
 impl Error for JoinError {}
-
-/// Drops `value`, and ignores a panic in its destructor. Also drops the payload of that panic. If
-/// that panics too, leaks the second payload.
-pub(super) fn discard<T>(value: T) {
-    if let Err(payload) = catch_unwind(AssertUnwindSafe(|| drop(value)))
-        && let Err(again) = catch_unwind(AssertUnwindSafe(|| drop(payload)))
-    {
-        mem::forget(again);
-    }
-}

@@ -11,8 +11,8 @@ use super::pool::Pool;
 use super::sleepers::Sleepers;
 use super::worker::Worker;
 use crate::scheduler::deque::Pointer;
-use crate::scheduler::task::{JoinError, discard};
-use crate::sync::{self, UnsafeCell};
+use crate::scheduler::task::JoinError;
+use crate::sync::{self, UnsafeCell, discard};
 
 /// A heap-allocated job and its outcome, shared between the queues and the task's handle.
 #[repr(C)]

@@ -11,9 +11,9 @@ use super::latch::Latch;
 use super::pool::Pool;
 use super::sleepers::{Host, Sleepers};
 use crate::lock::Mutex;
-use crate::scheduler::task::{Payload, discard};
+use crate::scheduler::task::Payload;
 use crate::sync::Ordering::{AcqRel, Relaxed};
-use crate::sync::{self, AtomicU64};
+use crate::sync::{self, AtomicU64, discard};
 
 /// A scope for spawning tasks that borrow data from outside it. See
 /// [`Executor::scope`](super::Executor::scope).

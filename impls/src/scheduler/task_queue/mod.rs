@@ -9,8 +9,8 @@ use std::thread;
 
 use crate::channel::{self, Closed, Receiver, Sender, TrySendError};
 use crate::lock::Mutex;
-use crate::scheduler::task::{JoinError, Shutdown, SubmitError, discard};
-use crate::sync::{self, Thread, ThreadId};
+use crate::scheduler::task::{JoinError, Shutdown, SubmitError};
+use crate::sync::{self, Thread, ThreadId, discard};
 
 /// A queued task, without its type.
 struct Job {

@@ -8,7 +8,8 @@ use super::Timers;
 use super::slab::Key;
 use super::table::Task;
 use crate::lock::{Mutex, Semaphore};
-use crate::scheduler::task::{JoinError, discard};
+use crate::scheduler::task::JoinError;
+use crate::sync::discard;
 
 /// A handle to a task from [`spawn_after`](crate::scheduler::Executor::spawn_after) or
 /// [`spawn_every`](crate::scheduler::Executor::spawn_every). Dropping it does not cancel the task.

@@ -18,9 +18,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::lock::{Mutex, WaitGroup};
-use crate::scheduler::task::{SubmitError, discard};
+use crate::scheduler::task::SubmitError;
 use crate::sync::Ordering::Relaxed;
-use crate::sync::{self, AtomicU32};
+use crate::sync::{self, AtomicU32, discard};
 use handle::{Delayed, Periodic, Promise};
 use slab::Key;
 use table::{Finished, Polled, Schedule, Table, Task};

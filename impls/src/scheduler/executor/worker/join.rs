@@ -6,7 +6,7 @@ use std::thread;
 use super::Worker;
 use crate::scheduler::executor::job::{JobRef, StackJob};
 use crate::scheduler::executor::queues::FAIRNESS;
-use crate::scheduler::task::discard;
+use crate::sync::discard;
 
 impl Worker {
     /// Runs `a` on this worker, and `b` too unless another worker steals it first. Returns both
