@@ -152,8 +152,11 @@ impl Rule {
     /// The message `RequestVoteRequest` names `handle_request_vote_request`.
     fn mentions(&self, text: &str) -> u32 {
         let names_action = words(text).any(|word| self.actions.iter().any(|name| name == word));
-        // A plain word of a sentence, such as "lock", is not meant as a name.
-        let is_name = |word: &&str| word.contains('_') || word.starts_with(char::is_uppercase);
+        // A plain word of a sentence, such as "lock", is not meant as a name. Nor is the network's
+        // `Deliver`, which begins most steps of a cluster.
+        let is_name = |word: &&str| {
+            *word != "Deliver" && (word.contains('_') || word.starts_with(char::is_uppercase))
+        };
         let names_function = words(text).filter(is_name).map(snake_case).any(|word| {
             let mut functions = self.model.iter().chain(&self.specification).chain(&self.code);
             let suffix = format!("_{word}");
