@@ -5,8 +5,10 @@ mod storage;
 
 use std::sync::OnceLock;
 
-use bisim::consensus::{LogIndex, quorum};
+use bisim::consensus::{Consensus, LogIndex, quorum};
 use bisim::protocol::NodeId;
+use bisim_conformance::cluster;
+use bisim_conformance::one_step::{Input, Outcome};
 use bisim_prover::{Shadow, Specification};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -38,6 +40,15 @@ pub(crate) fn stored(
 /// Requires a condition.
 pub(crate) fn require(holds: bool, otherwise: impl FnOnce() -> String) -> Checked {
     if holds { Ok(()) } else { Err(otherwise()) }
+}
+
+/// Requires that a node still knows the decisions that it knew, unless it has restarted. The models
+/// of Zab and Multi-Paxos only bound that knowledge from above.
+pub(crate) fn keeps_decisions<P: Consensus + cluster::Checked>(outcome: &Outcome<P>) -> Checked {
+    let (before, after) = (outcome.before.node.decided(), outcome.after.node.decided());
+    require(before <= after || matches!(outcome.input, Input::Restart), || {
+        format!("the node forgets decisions: its decided index falls from {before} to {after}")
+    })
 }
 
 /// Requires that a value of the model equals the image of the node's.

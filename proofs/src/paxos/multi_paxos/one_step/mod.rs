@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::FaultyMultiPaxos;
 use crate::consensus::one_step::{
     Limits, Setting, Specified, compact, convert, is_compacted_within, is_sorted_up_to,
+    keeps_decisions,
 };
 use crate::consensus::snapshots::Compacting;
 use crate::evidence::Target;
@@ -178,7 +179,8 @@ impl OneStep for AnyState {
         context: &Context,
         outcome: &Outcome<Self::Node>,
     ) -> Result<Vec<&'static str>, String> {
-        check::step(context, &context.setting.lowered(outcome))
+        let transitions = check::step(context, &context.setting.lowered(outcome))?;
+        keeps_decisions(outcome).map(|()| transitions)
     }
 
     fn transitions() -> Vec<&'static str> {

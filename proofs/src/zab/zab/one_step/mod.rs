@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use super::ZabNodes;
 use crate::consensus::one_step::{
     self as shared, Limits, Setting, Specified, compact, convert, is_compacted_within,
-    is_sorted_up_to,
+    is_sorted_up_to, keeps_decisions,
 };
 use crate::consensus::snapshots::Compacting;
 use crate::evidence::Target;
@@ -243,7 +243,8 @@ impl OneStep for AnyState {
         context: &Context,
         outcome: &Outcome<Self::Node>,
     ) -> Result<Vec<&'static str>, String> {
-        check::step(context, &context.setting.lowered(outcome))
+        let transitions = check::step(context, &context.setting.lowered(outcome))?;
+        keeps_decisions(outcome).map(|()| transitions)
     }
 
     fn transitions() -> Vec<&'static str> {
