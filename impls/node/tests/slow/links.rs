@@ -28,8 +28,8 @@ pub(super) fn a_follower_catches_up_at_the_speed_of_its_link<C: Subject>(seed: u
         let bound = 2_500_000 * SECOND / rate + SECOND + 6 * round_trip;
         at_most("µs to catch up", cluster.settle()?, bound)?;
         cluster.run(3 * SECOND)?;
-        // If the core's first piece takes three ticks to arrive, the follower asks a donor too. That
-        // happens on a slow link, or on any link until the leader notices that it was broken.
+        // If the core's first piece takes three ticks to arrive, the follower asks a donor too.
+        // That happens on a slow link, or on any link until the leader notices that it was broken.
         let spare = if absence == 0 { 2 * MB } else { 0 };
         at_most("bytes sent", cluster.sent_to(behind) - sent, 2_600_000 + spare)?;
         at_most("elections", cluster.elections, 0)?;
