@@ -194,7 +194,8 @@ impl Client {
                 self.phase = Phase::Idle;
                 out.reply(None, Reply::Status(status(&response.answer)));
             }
-            (Phase::Submitting, _, Err(why)) => {
+            // A failed renewal is no answer to the submission. It ends the lease, in the last arm.
+            (Phase::Submitting, Ask::Operation(_), Err(why)) => {
                 self.phase = Phase::Idle;
                 out.reply(None, Reply::Refused(why));
             }

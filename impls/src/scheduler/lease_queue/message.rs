@@ -84,7 +84,7 @@ pub enum Reply {
     /// case the worker still has its task.
     Refused(Error),
     /// The worker's lease has expired or may have. It no longer has its task, and has stopped
-    /// claiming others.
+    /// claiming others. A submission in flight may or may not take effect, and can be repeated.
     Lost,
     /// The worker has stopped.
     Stopped,

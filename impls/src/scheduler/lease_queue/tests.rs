@@ -158,6 +158,19 @@ fn a_worker_stops_when_its_lease_may_have_ended() {
 }
 
 #[test]
+fn a_failed_renewal_does_not_refuse_a_submission_in_flight() {
+    let mut net = net(1);
+    submit(&mut net, "a");
+    work(&mut net, 0);
+    complete(&mut net, 0, "one");
+    lease_ends(&mut net, 0);
+    let request = Request::Submit { id: "b".into(), payload: "data".into() };
+    effects_of(&mut net.clients[0], Event::Request(request));
+    assert_eq!(net.give(0, Event::Fired(Timer::Renew)), [Reply::Lost]);
+    assert_eq!(submit(&mut net, "b"), [WAITING]);
+}
+
+#[test]
 fn a_task_can_be_followed_by_others() {
     let mut net = net(2);
     submit(&mut net, "a");
