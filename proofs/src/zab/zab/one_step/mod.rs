@@ -155,7 +155,8 @@ impl OneStep for AnyState {
     fn invariant(state: &State<Self::Node>) -> Clauses {
         let server = Server::of(&state.node)?;
         let Durable { hard: Epochs { accepted, current }, log } = &server.durable;
-        let unsynced = log.entries_from(state.disk.log.last_index().next());
+        // The log may lack some of these: a snapshot in flight may have discarded them.
+        let mut unsynced = state.behind.iter().flat_map(|write| write.record.append.iter());
         all([
             (
                 "the epochs of the history ascend up to current ≤ accepted",
@@ -165,7 +166,7 @@ impl OneStep for AnyState {
             ("the writes lead from the disk to the memory", state.written() == server.durable),
             (
                 "only transactions of the accepted epoch are unsynced",
-                unsynced.iter().all(|entry| entry.term == *accepted),
+                unsynced.all(|entry| entry.term == *accepted),
             ),
             (
                 "a server that does not wait knows its disk",
