@@ -46,7 +46,7 @@ FNR == 1 {
 !is_chosen(family) { next }
 
 # An item ends at the indentation of its start. It is a function, or it exists only in tests.
-item == "" && (/^ *#\[cfg\((all\()?test[,)]/ || $0 ~ FUNCTION) {
+item == "" && (/^ *#\[cfg\((all\()?test[,)]/ || /^ *#\[test\]/ || $0 ~ FUNCTION) {
     item = $0 ~ FUNCTION ? "function" : "test"
     first = FNR
     match($0, /^ */)
