@@ -1,4 +1,4 @@
-//! Checks of other crates. Each must fail on a release with a known bug, and pass on the next one.
+//! Checks of other crates. Each must fail on a release with a known bug, and pass on a later one.
 
 mod flume;
 mod foreign;
@@ -11,7 +11,7 @@ use bisim_conformance::{Report, Verdict};
 /// Asserts that a check holds on the mended release, and that it says `symptom` on the old one.
 #[track_caller]
 fn finds(report: &Report, symptom: &str) {
-    if env!("CARGO_PKG_NAME").ends_with("mended") {
+    if cfg!(feature = "mended") {
         println!("{report}");
         return report.assert_holds();
     }

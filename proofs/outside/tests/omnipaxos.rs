@@ -1,8 +1,12 @@
 //! OmniPaxos on links, against the model of one decided log.
 
-use ::omnipaxos::ballot_leader_election::Ballot;
+// The two releases differ in their storage trait and in two methods.
+#[cfg_attr(feature = "mended", path = "omnipaxos/mended.rs")]
+#[cfg_attr(not(feature = "mended"), path = "omnipaxos/old.rs")]
+mod release;
+
 use ::omnipaxos::messages::Message;
-use ::omnipaxos::storage::{Entry, NoSnapshot, StopSign, Storage, StorageResult};
+use ::omnipaxos::storage::{Entry, NoSnapshot};
 use ::omnipaxos::util::LogEntry;
 use ::omnipaxos::{ClusterConfig, OmniPaxos, ServerConfig};
 use bisim::consensus::Timeout;
@@ -11,6 +15,7 @@ use bisim_conformance::cluster::Links;
 use bisim_conformance::{Refines, Test};
 use stateright::Model;
 
+use self::release::Memory;
 use crate::foreign::{self, COMMANDS, Engine, NODES, cluster};
 
 #[derive(Clone, Debug)]
@@ -63,11 +68,11 @@ impl Engine for Server {
             let kind = content.split('(').next().unwrap_or_default();
             (NodeId(message.get_receiver() as u32 - 1), foreign::Message::new(kind, message))
         };
-        self.paxos.outgoing_messages().into_iter().map(named).collect()
+        release::take_outgoing(&mut self.paxos).into_iter().map(named).collect()
     }
 
     fn leads(&self) -> bool {
-        self.paxos.get_current_leader() == Some(self.pid)
+        release::leader(&self.paxos) == Some(self.pid)
     }
 
     fn decided(&self) -> Vec<u8> {
@@ -117,96 +122,4 @@ fn nodes_decide_one_log() {
         |_, &(index, command)| [Learn { index, command }],
     );
     crate::finds(&Test::new().cases(500).max_steps(600).sample(&claim), "disabled step");
-}
-
-/// A storage for a log that is never compacted or stopped.
-#[derive(Default)]
-struct Memory {
-    log: Vec<Command>,
-    promise: Option<Ballot>,
-    accepted: Option<Ballot>,
-    decided: u64,
-}
-
-impl Storage<Command> for Memory {
-    fn append_entry(&mut self, entry: Command) -> StorageResult<u64> {
-        self.append_entries(vec![entry])
-    }
-
-    fn append_entries(&mut self, entries: Vec<Command>) -> StorageResult<u64> {
-        self.log.extend(entries);
-        self.get_log_len()
-    }
-
-    fn append_on_prefix(&mut self, from: u64, entries: Vec<Command>) -> StorageResult<u64> {
-        self.log.truncate(from as usize);
-        self.append_entries(entries)
-    }
-
-    fn set_promise(&mut self, ballot: Ballot) -> StorageResult<()> {
-        self.promise = Some(ballot);
-        Ok(())
-    }
-
-    fn get_promise(&self) -> StorageResult<Option<Ballot>> {
-        Ok(self.promise)
-    }
-
-    fn set_decided_idx(&mut self, index: u64) -> StorageResult<()> {
-        self.decided = index;
-        Ok(())
-    }
-
-    fn get_decided_idx(&self) -> StorageResult<u64> {
-        Ok(self.decided)
-    }
-
-    fn set_accepted_round(&mut self, ballot: Ballot) -> StorageResult<()> {
-        self.accepted = Some(ballot);
-        Ok(())
-    }
-
-    fn get_accepted_round(&self) -> StorageResult<Option<Ballot>> {
-        Ok(self.accepted)
-    }
-
-    fn get_entries(&self, from: u64, to: u64) -> StorageResult<Vec<Command>> {
-        Ok(self.log.get(from as usize..to as usize).unwrap_or_default().to_vec())
-    }
-
-    fn get_log_len(&self) -> StorageResult<u64> {
-        Ok(self.log.len() as u64)
-    }
-
-    fn get_suffix(&self, from: u64) -> StorageResult<Vec<Command>> {
-        self.get_entries(from, self.log.len() as u64)
-    }
-
-    fn set_stopsign(&mut self, _: Option<StopSign>) -> StorageResult<()> {
-        Ok(())
-    }
-
-    fn get_stopsign(&self) -> StorageResult<Option<StopSign>> {
-        Ok(None)
-    }
-
-    fn trim(&mut self, _: u64) -> StorageResult<()> {
-        Err("the log is never compacted".into())
-    }
-
-    fn set_compacted_idx(&mut self, _: u64) -> StorageResult<()> {
-        Ok(())
-    }
-
-    fn get_compacted_idx(&self) -> StorageResult<u64> {
-        Ok(0)
-    }
-
-    fn set_snapshot(&mut self, _: Option<NoSnapshot>) -> StorageResult<()> {
-        Ok(())
-    }
-
-    fn get_snapshot(&self) -> StorageResult<Option<NoSnapshot>> {
-        Ok(None)
-    }
 }
