@@ -1,0 +1,34 @@
+#![doc = include_str!("../README.md")]
+#![forbid(unsafe_code)]
+
+mod view;
+mod server;
+mod property;
+mod network;
+mod transcript;
+mod panics;
+mod safety;
+mod cluster;
+mod progress;
+mod faults;
+mod run;
+mod shrink;
+mod report;
+mod search;
+mod watchdog;
+mod test;
+
+pub use property::Property;
+pub use report::{Failure, Summary};
+pub use server::{Outbox, Server};
+pub use test::Test;
+pub use view::View;
+
+/// Tests the server `S` with the default options of [`Test`].
+///
+/// # Panics
+/// With a report, if the test fails.
+#[track_caller]
+pub fn check<S: Server>() {
+    Test::new().check::<S>();
+}

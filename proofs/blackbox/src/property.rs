@@ -1,0 +1,151 @@
+//! The properties, and the rules of the book that protect them.
+
+use std::fmt;
+
+/// A property that the tests check, unless you [skip](crate::Test::skip) it.
+///
+/// It displays as its name on the command line, such as `election-safety`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Property {
+    /// No two servers ever commit different entries at one index. The Raft paper calls this State
+    /// Machine Safety.
+    Agreement,
+    /// Every committed command was proposed.
+    Validity,
+    /// Raft: a term has at most one leader.
+    ElectionSafety,
+    /// Raft: a leader never removes or changes an entry of its log.
+    LeaderAppendOnly,
+    /// Raft: two logs that have the same term at an index are equal up to that index.
+    LogMatching,
+    /// Raft: a leader has every entry that was committed in an earlier term.
+    LeaderCompleteness,
+    /// Raft: a server that lacks a committed entry cannot win an election, because a majority of
+    /// the logs are more up-to-date than its own. This assumes the paper's rule of voting.
+    CandidateCompleteness,
+    /// When the faults end, a bare majority commits a new command, and then all servers do.
+    Progress,
+    /// When all servers have been connected for a while, the leader stays.
+    StableLeader,
+    /// Without faults, the number of messages grows at most linearly with that of the commands.
+    MessageBudget,
+    /// A server that is far behind catches up without waiting for a heartbeat after each batch.
+    CatchUpBudget,
+    /// No call panics. If you skip this, a panic only ends its run.
+    NoPanic,
+    /// Every call returns. Skip this while you use a debugger.
+    NoHang,
+    /// The same calls lead to the same views, and to messages for the same receivers.
+    Determinism,
+}
+
+impl Property {
+    /// Every property with its name.
+    pub(crate) const NAMED: [(Self, &str); 14] = [
+        (Self::Agreement, "agreement"),
+        (Self::Validity, "validity"),
+        (Self::ElectionSafety, "election-safety"),
+        (Self::LeaderAppendOnly, "leader-append-only"),
+        (Self::LogMatching, "log-matching"),
+        (Self::LeaderCompleteness, "leader-completeness"),
+        (Self::CandidateCompleteness, "candidate-completeness"),
+        (Self::Progress, "progress"),
+        (Self::StableLeader, "stable-leader"),
+        (Self::MessageBudget, "message-budget"),
+        (Self::CatchUpBudget, "catch-up-budget"),
+        (Self::NoPanic, "no-panic"),
+        (Self::NoHang, "no-hang"),
+        (Self::Determinism, "determinism"),
+    ];
+
+    /// Returns the word for a server that breaks this property.
+    pub(crate) fn verdict(self) -> &'static str {
+        match self {
+            Self::Progress | Self::NoHang => "stuck",
+            Self::StableLeader => "unstable",
+            Self::MessageBudget | Self::CatchUpBudget => "slow",
+            Self::NoPanic => "crashed",
+            Self::Determinism => "nondeterministic",
+            _ => "unsafe",
+        }
+    }
+}
+
+impl fmt::Display for Property {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let named = Self::NAMED.iter().find(|(property, _)| property == self);
+        f.write_str(named.expect("every property has a name").1)
+    }
+}
+
+/// The reason why a run has ended early.
+#[derive(Clone, Debug)]
+pub(crate) enum Stop {
+    /// A property is broken.
+    Broken(Violation),
+    /// The servers cannot be tested. The text gives the cause and the cure.
+    #[cfg_attr(not(feature = "command"), expect(dead_code, reason = "only child processes are"))]
+    Unusable(String),
+}
+
+/// A broken property.
+#[derive(Clone, Debug)]
+pub(crate) struct Violation {
+    pub(crate) property: Property,
+    /// A sentence that names the servers and the entries.
+    pub(crate) harm: String,
+    pub(crate) rule: Option<Rule>,
+}
+
+impl Stop {
+    pub(crate) fn broken(property: Property, rule: impl Into<Option<Rule>>, harm: String) -> Self {
+        Self::Broken(Violation { property, harm, rule: rule.into() })
+    }
+}
+
+/// A rule of the book, by its titles in the chapters on Raft and on Multi-Paxos.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Rule {
+    raft: &'static str,
+    paxos: Option<&'static str>,
+}
+
+impl Rule {
+    pub(crate) const ELECT: Self =
+        Self::both("Start an election", "Run phase 1 once for all slots");
+    pub(crate) const VOTE_ONCE: Self = Self::raft("Vote once in a term");
+    pub(crate) const UP_TO_DATE: Self = Self::raft("Vote only for an up-to-date log");
+    pub(crate) const APPEND: Self =
+        Self::both("A leader only appends", "Propose new commands without phase 1");
+    pub(crate) const SEND: Self = Self::both("Send entries and heartbeats", "Catch up in batches");
+    pub(crate) const CHECK_PREVIOUS: Self = Self::raft("Check the previous entry");
+    pub(crate) const TRUNCATE: Self = Self::raft("Truncate only at a conflict");
+    pub(crate) const GO_BACK: Self = Self::both("Go back after a rejection", "Catch up in batches");
+    pub(crate) const COMMIT: Self =
+        Self::both("Advance the commit index", "Decide by a majority of votes");
+    pub(crate) const LEARN: Self = Self::both(
+        "A follower commits only what matches",
+        "Promise a ballot before learning from it",
+    );
+    pub(crate) const SURVIVE: Self = Self::raft("Survive crashes and a faulty network");
+    pub(crate) const SNAPSHOT: Self = Self::raft("Replace a prefix by a snapshot");
+
+    const fn raft(raft: &'static str) -> Self {
+        Self { raft, paxos: None }
+    }
+
+    const fn both(raft: &'static str, paxos: &'static str) -> Self {
+        Self { raft, paxos: Some(paxos) }
+    }
+
+    /// Returns the title of the rule, with its place in Bisim's book.
+    pub(crate) fn cite(self, is_raft: bool) -> String {
+        let (chapter, title) = match self.paxos {
+            Some(title) if !is_raft => ("multi-paxos", title),
+            _ => ("raft", self.raft),
+        };
+        let anchor = title.to_lowercase().replace(' ', "-").replace([':', ','], "");
+        format!("{title} (docs/algorithms/{chapter}.md#{anchor})")
+    }
+}

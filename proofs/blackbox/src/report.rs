@@ -1,0 +1,131 @@
+//! The results of a test.
+
+use std::error::Error;
+use std::fmt;
+
+use crate::cluster::Action;
+use crate::property::{Rule, Violation};
+use crate::run::Outcome;
+use crate::{Property, View};
+
+/// The extent of a test that has found no violation.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Summary {
+    /// The number of random runs.
+    pub runs: u64,
+    /// The number of events in those runs.
+    pub events: u64,
+    /// The number of times that a server began to lead.
+    pub elections: u64,
+    /// The number of committed commands.
+    pub commands: u64,
+    /// Whether the servers showed a [`View::raft`], so that Raft's own properties were checked.
+    pub is_raft: bool,
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { runs, events, elections, commands, is_raft } = self;
+        let what = if *is_raft { "Raft" } else { "a replicated log" };
+        write!(
+            f,
+            "no violation in {runs} runs of {what}: {events} events, {elections} elections and \
+             {commands} committed commands"
+        )
+    }
+}
+
+/// The reason why a test has not passed. It displays as the whole report.
+#[derive(Clone)]
+pub struct Failure {
+    pub(crate) kind: Kind,
+    text: String,
+    /// The seed from which the test fails again, if a property is broken.
+    seed: Option<u64>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Broken(Property),
+    /// The runs have shown nothing, because they elected or committed nothing.
+    Vacuous,
+    /// The options or the servers cannot be used.
+    Unusable,
+    Interrupted,
+}
+
+impl Failure {
+    /// Returns the broken property, or `None` if the test could not show anything.
+    pub fn property(&self) -> Option<Property> {
+        if let Kind::Broken(property) = self.kind { Some(property) } else { None }
+    }
+
+    pub(crate) fn new(kind: Kind, text: String) -> Self {
+        Self { kind, text, seed: None }
+    }
+
+    pub(crate) fn unusable(why: String) -> Self {
+        Self::new(Kind::Unusable, format!("error: {why}"))
+    }
+
+    /// Reports a violation with the transcript of its run.
+    pub(crate) fn broken(violation: &Violation, outcome: &Outcome, seed: u64) -> Self {
+        let Violation { property, harm, rule } = violation;
+        let is_raft = outcome.views.iter().any(|view| view.term.is_some());
+        let legend = if is_raft { " (c1@2 is the command 1 in an entry of term 2)" } else { "" };
+        let (size, plural) = (outcome.views.len(), if outcome.views.len() == 1 { "" } else { "s" });
+        let mut lines = vec![format!("a run of {size} server{plural}{legend}:")];
+        lines.extend(outcome.lines.iter().cloned());
+        lines.push("at the end:".to_owned());
+        let views = outcome.views.iter().map(View::describe).enumerate();
+        lines.extend(views.map(|(id, view)| format!("        {id} {view}")));
+        lines.push(format!("{}: {harm}", property.verdict()));
+        lines.push(format!("broken property: {property}"));
+        let restarts = outcome.events.iter().any(|it| matches!(it.action, Action::Restart(_)));
+        let rules = rule.iter().chain(restarts.then_some(&Rule::SURVIVE));
+        lines.extend(rules.map(|rule| format!("related rule: {}", rule.cite(is_raft))));
+        Self { kind: Kind::Broken(*property), text: lines.join("\n"), seed: Some(seed) }
+    }
+
+    /// Reports that the run with this seed has had two outcomes.
+    pub(crate) fn nondeterministic(first: Option<&Violation>, seed: u64) -> Self {
+        let property = Property::Determinism;
+        let once = first.map_or(String::new(), |it| format!(" Once, {}.", it.harm));
+        let text = format!(
+            "{}: the same calls have led to different views or messages.{once}\n\
+             The usual causes are random numbers that do not come from the seed, a real clock, \
+             the order of a hash map, other threads, and state that outlives its server.\n\
+             broken property: {property}",
+            property.verdict()
+        );
+        Self { kind: Kind::Broken(property), text, seed: Some(seed) }
+    }
+
+    /// Appends a paragraph to the report.
+    pub(crate) fn with(mut self, paragraph: &str) -> Self {
+        self.text = format!("{}\n{paragraph}", self.text);
+        self
+    }
+
+    /// Appends the command that starts from the failing seed.
+    pub(crate) fn replayed_by(self, command: impl FnOnce(u64) -> String) -> Self {
+        let Some(seed) = self.seed else { return self };
+        self.with(&format!("replay: {}", command(seed)))
+    }
+}
+
+impl fmt::Display for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+/// Writes the report, so that `expect` and a `main` that returns it print something readable.
+impl fmt::Debug for Failure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
+    }
+}
+
+impl Error for Failure {}

@@ -1,0 +1,111 @@
+//! One run of a cluster, from its recipe to its outcome.
+
+use std::hash::{DefaultHasher, Hasher};
+use std::mem;
+
+use fastrand::Rng;
+
+use crate::cluster::{Cluster, Event, Setting};
+use crate::property::Stop;
+use crate::transcript::Transcript;
+use crate::{Property, Server, View, faults};
+
+/// The recipe of a run. A deterministic server gives the same outcome each time.
+#[derive(Clone)]
+pub(crate) struct Run {
+    pub(crate) seed: u64,
+    pub(crate) servers: usize,
+    pub(crate) script: Script,
+}
+
+#[derive(Clone)]
+pub(crate) enum Script {
+    /// A new cluster elects a leader, without faults.
+    FirstElection,
+    /// The seed decides the faults, and whether the cluster must then recover.
+    Random,
+    /// A leader gets many commands at once.
+    Burst,
+    /// The events of an earlier run. If a server is given, a majority from it on must then recover.
+    Events(Vec<Event>, Option<usize>),
+}
+
+/// The evidence that a run collects besides its events.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Record {
+    Nothing,
+    Digest,
+    Transcript,
+}
+
+#[derive(Default)]
+pub(crate) struct Outcome {
+    pub(crate) stop: Option<Stop>,
+    pub(crate) events: Vec<Event>,
+    /// If the faults ended: the number of events until then, and the first server of the majority.
+    pub(crate) recovery: Option<(usize, usize)>,
+    /// The last view of each server.
+    pub(crate) views: Vec<View>,
+    pub(crate) elections: u64,
+    /// The number of committed commands.
+    pub(crate) commands: u64,
+    /// The duration of [`Script::FirstElection`].
+    pub(crate) ticks: u64,
+    pub(crate) digest: Option<u64>,
+    pub(crate) lines: Vec<String>,
+}
+
+impl Outcome {
+    pub(crate) fn broken(&self) -> Option<Property> {
+        match &self.stop {
+            Some(Stop::Broken(violation)) => Some(violation.property),
+            _ => None,
+        }
+    }
+}
+
+/// [`execute`] for one type of server. The rest of the search is compiled only once.
+pub(crate) type Execute = fn(&Run, Setting<'_>, Record) -> Outcome;
+
+pub(crate) fn execute<S: Server>(run: &Run, setting: Setting<'_>, record: Record) -> Outcome {
+    let mut cluster = Cluster::<S>::new(setting, run.servers);
+    cluster.digest = (record == Record::Digest).then(DefaultHasher::new);
+    cluster.transcript = (record == Record::Transcript).then(Transcript::default);
+    let mut outcome = Outcome::default();
+    let stop = follow(run, &mut cluster, &mut outcome).err();
+    Outcome {
+        stop,
+        events: mem::take(&mut cluster.events),
+        elections: cluster.history.elections,
+        commands: cluster.history.commands() as u64,
+        views: mem::take(&mut cluster.history.views),
+        digest: cluster.digest.as_ref().map(Hasher::finish),
+        lines: cluster.transcript.take().map(Transcript::finish).unwrap_or_default(),
+        ..outcome
+    }
+}
+
+fn follow<S: Server>(
+    run: &Run,
+    cluster: &mut Cluster<'_, S>,
+    outcome: &mut Outcome,
+) -> Result<(), Stop> {
+    let mut rng = Rng::with_seed(run.seed);
+    cluster.start(rng.u64(..))?;
+    let first = match &run.script {
+        Script::FirstElection => return cluster.first_election().map(|it| outcome.ticks = it),
+        Script::Burst => return cluster.burst(),
+        Script::Random => {
+            faults::play(cluster, rng.fork())?;
+            // A recovery costs as many calls as the faults before it.
+            let recovers = rng.u32(..3) == 0 && cluster.setting.test.checks(Property::Progress);
+            recovers.then(|| rng.usize(..run.servers))
+        }
+        Script::Events(events, first) => {
+            events.iter().try_for_each(|&event| cluster.play(event))?;
+            *first
+        }
+    };
+    outcome.recovery = first.map(|first| (cluster.events.len(), first));
+    first.map_or(Ok(()), |first| cluster.recover(first))
+}

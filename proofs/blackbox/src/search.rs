@@ -1,0 +1,159 @@
+//! The runs of one test, up to the first failure.
+
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use fastrand::Rng;
+
+use crate::cluster::Setting;
+use crate::property::{Stop, Violation};
+use crate::report::Kind;
+use crate::run::{Execute, Outcome, Record, Run, Script};
+use crate::shrink::shrink;
+use crate::{Failure, Property, Summary, Test};
+
+/// The least number of ticks that counts as longer than an election timeout.
+const TIMEOUT: u64 = 40;
+/// The number of calls after which shrinking stops.
+const SHRINKING: u64 = 1_000_000;
+
+/// A test in progress. One thread runs it, and the watchdog reads it.
+pub(crate) struct Search {
+    pub(crate) test: Test,
+    execute: Execute,
+    /// The number of calls that the current run has begun.
+    pub(crate) calls: AtomicU64,
+    status: Mutex<Status>,
+}
+
+pub(crate) struct Status {
+    /// The number of runs that have been started for any purpose.
+    pub(crate) serial: u64,
+    pub(crate) summary: Summary,
+    pub(crate) is_shrinking: bool,
+    run: Run,
+    /// See [`Setting::timeout`]. The first election may raise it.
+    timeout: u64,
+}
+
+impl Search {
+    pub(crate) fn new(test: Test, execute: Execute) -> Self {
+        // No seed changes the timeout, so a failing run repeats when it is the first one.
+        let servers = 3.clamp(*test.servers.start(), *test.servers.end());
+        let run = Run { seed: 0, servers, script: Script::FirstElection };
+        let summary = Summary::default();
+        let status = Status { serial: 0, summary, is_shrinking: false, run, timeout: TIMEOUT };
+        Self { test, execute, calls: AtomicU64::new(0), status: Mutex::new(status) }
+    }
+
+    pub(crate) fn status(&self) -> MutexGuard<'_, Status> {
+        self.status.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn run(&self) -> Result<Summary, Failure> {
+        let first = self.status().run.clone();
+        let ticks = self.check(&first, true)?.ticks;
+        self.status().timeout = TIMEOUT.max(4 * ticks);
+
+        let mut seed = self.test.seed;
+        for number in 0..self.test.runs {
+            let mut rng = Rng::with_seed(!seed);
+            let run = Run { seed, servers: self.draw_size(&mut rng), script: Script::Random };
+            let outcome = self.check(&run, number < 10 || number % 100 == 0)?;
+            let summary = &mut self.status().summary;
+            summary.runs += 1;
+            summary.events += outcome.events.len() as u64;
+            summary.elections += outcome.elections;
+            summary.commands += outcome.commands;
+            summary.is_raft |= outcome.views.iter().any(|view| view.term.is_some());
+            seed = rng.u64(..1_000_000_000_000);
+        }
+        if self.test.checks(Property::Progress) {
+            self.check(&Run { seed: self.test.seed, script: Script::Burst, ..first }, false)?;
+        }
+
+        let summary = self.status().summary.clone();
+        let lack = match (summary.elections, summary.commands) {
+            (0, _) => "no server has led",
+            (_, 0) => "no command was committed",
+            _ => return Ok(summary),
+        };
+        let runs = summary.runs;
+        let text = format!("vacuous: {lack} in {runs} runs; check the view, or ask for more runs");
+        Err(Failure::new(Kind::Vacuous, text))
+    }
+
+    /// Draws a number of servers. Few bugs need an even number, and fewer still a single server.
+    fn draw_size(&self, rng: &mut Rng) -> usize {
+        let weights = [1, 3, 35, 6, 55];
+        let sizes = self.test.servers.clone().flat_map(|size| vec![size; weights[size - 1]]);
+        rng.choice(sizes.collect::<Vec<_>>()).expect("the range is not empty")
+    }
+
+    fn execute(&self, run: &Run, record: Record) -> Outcome {
+        let mut status = self.status();
+        (status.serial, status.run) = (status.serial + 1, run.clone());
+        self.calls.store(0, Relaxed);
+        let (test, timeout, calls) = (&self.test, status.timeout, &self.calls);
+        drop(status);
+        (self.execute)(run, Setting { test, timeout, calls, hangs_in: None }, record)
+    }
+
+    /// Executes a run, and a second time for comparison if it `is_compared`.
+    fn check(&self, run: &Run, is_compared: bool) -> Result<Outcome, Failure> {
+        let is_compared = is_compared && self.test.checks(Property::Determinism);
+        let record = if is_compared { Record::Digest } else { Record::Nothing };
+        let outcome = self.execute(run, record);
+        match &outcome.stop {
+            Some(Stop::Unusable(why)) => Err(Failure::unusable(why.clone())),
+            Some(Stop::Broken(violation)) if self.test.checks(violation.property) => {
+                Err(self.explain(run, &outcome, violation))
+            }
+            _ if is_compared && self.execute(run, record).digest != outcome.digest => {
+                Err(Failure::nondeterministic(None, run.seed))
+            }
+            _ => Ok(outcome),
+        }
+    }
+
+    /// Shrinks a failing run, and reports it.
+    fn explain(&self, run: &Run, outcome: &Outcome, violation: &Violation) -> Failure {
+        self.status().is_shrinking = true;
+        let mut calls = 0;
+        let mut fails = |run: &Run| {
+            let is_allowed = calls < SHRINKING && self.test.servers.contains(&run.servers);
+            let outcome = is_allowed.then(|| self.execute(run, Record::Nothing))?;
+            calls += self.calls.load(Relaxed);
+            (outcome.broken() == Some(violation.property)).then_some(outcome)
+        };
+        let is_long = matches!(run.script, Script::Burst) && violation.property.verdict() == "slow";
+        let smallest = if is_long { run.clone() } else { shrink(run, outcome, &mut fails) };
+        let shown = self.execute(&smallest, Record::Transcript);
+        match &shown.stop {
+            Some(Stop::Broken(again)) if again.property == violation.property => {
+                Failure::broken(again, &shown, run.seed)
+            }
+            _ if self.test.checks(Property::Determinism) => {
+                Failure::nondeterministic(Some(violation), run.seed)
+            }
+            _ => Failure::broken(violation, outcome, run.seed)
+                .with("The run does not repeat, so its events are not shown."),
+        }
+    }
+
+    /// Reports that the current call does not return, by repeating its run up to that call.
+    /// `calls` counts the calls of the repetition.
+    pub(crate) fn explain_hang(&self, calls: &AtomicU64) -> Option<Failure> {
+        let status = self.status();
+        let (test, run, timeout) = (&self.test, status.run.clone(), status.timeout);
+        drop(status);
+        let setting = Setting { test, timeout, calls, hangs_in: Some(self.calls.load(Relaxed)) };
+        let shown = (self.execute)(&run, setting, Record::Transcript);
+        match &shown.stop {
+            Some(Stop::Broken(violation)) if violation.property == Property::NoHang => {
+                Some(Failure::broken(violation, &shown, run.seed))
+            }
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! The trait that connects a server to the tests.
+
+use std::fmt::Debug;
+
+use crate::View;
+
+/// One server of a replicated log.
+///
+/// The tests own the network and the clock, and make one call at a time. A server must be
+/// deterministic: the same calls must lead to the same messages and views. A call that saves state
+/// does so before it returns.
+pub trait Server: Sized + 'static {
+    /// A message between servers. The tests only copy, deliver and print it.
+    type Message: Clone + Debug;
+
+    /// Creates the server `id` of a cluster of `servers`, with an empty disk. Ids count from 0.
+    ///
+    /// All random choices, such as election timeouts, must come from `seed`. Each server gets a
+    /// different one.
+    fn new(id: usize, servers: usize, seed: u64) -> Self;
+
+    /// Lets one unit of time pass. The tests are quickest if an election timeout lasts 10 to 30.
+    fn tick(&mut self, out: &mut Outbox<Self::Message>);
+
+    /// Handles a message of the server `from`.
+    fn receive(&mut self, from: usize, message: Self::Message, out: &mut Outbox<Self::Message>);
+
+    /// Handles a client's command, which is never 0. The server may drop it.
+    ///
+    /// The tests call this only while the server's view says that it leads.
+    fn propose(&mut self, command: u64, out: &mut Outbox<Self::Message>);
+
+    /// Forgets all that is not on disk, and starts again.
+    ///
+    /// The tests never call this after [`Test::no_disk`](crate::Test::no_disk).
+    fn restart(&mut self, out: &mut Outbox<Self::Message>);
+
+    /// Learns that the link to `peer` has broken and lost its messages in flight. Later messages
+    /// use a new link.
+    ///
+    /// The tests call this only after [`Test::ordered_links`](crate::Test::ordered_links). They
+    /// call it at both ends, before anything arrives over the new link.
+    fn reconnect(&mut self, peer: usize, out: &mut Outbox<Self::Message>) {
+        let _ = (peer, out);
+    }
+
+    /// Returns the part of the server's state that the tests check.
+    fn view(&self) -> View;
+}
+
+/// The messages that a server sends during one call.
+#[derive(Debug)]
+pub struct Outbox<M> {
+    servers: usize,
+    /// Each receiver, which is below `servers`, with its message. `None` closes the link.
+    pub(crate) items: Vec<(usize, Option<M>)>,
+}
+
+impl<M> Outbox<M> {
+    pub(crate) fn new(servers: usize) -> Self {
+        Self { servers, items: Vec::new() }
+    }
+
+    /// Sends a message. A message to the sender itself arrives once, right after this call.
+    ///
+    /// # Panics
+    /// If there is no server `to`.
+    #[track_caller]
+    pub fn send(&mut self, to: usize, message: M) {
+        self.push(to, Some(message));
+    }
+
+    /// Breaks the [ordered link](crate::Test::ordered_links) to `peer`, which alone gets a call of
+    /// [`Server::reconnect`]. Without ordered links, this does nothing.
+    ///
+    /// # Panics
+    /// If there is no server `peer`.
+    #[track_caller]
+    pub fn disconnect(&mut self, peer: usize) {
+        self.push(peer, None);
+    }
+
+    #[track_caller]
+    fn push(&mut self, to: usize, item: Option<M>) {
+        let last = self.servers - 1;
+        assert!(to <= last, "there is no server {to} to send to: the ids are 0 to {last}");
+        self.items.push((to, item));
+    }
+}

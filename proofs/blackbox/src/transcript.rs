@@ -1,0 +1,84 @@
+//! A run as numbered sentences.
+
+use std::collections::BTreeMap;
+use std::fmt::Debug;
+
+use crate::View;
+use crate::network::Packet;
+
+/// The events of a run, each with the views that it has changed.
+#[derive(Default)]
+pub(crate) struct Transcript {
+    /// The text of each event or remark.
+    paragraphs: Vec<String>,
+    /// The number that each event is shown with, by its name.
+    numbers: BTreeMap<usize, usize>,
+    /// The position in `paragraphs` of each remark.
+    remarks: Vec<usize>,
+}
+
+impl Transcript {
+    pub(crate) fn event(&mut self, name: usize, sentence: &str) {
+        let number = self.numbers.len() + 1;
+        self.numbers.insert(name, number);
+        self.paragraphs.push(format!("{number:>4}  {sentence}"));
+    }
+
+    /// Removes the latest event, which had no effect.
+    pub(crate) fn retract(&mut self, name: usize) {
+        self.numbers.remove(&name);
+        self.paragraphs.pop();
+    }
+
+    /// Returns the sentence for the arrival of a message.
+    pub(crate) fn arrival(&self, packet: &Packet<impl Debug>) -> String {
+        let Packet { label, has_arrived, message } = packet;
+        let again = if *has_arrived { " again" } else { "" };
+        let sent = self.numbers.get(&label.cause).copied().unwrap_or_default();
+        let message = shorten(&format!("{message:?}"), 160);
+        format!("server {} receives{again} from {} (event {sent}): {message}", label.to, label.from)
+    }
+
+    pub(crate) fn change(&mut self, id: usize, view: &View) {
+        if let Some(paragraph) = self.paragraphs.last_mut() {
+            *paragraph += &format!("\n        {id} {}", view.describe());
+        }
+    }
+
+    /// Begins a phase without faults.
+    pub(crate) fn remark(&mut self, sentence: &str) {
+        self.remarks.push(self.paragraphs.len());
+        self.paragraphs.push(format!("      {sentence}"));
+    }
+
+    /// Returns the lines. Of a long phase without faults, only the ends are shown.
+    pub(crate) fn finish(mut self) -> Vec<String> {
+        let (mut end, mut kept_last) = (self.paragraphs.len(), 8);
+        for &remark in self.remarks.iter().rev() {
+            let middle = remark + 5..end.saturating_sub(kept_last);
+            if middle.len() > 4 {
+                let gap = format!("      ({} events are left out)", middle.len());
+                self.paragraphs.splice(middle, [gap]);
+            }
+            (end, kept_last) = (remark, 2);
+        }
+        self.paragraphs
+    }
+}
+
+/// Returns a user's text as one line of about `width` characters, which is safe for a terminal.
+pub(crate) fn shorten(text: &str, width: usize) -> String {
+    let mut line = String::new();
+    for (position, character) in text.trim_end().chars().enumerate() {
+        if position == width {
+            return line + " ...";
+        } else if character.is_whitespace() {
+            line.push(' ');
+        } else if character.is_control() {
+            line.extend(character.escape_default());
+        } else {
+            line.push(character);
+        }
+    }
+    line
+}

@@ -1,0 +1,93 @@
+//! The thread that shows the progress of a search, and notices a call that never returns.
+
+use std::panic;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use crate::report::Kind;
+use crate::run::Execute;
+use crate::search::Search;
+use crate::{Failure, Property, Summary, Test};
+
+/// The time between two polls.
+const POLL: Duration = Duration::from_millis(100);
+/// The time between two lines of progress.
+const PROGRESS: Duration = Duration::from_secs(5);
+/// The size of a main thread's stack, which is what a server may expect.
+const STACK: usize = 8 << 20;
+
+/// The reason why [`watch`] has given up.
+enum Abandoned {
+    Stalled,
+    Interrupted,
+}
+
+/// Runs a test on another thread. That thread is left behind after a hang or an interrupt.
+pub(crate) fn supervise(
+    test: Test,
+    execute: Execute,
+    is_interrupted: &dyn Fn() -> bool,
+) -> Result<Summary, Failure> {
+    let patience = if test.checks(Property::NoHang) { test.patience } else { Duration::MAX };
+    let search = Arc::new(Search::new(test, execute));
+    let (worker, mut shown) = (Arc::clone(&search), Instant::now());
+    let pulse = || {
+        let status = search.status();
+        if shown.elapsed() >= PROGRESS {
+            let (done, all) = (status.summary.runs, search.test.runs);
+            let then = if status.is_shrinking { ", and shrinking a failure" } else { "" };
+            eprintln!("{done} of {all} runs have passed{then}");
+            shown = Instant::now();
+        }
+        (!is_interrupted()).then(|| (status.serial, search.calls.load(Relaxed)))
+    };
+    match watch(move || worker.run(), patience, pulse) {
+        Ok(result) => result,
+        Err(Abandoned::Interrupted) => {
+            let status = search.status();
+            let then = if status.is_shrinking { "; the next run has failed" } else { "" };
+            let text = format!("interrupted: {}{then}", status.summary);
+            Err(Failure::new(Kind::Interrupted, text))
+        }
+        Err(Abandoned::Stalled) => {
+            let calls = Arc::new(AtomicU64::new(0));
+            let counter = Arc::clone(&calls);
+            let pulse = || Some((0, calls.load(Relaxed)));
+            let failure = watch(move || search.explain_hang(&counter), patience, pulse);
+            Err(failure.ok().flatten().unwrap_or_else(|| {
+                let text = "stuck: a call does not return, and its run does not repeat\n\
+                            broken property: no-hang";
+                Failure::new(Kind::Broken(Property::NoHang), text.to_owned())
+            }))
+        }
+    }
+}
+
+/// Runs `work` on a new thread, for as long as `pulse` keeps returning new values.
+fn watch<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+    patience: Duration,
+    mut pulse: impl FnMut() -> Option<(u64, u64)>,
+) -> Result<T, Abandoned> {
+    let (sender, receiver) = mpsc::channel();
+    let worker = thread::Builder::new().stack_size(STACK).spawn(move || _ = sender.send(work()));
+    let worker = worker.expect("the system can start a thread");
+    // The sum of the polls is no wall time: it stands still while this process does not run.
+    let (mut last, mut stalled) = (None, Duration::ZERO);
+    while stalled < patience {
+        match receiver.recv_timeout(POLL) {
+            Ok(result) => return Ok(result),
+            Err(RecvTimeoutError::Disconnected) => {
+                panic::resume_unwind(worker.join().expect_err("only a panic sends nothing"))
+            }
+            Err(RecvTimeoutError::Timeout) => {}
+        }
+        let now = Some(pulse().ok_or(Abandoned::Interrupted)?);
+        stalled = if now == last { stalled + POLL } else { Duration::ZERO };
+        last = now;
+    }
+    Err(Abandoned::Stalled)
+}
