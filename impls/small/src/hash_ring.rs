@@ -4,23 +4,25 @@
 //! that joins or leaves moves only its own keys (Karger et al., "Consistent Hashing and Random
 //! Trees", 1997). Add the nodes with [`Ring::insert`], and place each key with [`Ring::owner`].
 //!
-//! This file needs only the standard library. It leaves out replicas and bounded loads, and each
-//! change visits every point. The full version is `bisim::hash_ring::HashRing`.
+//! This file needs only the standard library. It leaves out replicas and bounded loads. The full
+//! version is `bisim::hash_ring::HashRing`.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A set of nodes, each with some points on the circle of all `u64` values.
 pub struct Ring<H> {
     /// The position and the node of each point. If two positions collide, the smaller name comes
     /// first. So the ring depends only on its nodes, and not on the order in which they joined.
     points: BTreeSet<(u64, String)>,
+    /// The positions of each node's points, so that a removal need not search the whole ring.
+    positions: BTreeMap<String, Vec<u64>>,
     hash: H,
 }
 
 impl<H: Fn(&[u8]) -> u64> Ring<H> {
     /// Creates an empty ring. All processes must use the same hash function, such as [`hash`].
     pub fn new(hash: H) -> Self {
-        Self { points: BTreeSet::new(), hash }
+        Self { points: BTreeSet::new(), positions: BTreeMap::new(), hash }
     }
 
     /// Adds a node, or changes its number of points.
@@ -29,16 +31,20 @@ impl<H: Fn(&[u8]) -> u64> Ring<H> {
     /// node keep the shares even.
     pub fn insert(&mut self, node: &str, points: u32) {
         self.remove(node);
+        let positions = self.positions.entry(node.to_owned()).or_default();
         for index in 0..points {
             let label = [node.as_bytes(), &index.to_le_bytes()].concat();
             let position = (self.hash)(&label);
             self.points.insert((position, node.to_owned()));
+            positions.push(position);
         }
     }
 
     /// Removes a node. Its keys go to the next points, and no other key moves.
     pub fn remove(&mut self, node: &str) {
-        self.points.retain(|(_, name)| name != node);
+        for position in self.positions.remove(node).unwrap_or_default() {
+            self.points.remove(&(position, node.to_owned()));
+        }
     }
 
     /// Returns the node that owns a key, or `None` if the ring is empty.

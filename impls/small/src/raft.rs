@@ -15,6 +15,10 @@
 //! [`Output`], and apply the new entries of [`Node::committed`]. The network may lose, duplicate
 //! and reorder messages, but it must not forge them.
 //!
+//! You need not compare or rewrite the whole log. Search backwards from the end of the saved log
+//! for an index at which both logs have the same term. They are equal up to there (5.3), so replace
+//! only the later entries. Save `term` and `voted_for` in the same atomic write.
+//!
 //! Left out: snapshots, membership changes, reads, pre-vote, and sessions for clients that retry.
 //! A new leader appends no entry by itself, so it commits older entries only with its first
 //! command. The full version is `bisim::raft`.
@@ -244,7 +248,7 @@ impl<C: Clone> Node<C> {
         match_index
     }
 
-    /// Records a follower's response. After a rejection, the leader goes back by one entry (5.3).
+    /// Records a follower's response. After a rejection, the leader tries an earlier entry (5.3).
     fn track(&mut self, follower: Id, match_index: Option<Index>) -> Vec<Message<C>> {
         let Role::Leader { followers } = &mut self.role else { return Vec::new() };
         let Some(progress) = followers.get_mut(&follower) else { return Vec::new() };
@@ -253,8 +257,10 @@ impl<C: Clone> Node<C> {
         if let Some(index) = match_index {
             progress.match_index = progress.match_index.max(index);
             progress.next_index = progress.match_index + 1;
-        } else if progress.next_index > progress.match_index + 1 {
-            progress.next_index -= 1;
+        } else {
+            // Doubling the distance from the log's end finds a distant follower in few round trips.
+            let step = (self.durable.log.len() + 1 - old_next).max(1);
+            progress.next_index = old_next.saturating_sub(step).max(progress.match_index + 1);
         }
         // Send more only after a change. Otherwise one duplicate would double all later requests.
         let next = progress.next_index;
@@ -263,16 +269,17 @@ impl<C: Clone> Node<C> {
         if has_more { self.send_entries(follower).into_iter().collect() } else { Vec::new() }
     }
 
-    /// Commits the log up to the last entry of the leader's own term that a majority has. An entry
-    /// of an earlier term can be overwritten even if a majority has it (5.4.2, Figure 8).
+    /// Commits the log up to the last entry that a majority has, if it is of the leader's own term.
+    /// An entry of an earlier term can be overwritten even if a majority has it (5.4.2, Figure 8).
     fn advance_commit_index(&mut self) {
         let Role::Leader { followers } = &self.role else { return };
-        for index in self.commit_index + 1..=self.durable.log.len() {
-            let copies = 1 + followers.values().filter(|it| it.match_index >= index).count();
-            let is_own_term = self.term_at(index) == self.durable.term;
-            if is_majority(copies, self.servers) && is_own_term {
-                self.commit_index = index;
-            }
+        let mut indices: Vec<Index> = followers.values().map(|it| it.match_index).collect();
+        indices.push(self.durable.log.len());
+        indices.sort_unstable();
+        let index = indices[(self.servers - 1) / 2]; // The servers from here on are a majority.
+        let is_own_term = self.term_at(index) == self.durable.term;
+        if index > self.commit_index && is_own_term {
+            self.commit_index = index;
         }
     }
 

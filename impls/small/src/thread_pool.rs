@@ -70,7 +70,11 @@ impl Shared {
     fn work(&self) {
         while let Some(task) = self.next_task() {
             // The panic hook has already reported a panic, so the worker just continues.
-            let _ = panic::catch_unwind(AssertUnwindSafe(task));
+            let mut result = panic::catch_unwind(AssertUnwindSafe(task));
+            // Dropping the payload of a panic can panic again.
+            while let Err(payload) = result {
+                result = panic::catch_unwind(AssertUnwindSafe(|| drop(payload)));
+            }
         }
     }
 

@@ -62,6 +62,23 @@ fn the_pool_runs_each_task_once_on_real_threads() {
 }
 
 #[test]
+fn a_worker_survives_a_payload_that_panics_when_it_is_dropped() {
+    struct Payload(u8);
+    impl Drop for Payload {
+        fn drop(&mut self) {
+            if let Some(remaining) = self.0.checked_sub(1) {
+                panic::resume_unwind(Box::new(Self(remaining)));
+            }
+        }
+    }
+    let (pool, (ran, results)) = (ThreadPool::new(1), mpsc::channel());
+    pool.submit(|| panic::resume_unwind(Box::new(Payload(2))));
+    pool.submit(move || ran.send(()).unwrap());
+    drop(pool);
+    assert_eq!(results.try_recv(), Ok(()));
+}
+
+#[test]
 #[should_panic(expected = "at least one worker")]
 fn a_pool_without_workers_is_refused() {
     ThreadPool::new(0);

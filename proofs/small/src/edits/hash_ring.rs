@@ -29,8 +29,8 @@ pub(super) const EDITS: &[Edit] = &[
     },
     Edit {
         slug: "removes-by-prefix",
-        from: "name != node",
-        to: "!name.starts_with(node)",
+        from: "for position in",
+        to: "self.points.retain(|(_, name)| !name.starts_with(node)); for position in",
         rule: "Remove only the node's own points",
         says: "Removing node `A` also removes node `AB`.",
         only_progress: false,

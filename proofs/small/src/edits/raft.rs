@@ -77,8 +77,8 @@ pub(super) const EDITS: &[Edit] = &[
     },
     Edit {
         slug: "commits-old-term",
-        from: "is_majority(copies, self.servers) && is_own_term",
-        to: "is_majority(copies, self.servers)",
+        from: "index > self.commit_index && is_own_term",
+        to: "index > self.commit_index",
         rule: "Advance the commit index",
         says: "A leader commits an entry of an earlier term once a majority has it (Figure 8).",
         only_progress: false,
@@ -101,8 +101,8 @@ pub(super) const EDITS: &[Edit] = &[
     },
     Edit {
         slug: "never-goes-back",
-        from: "progress.next_index -= 1;",
-        to: "",
+        from: "old_next.saturating_sub(step)",
+        to: "old_next",
         rule: "Go back after a rejection",
         says: "A leader repeats a rejected request, so the follower never catches up.",
         only_progress: true,

@@ -21,8 +21,8 @@ pub(super) const EDITS: &[Edit] = &[
     },
     Edit {
         slug: "panic-ends-the-worker",
-        from: "let _ = panic::catch_unwind(AssertUnwindSafe(task));",
-        to: "task();",
+        from: "panic::catch_unwind(AssertUnwindSafe(task))",
+        to: "Ok(task())",
         rule: "Report a panic as an outcome",
         says: "A task that panics ends its worker.",
         only_progress: false,

@@ -2,7 +2,8 @@
 //!
 //! The rule is fixed, and never searches for actions that fit:
 //!
-//! 1. The model takes the event's own action. It handles a message in several small steps.
+//! 1. The model takes the event's own action. It handles a message in several small steps, and
+//!    follows a rejection with `SetNextIndex`.
 //! 2. It takes `BecomeLeader` if it can, and `AdvanceCommitIndex` if the server is a leader.
 //! 3. It takes one action for each request that the server has sent.
 //!
@@ -71,8 +72,9 @@ fn take_event(model: &mut Model<'_>, step: &Step<Raft>) -> Checked {
         Input::Timeout | Input::Propose(_) | Input::Heartbeat => Ok(()),
         Input::Restart => model.take(Action::Restart { i }, rule),
         Input::Deliver(message) => {
+            let retry = retry_after(model.state().server(i), message);
             receive(model, state::message(message), rule)?;
-            stay_above_match_index(model, i, message.from)
+            retry.map_or(Ok(()), |action| model.take(action, rules::GO_BACK))
         }
         Input::Drop(message) => {
             model.take(Action::DropMessage { m: state::message(message) }, rule)
@@ -102,15 +104,23 @@ fn vote_for_itself(model: &mut Model<'_>, i: ServerId) -> Checked {
     }
 }
 
-/// In the model, an old rejection can lower the next index to an entry that the follower is known
-/// to have. The code stops above the match index, which the model allows as a further action.
-fn stay_above_match_index(model: &mut Model<'_>, i: ServerId, follower: usize) -> Checked {
-    let server = &model.state().server(i).volatile;
-    let next = server.match_index[follower] + 1;
-    if server.state == model::Role::Leader && server.next_index[follower] < next {
-        model.take(Action::SetNextIndex { i, j: follower as ServerId, next }, rules::GO_BACK)?;
+/// Returns the action that sets a leader's next index after a rejection, unless `Receive` does.
+///
+/// `Receive` goes back by one entry, even to one that the follower is known to have. The file
+/// doubles the distance from the end of the log, and stops above the match index. The new index is
+/// computed from the model's `leader` before the message arrives, and never read from the code.
+fn retry_after(leader: &model::Server, message: &Message) -> Option<Action> {
+    let is_rejection = message.body == Body::Appended { match_index: None };
+    let is_current = message.term == u64::from(leader.durable.current_term);
+    if !is_rejection || !is_current || leader.volatile.state != model::Role::Leader {
+        return None;
     }
-    Ok(())
+    let end = leader.durable.log.len() as model::Index + 1;
+    let old_next = leader.volatile.next_index[message.from];
+    let distance = (2 * (end - old_next)).max(1);
+    let next = end.saturating_sub(distance).max(leader.volatile.match_index[message.from] + 1);
+    let (i, j) = (message.to as ServerId, message.from as ServerId);
+    (next != (old_next - 1).max(1)).then_some(Action::SetNextIndex { i, j, next })
 }
 
 /// Names the first variable in which the server differs from the model's.
