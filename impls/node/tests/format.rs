@@ -6,6 +6,7 @@
 //! deleted. `joiner` is the second member of such a run, in which member 1 left instead.
 //!
 //! `a4f660c.backup` is the result of that release's `kv backup --folder` for the folder `raft`.
+//! `format-2/06bfe1f9.backup` is the result of that release's for the folder `zab`.
 
 use std::fs;
 
@@ -62,7 +63,7 @@ async fn folders_of_format_1_give_whole_backups() {
     }
 }
 
-async fn has_the_stored_state(address: &str) -> Client<Store> {
+pub(crate) async fn has_the_stored_state(address: &str) -> Client<Store> {
     let client = Client::<Store>::new("format-1", [address]).unwrap().with_timeout(PATIENCE);
     assert_eq!(client.call(Command::Add(1)).await, Ok(Some(211)));
     for number in 1..=20 {

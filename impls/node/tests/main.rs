@@ -19,6 +19,7 @@ mod ports;
 mod proxy;
 mod refusals;
 mod released;
+mod released_06bfe1f9;
 mod released_a4f660c;
 mod simulation;
 mod slow;
