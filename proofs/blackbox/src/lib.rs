@@ -17,6 +17,9 @@ mod report;
 mod search;
 mod watchdog;
 mod test;
+#[cfg(feature = "command")]
+#[doc(hidden)]
+pub mod command;
 
 pub use property::Property;
 pub use report::{Failure, Summary};

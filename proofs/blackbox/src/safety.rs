@@ -206,3 +206,69 @@ impl<'a> History<'a> {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the view of a Raft server whose entries have these terms, and as commands too.
+    fn raft(term: u64, leads: bool, log: &[u64], commit: u64) -> View {
+        View::raft(term, leads, log.iter().map(|&term| (term, term)), commit)
+    }
+
+    /// Shows views of three servers, and returns the property that the last one breaks.
+    fn broken(test: &Test, views: &[(usize, View)]) -> Option<Property> {
+        let mut history = History { proposed: 9, ..History::new(test, 3) };
+        let ((id, last), earlier) = views.split_last().unwrap();
+        earlier.iter().for_each(|(id, view)| history.observe(*id, view.clone()).unwrap());
+        match history.observe(*id, last.clone()) {
+            Err(Stop::Broken(violation)) => Some(violation.property),
+            _ => None,
+        }
+    }
+
+    #[test]
+    fn each_property_is_checked_over_the_whole_run_unless_it_is_skipped() {
+        let follower = |term, log: &[u64]| raft(term, false, log, 0);
+        let leader = |term, log: &[u64]| raft(term, true, log, 0);
+        let stored = [(1, follower(1, &[1])), (0, raft(1, true, &[1], 1))];
+        let compacted = |index, term| follower(2, &[]).after_snapshot(index, term);
+        let late_commit = [(2, leader(2, &[])), (2, follower(3, &[]))];
+        for (property, views) in [
+            (
+                Property::ElectionSafety,
+                vec![(0, leader(1, &[])), (0, follower(2, &[])), (1, leader(1, &[]))],
+            ),
+            (Property::LeaderAppendOnly, vec![(0, leader(1, &[1])), (0, leader(1, &[]))]),
+            (Property::LogMatching, vec![(0, follower(3, &[1, 3])), (0, follower(3, &[2, 3]))]),
+            (Property::LeaderCompleteness, [&stored[..], &[(2, leader(2, &[]))]].concat()),
+            (Property::LeaderCompleteness, [&late_commit[..], &stored].concat()),
+            (Property::CandidateCompleteness, [&stored[..], &[(1, follower(1, &[]))]].concat()),
+            (Property::Agreement, [&stored[..], &[(2, compacted(1, 2))]].concat()),
+            (
+                Property::Agreement,
+                vec![
+                    (0, View::new(true, [1])),
+                    (0, View::new(true, [])),
+                    (1, View::new(true, [2])),
+                ],
+            ),
+            (
+                Property::Agreement,
+                vec![(0, View::new(true, [1, 2])), (1, View::new(true, [1]).after_snapshot(1, 0))],
+            ),
+            (Property::Validity, vec![(0, View::new(true, [0, 9, 10]))]),
+        ] {
+            assert_eq!(broken(&Test::new(), &views), Some(property), "{views:?}");
+            assert_eq!(broken(&Test::new().skip(property), &views), None, "{views:?}");
+        }
+    }
+
+    #[test]
+    fn an_entry_counts_as_committed_if_only_a_snapshot_shows_that() {
+        let test = Test::new().skip(Property::CandidateCompleteness);
+        let snapshot = raft(1, true, &[], 2).after_snapshot(2, 1);
+        let views = [(0, raft(1, true, &[1, 1], 0)), (0, snapshot), (1, raft(2, false, &[2], 1))];
+        assert_eq!(broken(&test, &views), Some(Property::Agreement));
+    }
+}

@@ -1,0 +1,154 @@
+//! The command `bisim-blackbox`, which runs each server as a child process.
+
+mod child;
+mod protocol;
+
+use std::ffi::OsString;
+use std::io::{self, Write as _};
+use std::ops::RangeInclusive;
+use std::process::ExitCode;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::time::Duration;
+
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::{Parser, value_parser};
+use signal_hook::consts::{SIGINT, SIGTERM};
+
+use crate::report::Kind;
+use crate::{Property, Test, run, watchdog};
+
+/// Tests a Raft, Paxos or other replicated log in any language.
+///
+/// Each server is a process that reads requests and writes replies, as lines of JSON. The protocol
+/// is in docs/blackbox-protocol.md, and proofs/blackbox/raft.py is a template.
+#[derive(Parser)]
+#[command(name = "bisim-blackbox", version, args_override_self = true)]
+struct Arguments {
+    /// The seed of the first run.
+    #[arg(long, default_value_t = 0)]
+    seed: u64,
+    /// The number of random runs. A call costs more than in Rust, so there are fewer.
+    #[arg(long, default_value_t = 1_000)]
+    runs: u64,
+    /// The number of servers, or a range such as 3-5.
+    #[arg(long, default_value = "1-5", value_parser = sizes)]
+    servers: RangeInclusive<usize>,
+    /// Assume that no message arrives twice.
+    #[arg(long)]
+    no_duplicates: bool,
+    /// Assume links like those of TCP, which keep the order, break and reconnect.
+    #[arg(long)]
+    ordered_links: bool,
+    /// Assume that no server restarts.
+    #[arg(long)]
+    no_disk: bool,
+    /// Turn these properties off.
+    #[arg(long, value_name = "PROPERTY", value_delimiter = ',', value_parser = property())]
+    skip: Vec<Property>,
+    /// The seconds after which a server that has not replied counts as hung.
+    #[arg(long, value_name = "SECONDS", default_value_t = Test::new().patience.as_secs())]
+    #[arg(value_parser = value_parser!(u64).range(1..))]
+    patience: u64,
+    /// The program that runs one server, with its arguments.
+    #[arg(required = true, trailing_var_arg = true)]
+    program: Vec<OsString>,
+}
+
+fn sizes(text: &str) -> Result<RangeInclusive<usize>, &'static str> {
+    let (least, most) = text.split_once('-').unwrap_or((text, text));
+    match (least.parse(), most.parse()) {
+        (Ok(least @ 1..), Ok(most @ ..=5)) if least <= most => Ok(least..=most),
+        _ => Err("give a number from 1 to 5, or a range such as 3-5"),
+    }
+}
+
+fn property() -> impl TypedValueParser<Value = Property> {
+    PossibleValuesParser::new(Property::NAMED.map(|(_, name)| name)).map(|name| {
+        Property::NAMED.iter().find(|it| it.1 == name).expect("clap has checked the name").0
+    })
+}
+
+impl Arguments {
+    fn test(&self) -> Test {
+        let mut test = Test::new().seed(self.seed).runs(self.runs).servers(self.servers.clone());
+        test = test.patience(Duration::from_secs(self.patience));
+        test = if self.no_duplicates { test.no_duplicates() } else { test };
+        test = if self.ordered_links { test.ordered_links() } else { test };
+        test = if self.no_disk { test.no_disk() } else { test };
+        self.skip.iter().copied().fold(test, Test::skip)
+    }
+
+    /// Returns this command line with another seed.
+    fn with_seed(&self, seed: u64) -> String {
+        let mut words: Vec<_> = std::env::args_os().map(|word| quote(&word)).collect();
+        let program = words.split_off(words.len() - self.program.len());
+        if let Some(flag) = words.iter().position(|word| word == "--seed") {
+            words.drain(flag..flag + 2);
+        }
+        words.retain(|word| word != "--");
+        format!("{} --seed {seed} -- {}", words.join(" "), program.join(" "))
+    }
+}
+
+/// Returns a word as a POSIX shell reads it.
+fn quote(word: &OsString) -> String {
+    let word = word.to_string_lossy();
+    let is_plain = |it: char| it.is_alphanumeric() || "-_./=,:+".contains(it);
+    if word.chars().all(is_plain) && !word.is_empty() {
+        word.into_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
+
+/// Runs the command, and returns one of the exit codes of `bisim`.
+pub fn main() -> ExitCode {
+    let arguments = match Arguments::try_parse() {
+        Ok(arguments) => arguments,
+        Err(error) => {
+            _ = error.print();
+            return u8::from(error.use_stderr()).into();
+        }
+    };
+    let is_interrupted = Arc::new(AtomicBool::new(false));
+    for signal in [SIGINT, SIGTERM] {
+        // Without a handler the signal still ends this process, and so its children.
+        _ = signal_hook::flag::register(signal, Arc::clone(&is_interrupted));
+    }
+    if let Err(error) = child::begin(&arguments.program) {
+        let program = quote(&arguments.program[0]);
+        _ = writeln!(io::stderr(), "error: cannot start {program}: {error}; check its path");
+        return 69.into();
+    }
+    let execute = run::execute::<protocol::Process>;
+    let result = watchdog::supervise(arguments.test(), execute, &|| is_interrupted.load(Relaxed));
+    let hung = child::end();
+    let (text, code) = match result {
+        Ok(summary) => (summary.to_string(), 0),
+        Err(mut failure) => {
+            let code = match failure.kind {
+                Kind::Unusable | Kind::Broken(Property::Determinism) => 1,
+                Kind::Broken(Property::MessageBudget | Property::CatchUpBudget) => 4,
+                Kind::Broken(_) => 2,
+                Kind::Vacuous => 3,
+                Kind::Interrupted => 130,
+            };
+            if failure.property() == Some(Property::NoHang) {
+                failure = failure.with(&format!(
+                    "The server has not replied for {} s. End each reply with a line break and \
+                     flush it, or raise --patience.{hung}",
+                    arguments.patience
+                ));
+            }
+            (failure.replayed_by(|seed| arguments.with_seed(seed)).to_string(), code)
+        }
+    };
+    let mut output: Box<dyn io::Write> =
+        if code == 1 { Box::new(io::stderr()) } else { Box::new(io::stdout()) };
+    match writeln!(output, "{text}") {
+        Ok(()) => code.into(),
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => 141.into(),
+        Err(_) => 74.into(),
+    }
+}

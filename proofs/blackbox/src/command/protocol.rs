@@ -1,0 +1,196 @@
+//! A child process as a [`Server`]. `docs/blackbox-protocol.md` specifies the lines.
+
+use std::rc::Rc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::{fmt, panic};
+
+use serde::Deserialize;
+use serde_json::value::RawValue;
+
+use super::child::{Child, LONGEST_LINE};
+use crate::property::Stop;
+use crate::transcript::shorten;
+use crate::{Outbox, Property, Server, View};
+
+/// Whether any child has replied. Until then, a crash means that the program cannot start.
+static HAS_REPLIED: AtomicBool = AtomicBool::new(false);
+
+/// Any JSON value, as its sender wrote it.
+#[derive(Clone)]
+pub(super) struct Json(Rc<RawValue>);
+
+impl fmt::Debug for Json {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.0.get())
+    }
+}
+
+/// A line of a child. A field of the state that is left out keeps its value.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields, expecting = "an object")]
+struct Reply {
+    send: Option<Vec<(usize, Box<RawValue>)>>,
+    disconnect: Option<Vec<usize>>,
+    disk: Option<Box<RawValue>>,
+    leads: Option<bool>,
+    committed: Option<Vec<Option<u64>>>,
+    term: Option<u64>,
+    log: Option<Vec<(u64, Option<u64>)>>,
+    commit: Option<u64>,
+    snapshot: Option<(u64, u64)>,
+}
+
+pub(super) struct Process {
+    /// `None` after the child has failed.
+    child: Option<Child>,
+    id: usize,
+    servers: usize,
+    /// The source of the seed of each start.
+    seeds: fastrand::Rng,
+    /// The latest value of each field. Only `disk` survives a restart.
+    state: Reply,
+    /// The messages of the first start, which wait for the next call.
+    unsent: Outbox<Json>,
+}
+
+impl Process {
+    fn start(&mut self, out: &mut Outbox<Json>) {
+        self.state = Reply { disk: self.state.disk.take(), ..Reply::default() };
+        let disk = self.state.disk.as_deref().map_or("null", RawValue::get);
+        // This seed fits the integers of every language.
+        let (id, servers, seed) = (self.id, self.servers, self.seeds.u32(..1 << 31));
+        let fields =
+            format!(r#""start","id":{id},"servers":{servers},"seed":{seed},"disk":{disk}"#);
+        self.call(&fields, out);
+    }
+
+    /// Sends the request with this type and these further fields, and applies the reply.
+    fn call(&mut self, fields: &str, out: &mut Outbox<Json>) {
+        let request = format!("{{\"type\":{fields}}}\n");
+        let mut child = self.child.take().expect("a failure ends the run");
+        let line = child.exchange(&request);
+        let fault = match read(&line, child.surplus()).and_then(|reply| self.apply(reply, out)) {
+            Ok(()) => {
+                HAS_REPLIED.store(true, Relaxed);
+                return self.child = Some(child);
+            }
+            Err(fault) => fault,
+        };
+        let (id, request, (status, tail)) = (self.id, shorten(&request, 100), child.stop());
+        stop(if !line.is_empty() {
+            Stop::Unusable(format!("server {id} has replied to {request} with {fault}{tail}"))
+        } else if HAS_REPLIED.load(Relaxed) {
+            Stop::broken(Property::NoPanic, None, format!("server {id} ends ({status}).{tail}"))
+        } else {
+            Stop::Unusable(format!("the program ends ({status}) before its first reply.{tail}"))
+        })
+    }
+
+    fn apply(&mut self, reply: Reply, out: &mut Outbox<Json>) -> Result<(), String> {
+        let (send, disconnect) = (reply.send.unwrap_or_default(), reply.disconnect);
+        let breaks = disconnect.into_iter().flatten().map(|peer| (peer, None));
+        out.items.append(&mut self.unsent.items);
+        for (to, item) in breaks.chain(send.into_iter().map(|(to, it)| (to, Some(Json(it.into())))))
+        {
+            if to >= self.servers {
+                return Err(format!(
+                    "the receiver {to}, but the ids are 0 to {}.",
+                    self.servers - 1
+                ));
+            }
+            out.items.push((to, item));
+        }
+        let state = &mut self.state;
+        state.disk = reply.disk.or(state.disk.take());
+        state.leads = reply.leads.or(state.leads);
+        state.committed = reply.committed.or(state.committed.take());
+        state.term = reply.term.or(state.term);
+        state.log = reply.log.or(state.log.take());
+        state.commit = reply.commit.or(state.commit);
+        state.snapshot = reply.snapshot.or(state.snapshot);
+        let raft = [state.term.is_some(), state.log.is_some(), state.commit.is_some()];
+        if raft != [state.committed.is_none(); 3] {
+            return Err(
+                "no valid view. Give either `committed`, or `term`, `log` and `commit`.".into()
+            );
+        }
+        Ok(())
+    }
+}
+
+/// Parses a line, or returns the end of the sentence "The server has replied with".
+fn read(line: &[u8], surplus: &[u8]) -> Result<Reply, String> {
+    let shown = |line| shorten(&String::from_utf8_lossy(line), 100);
+    let cure = "Write one line of JSON for each request, and all other text to standard error.";
+    if line.len() > LONGEST_LINE {
+        return Err(format!("a line of over {} MiB. {cure}", LONGEST_LINE >> 20));
+    }
+    let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line);
+    if !line.trim_ascii_start().starts_with(b"{") {
+        return Err(format!("the text `{}`. {cure}", shown(line)));
+    }
+    let reply = serde_json::from_slice(line)
+        .map_err(|why| format!("`{}`: {}.", shown(line), shorten(&why.to_string(), 250)))?;
+    if !surplus.is_empty() {
+        return Err(format!("a second line, `{}`. {cure}", shown(surplus)));
+    }
+    Ok(reply)
+}
+
+/// Ends the run. Unlike a panic, this carries a reason that is not about Rust code.
+fn stop(reason: Stop) -> ! {
+    panic::resume_unwind(Box::new(reason))
+}
+
+impl Server for Process {
+    type Message = Json;
+
+    fn new(id: usize, servers: usize, seed: u64) -> Self {
+        let cannot = |why| stop(Stop::Unusable(format!("cannot start another server: {why}")));
+        let (child, seeds) = (Child::take().unwrap_or_else(cannot), fastrand::Rng::with_seed(seed));
+        let (state, unsent, mut out) =
+            (Reply::default(), Outbox::new(servers), Outbox::new(servers));
+        let mut process = Self { child: Some(child), id, servers, seeds, state, unsent };
+        process.start(&mut out);
+        process.unsent = out;
+        process
+    }
+
+    fn tick(&mut self, out: &mut Outbox<Json>) {
+        self.call(r#""tick""#, out);
+    }
+
+    fn receive(&mut self, from: usize, message: Json, out: &mut Outbox<Json>) {
+        self.call(&format!(r#""receive","from":{from},"message":{message:?}"#), out);
+    }
+
+    fn propose(&mut self, command: u64, out: &mut Outbox<Json>) {
+        self.call(&format!(r#""propose","command":{command}"#), out);
+    }
+
+    fn restart(&mut self, out: &mut Outbox<Json>) {
+        self.unsent.items.clear();
+        self.start(out);
+    }
+
+    fn reconnect(&mut self, peer: usize, out: &mut Outbox<Json>) {
+        self.call(&format!(r#""reconnect","peer":{peer}"#), out);
+    }
+
+    fn view(&self) -> View {
+        let Reply { leads, committed, term, log, commit, snapshot, .. } = &self.state;
+        let (leads, (index, last_term)) = (leads.unwrap_or(false), snapshot.unwrap_or_default());
+        let log = log.iter().flatten().map(|&(term, command)| (term, command.unwrap_or(0)));
+        let view = match committed {
+            Some(commands) => View::new(leads, commands.iter().map(|it| it.unwrap_or(0))),
+            None => View::raft(term.unwrap_or(0), leads, log, commit.unwrap_or(0)),
+        };
+        view.after_snapshot(index, last_term)
+    }
+}
+
+impl Drop for Process {
+    fn drop(&mut self) {
+        self.child.take().into_iter().for_each(Child::give_back);
+    }
+}

@@ -1,0 +1,5 @@
+//! The command `bisim-blackbox`.
+
+fn main() -> std::process::ExitCode {
+    bisim_blackbox::command::main()
+}
