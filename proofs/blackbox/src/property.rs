@@ -145,7 +145,19 @@ impl Rule {
             Some(title) if !is_raft => ("multi-paxos", title),
             _ => ("raft", self.raft),
         };
-        let anchor = title.to_lowercase().replace(' ', "-").replace([':', ','], "");
+        let anchor = title.to_lowercase().replace(' ', "-");
         format!("{title} (docs/algorithms/{chapter}.md#{anchor})")
+    }
+}
+
+#[test]
+fn every_cited_rule_is_in_the_book() {
+    use Rule as R;
+    let safety = [R::VOTE_ONCE, R::UP_TO_DATE, R::APPEND, R::CHECK_PREVIOUS, R::TRUNCATE];
+    let others = [R::ELECT, R::SEND, R::GO_BACK, R::COMMIT, R::LEARN, R::SURVIVE, R::SNAPSHOT];
+    for citation in safety.iter().chain(&others).flat_map(|it| [it.cite(true), it.cite(false)]) {
+        let (title, link) = citation.split_once(" (").unwrap();
+        let chapter = std::fs::read_to_string(format!("../../{}", link.split('#').next().unwrap()));
+        assert!(chapter.unwrap().contains(&format!("### {title}\n")), "{citation}");
     }
 }
