@@ -7,21 +7,26 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread::sleep;
 use std::time::Duration;
 
-use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
 /// The exit code of a process that a second signal has ended.
 const ENDED: i32 = 130;
 /// `timeout` and terminals send one signal to a process and to its group: it arrives twice.
 const TWICE: Duration = Duration::from_millis(500);
+/// The signal that a closed terminal sends. Windows has none.
+#[cfg(not(windows))]
+const HANG_UP: Option<i32> = Some(signal_hook::consts::SIGHUP);
+#[cfg(windows)]
+const HANG_UP: Option<i32> = None;
 
 /// Returns a flag for [`Options::interrupt`](crate::Options::interrupt), which the first of these
-/// signals sets: SIGINT, SIGTERM, SIGHUP. A running search then ends with a partial verdict. A
-/// signal that comes half a second later or more ends the process at once.
+/// signals sets: SIGINT, SIGTERM, and on Unix SIGHUP. A running search then ends with a partial
+/// verdict. A signal that comes half a second later or more ends the process at once.
 pub fn on_signals() -> Arc<AtomicBool> {
     let (interrupt, again) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
     // `nohup` has hang-ups ignored, and they stay so.
-    let hang_up = (!is_ignored(SIGHUP)).then_some(SIGHUP);
+    let hang_up = HANG_UP.filter(|&signal| !is_ignored(signal));
     for signal in [SIGINT, SIGTERM].into_iter().chain(hang_up) {
         let watched = flag::register_conditional_shutdown(signal, ENDED, Arc::clone(&again))
             .and_then(|_| flag::register(signal, Arc::clone(&interrupt)));
