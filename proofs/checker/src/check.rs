@@ -41,8 +41,8 @@ where
 ///
 /// Of two calls that set a number or a time, the last one wins. Calls of
 /// [`fairness`](Self::fairness), [`until_reached`](Self::until_reached) and
-/// [`history_only`](Self::history_only) add up. If an option cannot do its job, nothing is
-/// explored: the verdict is `Truncated`, and the report says why.
+/// [`history_only`](Self::history_only) add up. An option that has no effect gets a note in the
+/// report, and the check runs without it.
 #[must_use = "a check does nothing until it is run"]
 pub struct Check<M: Model> {
     model: M,
@@ -69,21 +69,26 @@ impl<M: Model> Default for Later<M> {
 }
 
 impl<M: Model<State: 'static, Action: 'static> + 'static> Later<M> {
-    /// Completes the classes, or says why the check cannot run.
-    fn apply(self, model: &M, mut classes: Classes<M>) -> Result<Classes<M>, Fault> {
+    /// Completes the classes, or says why the check cannot run. Adds a note to `unused` for each
+    /// choice that has no effect.
+    fn apply(
+        self,
+        model: &M,
+        mut classes: Classes<M>,
+        unused: &mut Vec<String>,
+    ) -> Result<Classes<M>, Fault> {
         let names: Vec<_> = model.properties().iter().map(|property| property.name).collect();
         within_limit(names.len())?;
-        has_names("history_only", "property", &self.of_history, &names)?;
+        unused.extend(unknown_names("history_only", "property", &self.of_history, &names));
         classes.of_history.extend(self.of_history);
         classes.only_within |= self.only_within;
         for fairness in &self.fairness {
             classes = classes.with_fairness(model, fairness);
         }
         if !self.fairness.is_empty() && classes.own_temporal == 0 {
-            return Err(usage(
-                "`fairness` applies to the model's own `eventually` properties, and there is none; \
-                 leave it out, or give it to a `TemporalProperty` with `under`",
-            ));
+            let note = "`fairness` applies to the model's own `eventually` properties, and there \
+                is none; leave it out, or give it to a `TemporalProperty` with `under`";
+            unused.push(note.to_owned());
         }
         Ok(match self.symmetry {
             Some(with_representative) => with_representative(classes),
@@ -158,6 +163,8 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
     ///
     /// The invariants are then undecided, so the verdict is `Truncated`, unless every property was
     /// reached. Test the report with [`assert_reached`](CheckReport::assert_reached).
+    ///
+    /// If the model has no such property, nothing is explored. The report lists those it has.
     pub fn until_reached(mut self, goal: &'static str) -> Self {
         self.strategy.goals.push(goal);
         self
@@ -183,8 +190,8 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         self
     }
 
-    /// Adds a fairness to each `eventually` of the model: see [`Classes::with_fairness`]. The model
-    /// must have one.
+    /// Adds a fairness to each `eventually` of the model: see [`Classes::with_fairness`]. If the
+    /// model has none, the report has a note.
     pub fn fairness(mut self, fairness: &Fairness<M>) -> Self
     where
         M: Model<State: 'static, Action: 'static> + 'static,
@@ -213,16 +220,18 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let Self { model, classes, later, options, strategy, timeout } = self;
-        let instance = later.apply(&model, classes).map(|it| Instance::of_model(name, model, it));
-        let report = instance.and_then(|instance| run(instance, &options, &strategy, timeout));
+        let mut unused = Vec::new();
+        let classes = later.apply(&model, classes, &mut unused);
+        let instance = classes.map(|classes| Instance::of_model(name, model, classes));
+        let report = instance.and_then(|it| run(it, &options, &strategy, timeout, unused));
         report.unwrap_or_else(|fault| CheckReport::refused(name, options.engine, fault))
     }
 
     /// Takes up to `count` [random walks](mod@crate::walk) in place of a search. Each has at most
     /// [`max_depth`](Self::max_depth) states, or 400.
     ///
-    /// Walks refuse the options that only a search can obey: `max_states`, `keep_going`,
-    /// `depth_first`, `until_decided` and `until_reached`.
+    /// Only a search can obey `max_states`, `keep_going`, `depth_first` and `until_decided`, so
+    /// walks ignore them with a note. They refuse `until_reached`, with the verdict `Truncated`.
     #[must_use = "the report has the verdict; print it, or call `assert_sampled`"]
     pub fn walks(self, count: u64, seed: u64) -> WalkReport
     where
@@ -232,13 +241,18 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         let mut options = WalkOptions { seed, workers, progress, ..WalkOptions::new(count) };
         options.depth = max_depth.unwrap_or(options.depth);
         let name = short_name(std::any::type_name::<M>());
-        let classes = self.later.apply(&self.model, self.classes);
-        let classes = match suit_walks(&self.options, &self.strategy).and(classes) {
+        let mut unused = unused_by_walks(&self.options, &self.strategy);
+        let classes = match self.strategy.goals.is_empty() {
+            true => self.later.apply(&self.model, self.classes, &mut unused),
+            false => Err(usage(&only_for_search("until_reached"))),
+        };
+        let classes = match classes {
             Ok(classes) => classes,
             Err(fault) => return WalkReport::empty(name, &options, Some(fault)),
         };
         let walks = || walk(name, self.model, classes, &options);
         let mut report = with_time_limit(self.timeout, &options.interrupt, walks);
+        report.unused_options = unused;
         // No number of walks is complete, so those that had time are as good as any.
         if options.interrupt.load(Relaxed) && report.verdict == WalkVerdict::Truncated {
             let has_checked = report.steps > 0 && report.properties.iter().any(|it| it.examined);
@@ -252,25 +266,26 @@ fn usage(message: &str) -> Fault {
     Fault::new(FaultKind::Usage, message)
 }
 
-/// Refuses a name, given to a method, that is none of the `known` ones.
-fn has_names(method: &str, kind: &str, given: &[&str], known: &[&str]) -> Result<(), Fault> {
-    let Some(name) = given.iter().find(|name| !known.contains(name)) else { return Ok(()) };
-    Err(usage(&format!("`{method}` takes the name of a {kind}: one of {known:?}, not {name:?}")))
+/// Returns a message for each name, given to a method, that is none of the `known` ones.
+fn unknown_names(method: &str, kind: &str, given: &[&str], known: &[&str]) -> Vec<String> {
+    let message =
+        |name| format!("`{method}` takes the name of a {kind}: one of {known:?}, not {name:?}");
+    given.iter().filter(|name| !known.contains(name)).map(message).collect()
 }
 
-/// Refuses the options that only a search can obey.
-fn suit_walks(options: &Options, strategy: &Strategy) -> Result<(), Fault> {
+/// Returns a note for each chosen option that walks ignore.
+fn unused_by_walks(options: &Options, strategy: &Strategy) -> Vec<String> {
     let of_search = [
         ("max_states", options.max_states.is_some()),
         ("keep_going", options.keep_going),
         ("depth_first", strategy.depth_first),
         ("until_decided", strategy.until_decided),
-        ("until_reached", !strategy.goals.is_empty()),
     ];
-    let Some((name, _)) = of_search.iter().find(|(_, is_set)| *is_set) else { return Ok(()) };
-    Err(usage(&format!(
-        "`{name}` is for a search: leave it out, or call `run` in place of `walks`"
-    )))
+    of_search.iter().filter(|(_, is_set)| *is_set).map(|(name, _)| only_for_search(name)).collect()
+}
+
+fn only_for_search(option: &str) -> String {
+    format!("`{option}` is for a search: leave it out, or call `run` in place of `walks`")
 }
 
 /// The name of a type without its path and its parameters.
@@ -285,15 +300,20 @@ fn run(
     options: &Options,
     strategy: &Strategy,
     timeout: Option<Duration>,
+    unused: Vec<String>,
 ) -> Result<CheckReport, Fault> {
     // A temporal property has a fairness, and is decided only after the search.
     let is_goal = |it: &&PropertyInfo| it.kind == "sometimes" && it.fairness.is_none();
     let goals: Vec<_> = instance.properties.iter().filter(is_goal).map(|it| it.name).collect();
-    has_names("until_reached", "`sometimes` property", &strategy.goals, &goals)?;
+    let unknown = unknown_names("until_reached", "`sometimes` property", &strategy.goals, &goals);
+    if let Some(message) = unknown.first() {
+        return Err(usage(message));
+    }
     let claimed = instance.properties.len();
     let instance = instance.following(strategy.clone());
     let run = || instance.run(&Params::default(), None, options);
     let mut report = with_time_limit(timeout, &options.interrupt, run);
+    unused.iter().for_each(|note| report.note_unused_option(note));
     // A fault stays the last property.
     if report.fault().is_some() {
         return Ok(report);
@@ -325,7 +345,7 @@ impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> Check<ActorMode
         Self { classes: Classes::of_actors(&model), ..Self::of(model) }
     }
 
-    /// As [`Classes::history_only`], but the model must have a property of this name.
+    /// As [`Classes::history_only`], with a note in the report if no property has this name.
     pub fn history_only(mut self, property: &'static str) -> Self {
         self.later.of_history.push(property);
         self

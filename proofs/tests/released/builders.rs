@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
-use bisim_checker::{Check, Verdict};
+use bisim_checker::walk::WalkVerdict;
+use bisim_checker::{Check, Fairness, Verdict};
 use bisim_conformance::proptest::prelude::{Just, prop_oneof};
 use bisim_conformance::{Operations, Step, Test};
-use stateright::{Model, Property};
+use stateright::actor::ActorModel;
+use stateright::{Expectation, Model, Property};
 
 /// A tank that holds up to three units.
 #[derive(Clone)]
@@ -58,6 +60,28 @@ fn a_check_takes_its_options() {
     }
     assert_eq!(check().until_decided().run().verdict, Verdict::Holds);
     check().walks(100, 1).assert_sampled();
+}
+
+#[test]
+fn an_option_without_effect_leaves_the_verdict_and_the_properties() {
+    for (most, verdict, walked) in
+        [(2, Verdict::Holds, WalkVerdict::Sampled), (1, Verdict::Violated, WalkVerdict::Violated)]
+    {
+        let check = || {
+            let model = ActorModel::new(most, ()).actors([vec![(0.into(), 'a'), (0.into(), 'b')]]);
+            Check::of_actors(model.property(Expectation::Always, "few", |model, state| {
+                state.actor_states[0].as_ref() <= &model.cfg
+            }))
+        };
+        let fair = || check().fairness(&Fairness::progress());
+        for report in [fair().run(), check().history_only("absent").run()] {
+            assert_eq!((report.verdict, report.properties.len()), (verdict, 1), "{report}");
+        }
+        let searches = check().max_states(9).keep_going().depth_first().until_decided();
+        for check in [fair(), check().history_only("absent"), searches] {
+            assert_eq!(check.walks(10, 1).verdict, walked);
+        }
+    }
 }
 
 #[test]

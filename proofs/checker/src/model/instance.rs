@@ -12,7 +12,7 @@ use crate::report::{
     CheckReport, PropertyInfo, PropertyReport, Replayed, Taken, Trace, TraceError, TraceFile,
     taken, to_value,
 };
-use crate::report::{Note, OUTSIDE, Remark};
+use crate::report::{NO_CAUSE, Note, OUTSIDE, Remark};
 use crate::search::options::Strategy;
 use crate::search::safety::Decided;
 use crate::{
@@ -161,9 +161,15 @@ impl Instance {
         bug: Option<&'static str>,
         options: &Options,
     ) -> CheckReport {
-        let Decided { mut outcome, failure, audit } = self.prepared.decide(options);
+        let Decided { mut outcome, failure, audit, without_cause } = self.prepared.decide(options);
         outcome.leave_out(|class| self.absent[class]);
         let mut report = self.report(params, bug, outcome);
+        for index in without_cause {
+            let property = &mut report.properties[index];
+            if property.verdict == PropertyVerdict::Holds {
+                property.info = property.info.with_remark(NO_CAUSE);
+            }
+        }
         audit.into_iter().for_each(|audit| report.remark(Remark::Audit(audit)));
         if self.prepared.strategy.depth_first {
             report.remark(Remark::DepthFirst);
@@ -241,7 +247,7 @@ impl Instance {
         });
         let (trace, file) = traces.unzip();
         let is_outside = found.path.is_some_and(|path| self.ends_outside(&path));
-        let info = if is_outside { info.decided_outside() } else { info.clone() };
+        let info = if is_outside { info.with_remark(OUTSIDE) } else { info.clone() };
         PropertyReport { info, verdict: found.verdict, trace, file }
     }
 

@@ -210,7 +210,7 @@ impl Prepared {
             options.engine == Engine::Bisim && options.hosts.is_none() && !options.symmetry;
         let recording = Recording::new(&self.model, &properties, self.classes.temporal.len());
         let recording = recording.filter(|_| options.temporal && sees_all);
-        let Decided { mut outcome, mut failure, audit } =
+        let Decided { mut outcome, mut failure, audit, mut without_cause } =
             self.decide_safety((options, strategy), recording.clone());
         if options.temporal && !properties.is_empty() {
             let undecided = properties.iter().map(|it| PropertyOutcome::undecided(it.name));
@@ -221,9 +221,10 @@ impl Prepared {
                 let started = Instant::now();
                 outcome.cut = outcome.cut.or(fault.map(|_| Cut::Violation));
                 let (model, recording) = (&self.model, recording.as_deref());
-                let decided =
-                    temporal::decide(model, &properties, options, recording, &mut outcome);
-                failure = failure.or(decided.err());
+                match temporal::decide(model, &properties, options, recording, &mut outcome) {
+                    Ok(indices) => without_cause = indices,
+                    Err(failed) => failure = failure.or(Some(failed)),
+                }
                 outcome.elapsed += started.elapsed();
                 // Since the first start: the memory that the search has freed may be in use again.
                 outcome.peak_bytes = memory.peak_bytes();
@@ -233,7 +234,7 @@ impl Prepared {
             Some(failure) => failure.enter(&mut outcome),
             None => outcome.cut_by(outcome.cut),
         }
-        Decided { outcome, failure, audit }
+        Decided { outcome, failure, audit, without_cause }
     }
 
     fn decide_safety(
@@ -248,7 +249,10 @@ impl Prepared {
         let options = Options { temporal: false, ..options.clone() };
         let model = Arc::new(self.model.clone());
         match guarded(|| crate::stateright_search(model, &self.classes, &options)) {
-            Ok(outcome) => Decided { outcome, failure: None, audit: Some(PartialAudit::Skipped) },
+            Ok(outcome) => {
+                let audit = Some(PartialAudit::Skipped);
+                Decided { outcome, failure: None, audit, without_cause: Vec::new() }
+            }
             // Stateright has no path to a panic.
             Err(failure) => {
                 let located = own();

@@ -10,6 +10,9 @@ use crate::{Cut, Engine, Fault, FaultKind, PropertyVerdict, UntypedOutcome, Verd
 /// types have no other place for that.
 pub(crate) const OUTSIDE: &str = "the last state is outside the boundary";
 
+/// The end of the source of a `leads_to` that holds only because its cause is true in no state.
+pub(crate) const NO_CAUSE: &str = "the cause never occurred";
+
 /// A remark that a report lists after the properties.
 #[derive(Clone, Copy)]
 pub(crate) enum Note {
@@ -42,7 +45,8 @@ pub struct PropertyInfo {
     /// `always`, `sometimes`, or the kind of a temporal property.
     pub kind: &'static str,
     /// The place where it is stated. In a report, a remark follows if its trace
-    /// [ends outside the boundary](PropertyReport::ends_outside_boundary).
+    /// [ends outside the boundary](PropertyReport::ends_outside_boundary). The remark "the cause
+    /// never occurred" follows if it is a `leads_to` that holds for that reason alone.
     pub source: &'static str,
     /// The fairness under which a temporal property is claimed.
     pub fairness: Option<String>,
@@ -54,11 +58,11 @@ impl PropertyInfo {
         Self { name, kind, source, fairness: None }
     }
 
-    /// The same with the remark that its trace ends outside the boundary, which is never freed.
-    pub(crate) fn decided_outside(&self) -> Self {
+    /// Returns a copy with a remark at the end of its source. The new text is never freed.
+    pub(crate) fn with_remark(&self, remark: &'static str) -> Self {
         let source = match self.source {
-            "" => OUTSIDE,
-            source => format!("{source} · {OUTSIDE}").leak(),
+            "" => remark,
+            source => format!("{source} · {remark}").leak(),
         };
         Self { source, ..self.clone() }
     }

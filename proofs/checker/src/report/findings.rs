@@ -2,7 +2,10 @@
 
 use std::fmt;
 
-use super::{CheckReport, Note, PropertyInfo, PropertyReport, Trace, count, counted, line, render};
+use super::{
+    CheckReport, Note, PropertyInfo, PropertyReport, Trace, count, counted, line, render,
+    unused_option_line,
+};
 use crate::{Cut, Engine, PropertyVerdict, UntypedOutcome, Verdict};
 
 /// The whole report: the verdict on each property, the figures, the counterexamples, and
@@ -38,6 +41,7 @@ impl CheckReport {
                 "  ? {open} other properties are undecided, because the violation ended the search"
             ));
         }
+        lines.extend(self.unused_options().map(unused_option_line));
         lines.push(format!("  {}", actions_line(&self.outcome)));
         lines.push(format!("  {}", counts_line(self)));
         lines.extend(self.partial_audit().map(|audit| format!("  {}", audit.line())));

@@ -20,14 +20,14 @@ mod trace_file;
 
 pub use change::{Change, brief, changes};
 pub use check::{CheckReport, PropertyInfo, PropertyReport};
-pub(crate) use check::{Note, OUTSIDE};
+pub(crate) use check::{NO_CAUSE, Note, OUTSIDE};
 pub use debug::from_debug;
 pub(crate) use debug::state_from_debug;
 pub use in_flight::changes_to_show;
 pub use input::{escaped, json_line, numbered_lines, read_text, shortened};
 pub use page::{Bar, Drawn, Picture, label, page, timeline_page};
 pub use remark::PartialAudit;
-pub(crate) use remark::Remark;
+pub(crate) use remark::{Remark, unused_option_line};
 pub use text::{fold, line, render};
 pub use trace::{Taken, Trace, TraceStep, taken, to_value};
 pub use trace_file::{Replayed, TraceError, TraceFile, write_whole};

@@ -35,6 +35,14 @@ impl PartialAudit {
     }
 }
 
+/// The start of the note on an option that has no effect.
+const UNUSED: &str = "an option has no effect · ";
+
+/// Returns the line of a report for an option that has no effect.
+pub(crate) fn unused_option_line(note: &str) -> String {
+    format!("  ! {:<9} {UNUSED}{note}", "note")
+}
+
 #[derive(Clone, Copy)]
 pub(crate) enum Remark {
     Audit(PartialAudit),
@@ -56,6 +64,17 @@ impl CheckReport {
     pub(crate) fn remark(&mut self, remark: Remark) {
         let entry = PropertyOutcome::of(remark.name(), &Expectation::Sometimes, false);
         self.outcome.properties.push(entry);
+    }
+
+    /// Adds a note on an option that has no effect. Like the message of a fault, it is never freed.
+    pub(crate) fn note_unused_option(&mut self, note: &str) {
+        let name = format!("{UNUSED}{note}").leak();
+        self.outcome.properties.push(PropertyOutcome::of(name, &Expectation::Sometimes, false));
+    }
+
+    /// Returns the notes on the options that have no effect.
+    pub(super) fn unused_options(&self) -> impl Iterator<Item = &str> {
+        self.outcome.properties.iter().filter_map(|entry| entry.name.strip_prefix(UNUSED))
     }
 
     fn has_remark(&self, remark: Remark) -> bool {

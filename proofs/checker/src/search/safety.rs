@@ -30,6 +30,8 @@ pub(crate) struct Decided {
     pub(crate) failure: Option<Failure>,
     /// `None` if the audit has compared the state after every step.
     pub(crate) audit: Option<PartialAudit>,
+    /// The index in the outcome of each `leads_to` whose cause has not occurred.
+    pub(crate) without_cause: Vec<usize>,
 }
 
 /// Searches, together with the other processes if there are any.
@@ -95,7 +97,7 @@ pub(crate) fn decide(
         Some(_) if options.hosts.is_some() => Some(PartialAudit::Sampled),
         audit => audit.as_ref().and_then(Audit::gap),
     };
-    Decided { outcome, failure, audit }
+    Decided { outcome, failure, audit, without_cause: Vec::new() }
 }
 
 /// Searches with the workers of this process. Returns what each has found.

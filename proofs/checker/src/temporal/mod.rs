@@ -36,14 +36,15 @@ type Decided = PropertyOutcome<Untyped, UntypedAction>;
 /// The most states to explore again after a search that has ended early and has no recording.
 const EXPLORED_AGAIN: u64 = 1 << 16;
 
-/// Decides the temporal properties, which are the last ones of the outcome of a search.
+/// Decides the temporal properties, which are the last ones of the outcome of a search. Returns
+/// the index in the outcome of each `leads_to` whose cause is true in no state of the graph.
 pub(crate) fn decide(
     model: &UntypedModel,
     properties: &[Property],
     options: &Options,
     recording: Option<&Recording>,
     outcome: &mut UntypedOutcome,
-) -> Result<(), Failure> {
+) -> Result<Vec<usize>, Failure> {
     // After `max_states`, the recording depends on the race between the workers.
     let recording = recording.filter(|_| outcome.cut != Some(Cut::States));
     let started = Instant::now();
@@ -58,9 +59,10 @@ pub(crate) fn decide(
     }
     let first = outcome.properties.len() - properties.len();
     let outcomes = &mut outcome.properties[first..];
-    let (figures, cut) = match decide_in_groups(model, properties, &options, linked, outcomes) {
+    let decided = decide_in_groups(model, properties, &options, linked, outcomes);
+    let Findings { figures, cut, lacks_cause } = match decided {
         // The outcome already says why the properties are undecided.
-        Err(_) if has_stopped => return Ok(()),
+        Err(_) if has_stopped => return Ok(Vec::new()),
         decided => decided?,
     };
     // Beside the violation that has ended a search, only another violation is worth reading.
@@ -68,15 +70,23 @@ pub(crate) fn decide(
         for found in outcomes.iter_mut().filter(|it| it.verdict != PropertyVerdict::Violated) {
             *found = PropertyOutcome::undecided(found.name);
         }
-        return Ok(());
+        return Ok(Vec::new());
     }
     outcome.cut = outcome.cut.max(cut);
     outcome.graph = Some(GraphFigures { elapsed: started.elapsed(), ..figures });
-    Ok(())
+    Ok((first..).zip(lacks_cause).filter_map(|(index, lacks)| lacks.then_some(index)).collect())
 }
 
-/// Overwrites the outcome of each property that the graph decides. Returns the reason why the graph
-/// lacks states, if it does.
+/// The findings on a graph, beside the outcomes of the properties.
+struct Findings {
+    figures: GraphFigures,
+    /// The reason why the graph lacks states, if it does.
+    cut: Option<Cut>,
+    /// For each property, true if it is a `leads_to` and no instance of its cause occurs.
+    lacks_cause: Vec<bool>,
+}
+
+/// Overwrites the outcome of each property that the graph decides.
 ///
 /// A graph has room for a fixed number of facts and of fairness conditions. Instances that need
 /// more are decided in groups, each on a graph of its own.
@@ -86,7 +96,7 @@ fn decide_in_groups(
     options: &Options,
     mut linked: Option<Linked>,
     outcomes: &mut [Decided],
-) -> Result<(GraphFigures, Option<Cut>), Failure> {
+) -> Result<Findings, Failure> {
     let instances = properties.iter().enumerate().flat_map(|(of, property)| {
         (0..property.instances).map(move |number| Instance { of, property, number })
     });
@@ -94,6 +104,7 @@ fn decide_in_groups(
     let mut groups: Vec<_> = instances.chunks(Graph::MOST / 2).rev().collect();
     let mut figures = GraphFigures { edges: 0, elapsed: Duration::ZERO, left_boundary: false };
     let (mut open, mut cut) = (vec![false; properties.len()], None);
+    let mut lacks_cause: Vec<_> = properties.iter().map(|it| it.instances > 0).collect();
     while let Some(group) = groups.pop() {
         let mut builder = Builder::new(model, group, options.max_states.unwrap_or(u64::MAX));
         let built = match linked.take() {
@@ -112,6 +123,7 @@ fn decide_in_groups(
         figures.left_boundary |= !builder.exits.is_empty();
         for (index, &Instance { of, property, .. }) in group.iter().enumerate() {
             let claim = builder.claim(index);
+            lacks_cause[of] &= builder.graph.lacks_cause(&claim);
             match builder.graph.lasso(&claim) {
                 None => open[of] |= builder.may_break_outside(&claim, property),
                 // The counterexample is the shortest of several instances, and of those the first.
@@ -128,7 +140,7 @@ fn decide_in_groups(
             outcomes[of] = outcome(property, None);
         }
     }
-    Ok((figures, cut))
+    Ok(Findings { figures, cut, lacks_cause })
 }
 
 fn outcome(property: &Property, found: Option<PathAndCycle>) -> Decided {

@@ -11,7 +11,9 @@ use super::WalkOptions;
 use super::rules::{Rules, Trail, state_at};
 use super::shorten::shorten;
 use super::walker::{Failure, Tally};
-use crate::report::{PropertyInfo, Trace, TraceFile, count, counted, line, render};
+use crate::report::{
+    PropertyInfo, Trace, TraceFile, count, counted, line, render, unused_option_line,
+};
 use crate::{ActionCount, Fault, PropertyOutcome, Verdict, fingerprint};
 
 /// The verdict of random walks.
@@ -114,6 +116,9 @@ pub struct WalkReport {
     /// The time that the walks and the shortening took.
     #[serde(skip)]
     pub elapsed: Duration,
+    /// A note for each option of a [`Check`](crate::Check) that has had no effect.
+    #[serde(skip)]
+    pub(crate) unused_options: Vec<String>,
 }
 
 impl WalkReport {
@@ -131,6 +136,7 @@ impl WalkReport {
             fault,
             fault_trace: None,
             elapsed: Duration::ZERO,
+            unused_options: Vec::new(),
         }
     }
 
@@ -194,6 +200,7 @@ impl WalkReport {
         let listed = self.properties.iter().filter(|property| !(counts_open && is_open(property)));
         let mut lines: Vec<_> = listed.map(WalkedProperty::line).collect();
         lines.extend(counts_open.then(|| format!("  ? {open} other properties are undecided")));
+        lines.extend(self.unused_options.iter().map(|note| unused_option_line(note)));
         let taken = self.actions.iter().filter(|action| action.taken > 0).count();
         let each = self.actions.iter().map(|a| format!("{} {}", a.name, count(a.taken)));
         let each = each.collect::<Vec<_>>().join(", ");

@@ -86,33 +86,48 @@ fn later_properties_add_to_earlier_ones() {
 }
 
 #[test]
-fn an_option_without_a_subject_is_refused() {
+fn an_option_without_a_subject_gets_a_note() {
     let safe = || Check::of(counter(3).always(|_, _| true)).fairness(&Fairness::progress());
-    let report = safe().run();
-    assert_eq!(report.verdict, Verdict::Truncated, "{report}");
-    assert!(report.conclusion().contains("`fairness`"), "{report}");
-    assert_eq!(safe().walks(1, 0).verdict, WalkVerdict::Truncated);
+    for findings in [safe().run().findings(), safe().walks(1, 0).findings()] {
+        assert!(findings.contains("has no effect · `fairness`"), "{findings}");
+    }
+    let live = Check::of(two_steps()).fairness(&leaves(0)).run();
+    assert!(!live.findings().contains("no effect"), "{live}");
 
     let actors = ActorModel::new((), ()).actors([vec![(0.into(), 'a')]]);
     let actors = actors.property(Expectation::Always, "linearizable", |_, _| true);
     let report = Check::of_actors(actors).history_only("linearisable").run();
-    assert_eq!(report.verdict, Verdict::Truncated, "{report}");
-    assert!(report.conclusion().contains("\"linearizable\""), "{report}");
+    assert!(report.findings().contains("[\"linearizable\"]"), "{report}");
 }
 
 #[test]
-fn walks_refuse_the_options_of_a_search() {
+fn walks_name_the_options_of_a_search() {
     let check = || Check::of(counter(3).always(|_, _| true));
-    for (check, option) in [
-        (check().max_states(2), "`max_states`"),
-        (check().keep_going(), "`keep_going`"),
-        (check().depth_first(), "`depth_first`"),
-        (check().until_decided(), "`until_decided`"),
-        (check().until_reached("goal"), "`until_reached`"),
+    for (check, option, verdict) in [
+        (check().max_states(2), "`max_states`", WalkVerdict::Sampled),
+        (check().keep_going(), "`keep_going`", WalkVerdict::Sampled),
+        (check().depth_first(), "`depth_first`", WalkVerdict::Sampled),
+        (check().until_decided(), "`until_decided`", WalkVerdict::Sampled),
+        (check().until_reached("goal"), "`until_reached`", WalkVerdict::Truncated),
     ] {
         let report = check.walks(1, 0);
-        assert_eq!(report.verdict, WalkVerdict::Truncated, "{report}");
-        assert!(report.conclusion().contains(option), "{report}");
+        assert_eq!(report.verdict, verdict, "{report}");
+        assert!(report.to_string().contains(option), "{report}");
+    }
+}
+
+#[test]
+fn a_report_says_that_the_cause_of_a_leads_to_never_occurred() {
+    for (first_cause, says_so) in [(4, true), (3, false)] {
+        let cause = move |_: &Numbers, &n: &u32, instance| n == first_cause + instance as u32;
+        let property = TemporalProperty::each_leads_to(2, "ends", "", cause, |_, &n, _| n == 3);
+        let model = counter(3).always(|_, _| true).eventually(|_, &n| n == 3);
+        let report = Check::of(model).classes(|it| it.with_temporal(vec![property])).run();
+        report.assert_holds();
+        let remark = "the cause never occurred";
+        assert_eq!(report.findings().matches(remark).count(), usize::from(says_so), "{report}");
+        let json = serde_json::json!(report.properties[1].info);
+        assert_eq!(json["source"] == remark, says_so, "{json}");
     }
 }
 

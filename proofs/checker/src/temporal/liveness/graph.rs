@@ -200,6 +200,12 @@ impl Graph {
         self.sets.values[self.facts[state as usize] as usize] & fact != 0
     }
 
+    /// Returns whether the claim has a cause that is true in no state.
+    pub(crate) fn lacks_cause(&self, claim: &Claim) -> bool {
+        let Start::Where(cause) = claim.start else { return false };
+        !(0..self.states() as Id).any(|state| self.has(state, cause))
+    }
+
     /// Returns whether a behaviour may begin to break the claim in a state.
     pub(super) fn starts(&self, state: Id, claim: &Claim) -> bool {
         !self.has(state, claim.goal)
