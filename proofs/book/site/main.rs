@@ -54,6 +54,7 @@ fn build() -> Result<PathBuf> {
     let linked = pages::write(&root, chapters, &markdown, has_playground)?;
     write(&work.join("book.toml"), include_str!("book.toml"))?;
     write(&work.join("book.css"), include_str!("book.css"))?;
+    write(&work.join("search.js"), include_str!("search.js"))?;
     MDBook::load(&work)?.build()?;
 
     source::write(&root, &linked, &site)?;

@@ -1,7 +1,8 @@
 //! The Markdown that mdBook reads: README and every page that links reach from it.
 //!
 //! Each page keeps its path, so links between pages stay. A link to any other file leads to that
-//! file's page in the site. A link to an algorithm on the playground's page opens the playground.
+//! file's page in the site. A link to an algorithm or a puzzle on the playground's page opens the
+//! playground.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -16,6 +17,10 @@ use crate::{Result, source};
 
 const FRONT: &str = "README.md";
 const PLAYGROUND: &str = "docs/playground.md";
+/// The paragraph below the heading of the front page, if the site has the playground.
+const INVITATION: &str = "> **[▶ Play Raft in your browser](docs/playground.md#raft).** You are \
+    the network. With one wrong line in the code, can you \
+    [elect two leaders](docs/playground.md#raft:votes-twice)?";
 
 /// Writes the pages, their pictures and the table of contents. Returns the other linked paths.
 pub(crate) fn write(
@@ -30,7 +35,10 @@ pub(crate) fn write(
     let mut titles = Vec::new();
     while let Some(path) = links.pages.get(titles.len()).cloned() {
         let text = chapters.remove(&path).map_or_else(|| fs::read_to_string(root.join(&path)), Ok);
-        let text = text.map_err(|why| format!("{path}: {why}"))?;
+        let mut text = text.map_err(|why| format!("{path}: {why}"))?;
+        if path == FRONT && has_playground {
+            text = text.replacen('\n', &format!("\n\n{INVITATION}\n"), 1);
+        }
         let heading = text.lines().find_map(|line| line.strip_prefix("# "));
         titles.push(heading.unwrap_or(&path).to_owned());
         crate::write(&out.join(&path), links.rewrite(&path, &text)?)?;
@@ -127,8 +135,13 @@ impl Links<'_> {
         };
         let path = path.strip_prefix(self.root)?.to_string_lossy().into_owned();
         let anchor = link.split_once('#').map_or("", |(_, anchor)| anchor);
-        if self.has_playground && path == PLAYGROUND && playground::has(anchor) {
-            return Ok(Some(format!("{}{}#{anchor}", to_root(page), playground::PAGE)));
+        let algorithm = anchor.split(':').next().unwrap_or_default();
+        if path == PLAYGROUND && playground::has(algorithm) {
+            if self.has_playground {
+                return Ok(Some(format!("{}{}#{anchor}", to_root(page), playground::PAGE)));
+            } else if algorithm != anchor {
+                return self.follow(page, &format!("{file}#{algorithm}"));
+            }
         }
         if path.ends_with(".md") {
             self.pages.extend((!self.pages.contains(&path)).then_some(path));
@@ -136,6 +149,6 @@ impl Links<'_> {
         }
         let shown = if is_picture(&path) { path.clone() } else { source::page(&path) };
         self.others.insert(path);
-        Ok(Some(to_root(page) + &shown))
+        Ok(Some(to_root(page) + &shown + &link[file.len()..]))
     }
 }

@@ -1,6 +1,6 @@
-//! What the site shows below a rule: its edit, its excerpts in two panes, and its counterexamples.
+//! What the site shows below a rule: its excerpts in two panes, and its counterexamples.
 
-use bisim_book::{Bug, CHAPTERS, Excerpt, Rule, further_edit};
+use bisim_book::{Bug, CHAPTERS, Excerpt, Rule};
 
 use crate::html::{escape, to_root};
 use crate::source;
@@ -9,7 +9,7 @@ use crate::traces::{self, Mutant, Run, Runs};
 pub(crate) fn below(rule: &Rule, runs: &Runs) -> String {
     let root = to_root(&format!("{CHAPTERS}/"));
     let bugs = rule.bugs.iter().map(|bug| break_it(&root, rule, bug, &runs[&bug.slug]));
-    format!("{}\n{}{}\n", further_edit(rule), panes(&root, rule), bugs.collect::<String>())
+    panes(&root, rule) + &bugs.collect::<String>()
 }
 
 /// The pairs of panes that a reader can choose. The first one that a rule has is shown at first.

@@ -9,9 +9,10 @@ use bisim_book::files;
 use crate::Result;
 use crate::html::{escape, to_root};
 
-/// Returns the page of a file or folder, from the root of the site.
+/// Returns the page of a file or folder, from the root of the site. No part of it begins with a
+/// dot, because many servers hide such files.
 pub(crate) fn page(path: &str) -> String {
-    format!("source/{path}.html")
+    format!("source/{path}.html").replace("/.", "/dot-")
 }
 
 /// Returns the language in which highlight.js shows a file.
@@ -48,18 +49,20 @@ pub(crate) fn write(root: &Path, paths: &BTreeSet<String>, site: &Path) -> Resul
     Ok(())
 }
 
-const STYLE: &str = "<style>body { font-family: system-ui, sans-serif } main { display: flex } \
-                     main .hljs { padding: 0 1em; background: none } pre > a { color: #777 } \
-                     pre > a:target { background: #fd5 }</style>";
+const STYLE: &str = "<style>body { font-family: system-ui, sans-serif; overflow-wrap: anywhere } \
+    pre { position: relative; padding-left: 6ch; white-space: pre-wrap } \
+    main { font-size: min(1em, 3vw) } \
+    pre .hljs { padding: 0; background: none; overflow: visible } \
+    pre a { position: absolute; inset-inline: 0; z-index: -1; color: #777; scroll-margin: 4em } \
+    pre a::before { content: attr(data-line) } pre a:target { background: #fe9 }</style>";
 
-/// Returns a file's text beside its line numbers, which are anchors.
+/// Returns a file's text. Each line begins with an anchor, which shows its number.
 fn listing(up: &str, path: &str, text: &str) -> String {
-    let numbers = (1..=text.lines().count()).map(|n| format!("<a id=\"L{n}\">{n:4}</a>\n"));
-    let (numbers, language) = (numbers.collect::<String>(), language(path));
+    let line = |(n, line)| format!("<a id=\"L{n}\" data-line=\"{n:4}\"></a>{}\n", escape(line));
+    let (lines, language) = ((1..).zip(text.lines()).map(line).collect::<String>(), language(path));
     format!(
-        "<link rel=\"stylesheet\" href=\"{up}highlight.css\"><main><pre>{numbers}</pre>\
-         <pre><code class=\"language-{language}\">{}</code></pre></main>\
-         <script src=\"{up}highlight.js\"></script><script>hljs.initHighlighting()</script>",
-        escape(text)
+        "<link rel=\"stylesheet\" href=\"{up}highlight.css\">\
+         <main><pre><code class=\"language-{language}\">{lines}</code></pre></main>\
+         <script src=\"{up}highlight.js\"></script><script>hljs.initHighlighting()</script>"
     )
 }

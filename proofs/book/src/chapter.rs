@@ -26,7 +26,8 @@ pub struct Chapter {
 }
 
 impl Book {
-    /// Returns the chapters. `below` gives the Markdown that follows a rule's links.
+    /// Returns the chapters. `below` gives the HTML that follows a rule's text on the site. It is
+    /// empty for the Markdown in the repository.
     ///
     /// # Errors
     /// When a generated part is malformed, a target's rules do not stand in exactly one chapter,
@@ -68,7 +69,7 @@ impl Book {
                     }
                     targets.push(target.name.clone());
                     edits.extend(rules.iter().flat_map(|rule| &rule.edit));
-                    rules.iter().map(|rule| markdown::rule(rule) + &below(rule)).collect()
+                    rules.iter().map(|rule| markdown::rule(rule, &below(rule))).collect()
                 }
                 ("checks", _) => markdown::checks(named.iter().map(|(target, _)| target)),
                 _ => return Err(format!("{marker}: write `rules TARGET` or `checks TARGET...`")),

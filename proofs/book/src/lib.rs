@@ -21,6 +21,7 @@ mod examples;
 mod items;
 mod markdown;
 pub mod playground;
+mod puzzles;
 mod rules;
 mod seeded;
 mod sources;
@@ -30,7 +31,6 @@ use std::path::{Path, PathBuf};
 
 pub use chapter::{CHAPTERS, Chapter};
 pub use edit::{Edit, NamedEdit, Program, edits};
-pub use markdown::further_edit;
 pub use rules::{Bug, Rule, Test};
 pub use sources::{Excerpt, files};
 

@@ -1,43 +1,67 @@
-//! The generated Markdown of a chapter. Its links lead to files, so no edit of a line outdates it.
+//! The generated Markdown of a chapter.
+//!
+//! In the repository its links lead to files, so no edit of a line outdates it. On the site they
+//! lead to lines.
 
 use crate::catalogue::Target;
+use crate::puzzles::Puzzle;
 use crate::seeded::Seeded;
 use crate::{Edit, Excerpt, Rule};
 
 /// The way from a chapter to the root of the repository.
 const ROOT: &str = "../..";
 
-fn link(name: &str, file: &str) -> String {
-    format!("[`{name}`]({ROOT}/{file})")
+fn link(name: &str, file: &str, line: Option<usize>) -> String {
+    let anchor = line.map_or(String::new(), |line| format!("#L{line}"));
+    format!("[`{name}`]({ROOT}/{file}{anchor})")
 }
 
 fn listed(items: impl Iterator<Item = String>) -> String {
     items.collect::<Vec<_>>().join(", ")
 }
 
-pub(crate) fn rule(rule: &Rule) -> String {
+/// Returns a rule. On the site, `panes` come first, and the references are folded away.
+pub(crate) fn rule(rule: &Rule, panes: &str) -> String {
     let Rule { title, says, paper, .. } = rule;
-    let links = |items: &[Excerpt]| listed(items.iter().map(|item| link(&item.name, &item.file)));
+    let is_site = !panes.is_empty();
+    let link = |name: &str, file: &str, line: Option<_>| link(name, file, line.filter(|_| is_site));
+    let item = |item: &Excerpt| link(&item.name, &item.file, Some(item.line));
+    let links = |items: &[Excerpt]| listed(items.iter().map(item));
+    let shown = rule.edit.as_ref().filter(|edit| is_site || edit.shown);
     let lines = [
         ("Source", paper.clone()),
         ("Model", links(&rule.model)),
         ("Specification", links(&rule.specification)),
         ("One file", links(&rule.small)),
         ("Code", links(&rule.code)),
-        ("Tests", listed(rule.tests.iter().map(|test| link(&test.name, &test.file)))),
-        ("Bugs", listed(rule.bugs.iter().map(|bug| link(&bug.slug, &bug.file)))),
-        ("Try", edit(rule).filter(|_| is_shown(rule)).unwrap_or_default()),
+        ("Tests", listed(rule.tests.iter().map(|it| link(&it.name, &it.file, it.line)))),
+        ("Bugs", listed(rule.bugs.iter().map(|bug| link(&bug.slug, &bug.file, bug.line)))),
+        ("Try", shown.and_then(|it| edit(rule, it, &item(&it.item))).unwrap_or_default()),
         ("No edit", rule.unbreakable.clone()),
     ];
     let lines = lines.iter().filter(|(_, text)| !text.is_empty());
     let lines: String = lines.map(|(label, text)| format!("- {label}: {text}\n")).collect();
-    format!("\n### {title}\n\n{says}\n\n{lines}{}", seeded(&rule.seeded))
+    let lines = lines + &seeded(&rule.seeded);
+    let puzzles = rule.puzzles.iter().map(|it| puzzle(it, is_site)).collect::<String>();
+    let body = if is_site {
+        let summary = "<summary>References, and edits to try</summary>";
+        format!("{panes}\n{puzzles}\n<details class=\"break\">{summary}\n\n{lines}\n</details>\n")
+    } else {
+        lines + &puzzles
+    };
+    format!("\n### {title}\n\n{says}\n\n{body}")
+}
+
+/// Returns the line of a puzzle. Only the site has a playground that the link can open.
+fn puzzle(puzzle: &Puzzle, is_site: bool) -> String {
+    let anchor = if is_site { puzzle.link() } else { puzzle.algorithm.to_owned() };
+    format!("- Puzzle: [{}](../playground.md#{anchor})\n", puzzle.written.goal)
 }
 
 /// Returns the list of a rule's seeded edits, which all change one file.
 fn seeded(all: &[Seeded]) -> String {
     let Some(first) = all.first() else { return String::new() };
-    let file = link(&format!("{}.rs", first.name), &first.path());
+    let file = link(&format!("{}.rs", first.name), &first.path(), None);
     let command = format!("cargo test --release --test {}", first.name);
     let mut text = format!("- Break {file}, and `{command}` fails:\n");
     for Seeded { edit, .. } in all {
@@ -50,24 +74,14 @@ fn seeded(all: &[Seeded]) -> String {
     text
 }
 
-fn is_shown(rule: &Rule) -> bool {
-    rule.edit.as_ref().is_some_and(|edit| edit.shown)
-}
-
-/// Returns the line of a rule's edit, if the chapter's Markdown leaves it out.
-pub fn further_edit(rule: &Rule) -> String {
-    let edit = edit(rule).filter(|_| !is_shown(rule));
-    edit.map(|text| format!("- Try: {text}\n")).unwrap_or_default()
-}
-
-fn edit(rule: &Rule) -> Option<String> {
-    let Edit { item, from, to, fails, .. } = rule.edit.as_ref()?;
+/// Describes a rule's edit, given the link to its function.
+fn edit(rule: &Rule, Edit { from, to, fails, .. }: &Edit, function: &str) -> Option<String> {
     let command = &rule.tests.iter().find(|test| test.name == *fails)?.command;
     let change = match (from.trim(), to.trim()) {
         (from, "") => format!("delete `{from}`"),
         (from, to) => format!("replace `{from}` by `{to}`"),
     };
-    Some(format!("in {}, {change}. Then `{command}` fails.", link(&item.name, &item.file)))
+    Some(format!("in {function}, {change}. Then `{command}` fails."))
 }
 
 /// Returns the table of the targets' evidence, and the commands that run it.

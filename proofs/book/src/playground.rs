@@ -2,19 +2,17 @@
 //!
 //! The file holds everything, because a page that is opened from disk cannot fetch a module.
 
-use std::collections::BTreeMap;
 use std::env;
 use std::ffi::OsString;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 use crate::items::Kind;
-use crate::sources::{Excerpt, Sources};
-use crate::{CHAPTERS, edits, rules};
+use crate::sources::Sources;
+use crate::{CHAPTERS, puzzles, rules};
 
 /// The name of the page, at the root of the site.
 pub const PAGE: &str = "playground.html";
@@ -24,10 +22,10 @@ pub const NO_TARGET: &str =
     "the playground needs a WebAssembly target: run `rustup target add wasm32-unknown-unknown`";
 
 const TARGET: &str = "wasm32-unknown-unknown";
-const SCRIPTS: [&str; 5] = ["dom", "cluster", "pictures", "panels", "main"];
+const SCRIPTS: [&str; 6] = ["dom", "cluster", "pictures", "panels", "puzzles", "main"];
 
 /// Each algorithm's name in a link, its target's folder in `proofs/src`, and its chapter.
-const ALGORITHMS: [(&str, &str, &str); 6] = [
+pub(crate) const ALGORITHMS: [(&str, &str, &str); 6] = [
     ("raft", "raft/raft", "raft"),
     ("paxos", "paxos/paxos", "paxos"),
     ("hash-ring", "hash_ring/hash_ring", "hash-ring"),
@@ -35,19 +33,6 @@ const ALGORITHMS: [(&str, &str, &str); 6] = [
     ("counter", "counter/shared_counter", "counter"),
     ("thread-pool", "scheduler/task_queue", "executor"),
 ];
-
-/// A puzzle, as `puzzles.toml` describes it.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Puzzle {
-    bug: String,
-    /// Only a bug of a model has this. A seeded edit has its own sentence.
-    says: Option<String>,
-    goal: String,
-    invariant: String,
-    hint: String,
-    solution: String,
-}
 
 /// Returns whether the playground has an algorithm of this name.
 pub fn has(algorithm: &str) -> bool {
@@ -102,12 +87,12 @@ fn module(root: &Path, target_folder: &Path) -> Result<Vec<u8>, String> {
 
 /// Returns each algorithm's rules and puzzles, with their lines of code.
 fn content(sources: &mut Sources, is_in_book: bool) -> Result<Value, String> {
-    let mut puzzles: BTreeMap<String, Vec<Puzzle>> = sources.toml("proofs/play/puzzles.toml")?;
     let mut content = json!({});
     for (name, folder, chapter) in ALGORITHMS {
         let folder = format!("proofs/src/{folder}");
         let file: rules::File = sources.toml(&format!("{folder}/rules.toml"))?;
-        let small = file.small.ok_or_else(|| format!("{folder}/rules.toml needs `small`"))?;
+        let small = file.small.as_ref();
+        let small = small.ok_or_else(|| format!("{folder}/rules.toml needs `small`"))?;
         let mut rules = Vec::new();
         for rule in file.rule.iter().filter(|rule| !rule.small.is_empty()) {
             let mut find = |names: &[String], within: &[String]| {
@@ -119,12 +104,13 @@ fn content(sources: &mut Sources, is_in_book: bool) -> Result<Value, String> {
                 "says": rule.says,
                 "paper": rule.paper,
                 "actions": rule.actions,
-                "small": find(&rule.small, std::slice::from_ref(&small))?,
+                "small": find(&rule.small, std::slice::from_ref(small))?,
                 "model": find(&rule.model, &file.model)?,
             }));
         }
-        let puzzles = puzzles.remove(name).unwrap_or_default().into_iter();
-        let puzzles = puzzles.filter_map(|it| puzzle(sources, it, &folder, &small).transpose());
+        let puzzles = puzzles::of_target(sources, &folder, &file)?;
+        let puzzles =
+            puzzles.iter().filter_map(|it| it.content(sources, &folder, small).transpose());
         content[name] = json!({
             "file": small,
             "chapter": is_in_book.then(|| format!("{CHAPTERS}/{chapter}.html")),
@@ -133,42 +119,4 @@ fn content(sources: &mut Sources, is_in_book: bool) -> Result<Value, String> {
         });
     }
     Ok(content)
-}
-
-/// Returns a puzzle with its edited line, or with the function that holds the model's wrong step.
-/// Returns `None` if a reader has changed that line, so that the rest of the page is still built.
-fn puzzle(
-    sources: &mut Sources,
-    puzzle: Puzzle,
-    folder: &str,
-    small: &str,
-) -> Result<Option<Value>, String> {
-    let Puzzle { bug, says, goal, invariant, hint, solution } = puzzle;
-    let (says, code, edited) = if let Some(says) = says {
-        let steps = [format!("{folder}/bugs/steps.rs")];
-        (says, sources.find(Kind::Shipped, &bug.replace('-', "_"), &steps)?, None)
-    } else {
-        let file = edits::FILES.iter().find(|file| small.ends_with(&format!("/{}.rs", file.name)));
-        let edit = file.and_then(|file| file.edit(&bug));
-        let edit = edit.ok_or_else(|| format!("{small} has no seeded edit {bug}"))?;
-        let source = sources.read(small)?;
-        if let Err(why) = edit.apply(&source) {
-            eprintln!("warning: {why}");
-            return Ok(None);
-        }
-        let line = 1 + source.lines().take_while(|line| !line.contains(edit.from)).count();
-        let code = Excerpt::cut(&bug, small, &source, &(line..=line));
-        let edited = code.text.replacen(edit.from, edit.to, 1);
-        (edit.says.to_owned(), code, Some(edited))
-    };
-    Ok(Some(json!({
-        "bug": bug,
-        "says": says,
-        "goal": goal,
-        "invariant": invariant,
-        "hint": hint,
-        "solution": solution.split_whitespace().collect::<Vec<_>>().join(" "),
-        "code": code,
-        "edited": edited,
-    })))
 }

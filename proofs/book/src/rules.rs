@@ -7,6 +7,7 @@ use serde::Deserialize;
 use crate::catalogue::{Catalogue, Target};
 use crate::edit::{self, Edit, WrittenEdit};
 use crate::items::Kind;
+use crate::puzzles::{self, Puzzle};
 use crate::seeded::{self, Seeded};
 use crate::sources::{Excerpt, Sources};
 use crate::specification::declarations;
@@ -35,7 +36,7 @@ pub(crate) struct Written {
     pub(crate) small: Vec<String>,
     pub(crate) code: Vec<String>,
     pub(crate) tests: Vec<String>,
-    bugs: Vec<String>,
+    pub(crate) bugs: Vec<String>,
     pub(crate) edit: Option<WrittenEdit>,
     pub(crate) unbreakable: String,
 }
@@ -62,6 +63,8 @@ pub struct Rule {
     pub bugs: Vec<Bug>,
     /// The seeded edits of the one-file implementation that break it.
     pub(crate) seeded: Vec<Seeded>,
+    /// The playground's puzzles whose bugs break it.
+    pub(crate) puzzles: Vec<Puzzle>,
     /// A one-line bug in its code, which a reader can try.
     pub edit: Option<Edit>,
     /// The reason why no line of its code can break it. It is empty if the rule has an edit.
@@ -74,6 +77,8 @@ pub struct Test {
     pub name: String,
     /// The file of the function, or the one that says what the named test tries.
     pub file: String,
+    /// The first line of the function, if it is one.
+    pub(crate) line: Option<usize>,
     /// The command that runs it.
     pub command: String,
 }
@@ -86,6 +91,8 @@ pub struct Bug {
     pub title: String,
     /// The file of its record.
     pub file: String,
+    /// The first line of its record.
+    pub(crate) line: Option<usize>,
 }
 
 /// Reads the rules of a target. Each fault adds a line to `errors`.
@@ -108,9 +115,12 @@ pub(crate) fn read(
     let specification = specification.as_str();
     let mut resolver =
         Resolver { target, catalogue, sources, file: &file, specification, errors: Vec::new() };
+    let puzzles = puzzles::of_target(resolver.sources, &target.proofs, &file);
+    let mut puzzles = puzzles.map_err(|why| errors.push(why)).unwrap_or_default();
     let mut rules = Vec::new();
     for written in &file.rule {
-        rules.push(resolver.rule(written));
+        let own = puzzles.extract_if(.., |puzzle| puzzle.rule == written.title).collect();
+        rules.push(resolver.rule(written, own));
         let found = resolver.errors.drain(..);
         errors.extend(found.map(|why| format!("{path}, \"{}\": {why}", written.title)));
     }
@@ -129,7 +139,7 @@ struct Resolver<'a> {
 }
 
 impl Resolver<'_> {
-    fn rule(&mut self, written: &Written) -> Rule {
+    fn rule(&mut self, written: &Written, puzzles: Vec<Puzzle>) -> Rule {
         let file = self.file;
         let seeded = seeded::of_rule(file.small.as_deref(), &written.title);
         for (key, is_missing) in [
@@ -161,6 +171,7 @@ impl Resolver<'_> {
             small: self.each(&written.small, Self::small),
             code,
             seeded,
+            puzzles,
             tests: self.each(&written.tests, Self::test),
             bugs: self.each(&written.bugs, |this, slug| this.bug(slug)),
             edit: edit.map_err(|why| self.errors.push(why)).unwrap_or_default(),
@@ -205,13 +216,18 @@ impl Resolver<'_> {
             let file = target.files_of_test(name).into_iter().find(|it| self.sources.has(it));
             let file = file.unwrap_or_else(|| format!("{}/mod.rs", target.proofs));
             let command = target.test_command(name);
-            return Ok(Test { name: name.to_owned(), file, command });
+            return Ok(Test { name: name.to_owned(), file, line: None, command });
         }
         let everywhere = PACKAGES.map(|(folder, _)| folder.to_owned());
-        let Excerpt { name, file, .. } = self.sources.find(Kind::Test, name, &everywhere)?;
+        let Excerpt { name, file, line, .. } = self.sources.find(Kind::Test, name, &everywhere)?;
         let package = PACKAGES.iter().find(|(folder, _)| file.starts_with(folder));
         let package = package.expect("the test was found in one of these folders").1;
-        Ok(Test { command: format!("cargo test -p {package} {name}"), name, file })
+        Ok(Test {
+            command: format!("cargo test -p {package} {name}"),
+            name,
+            file,
+            line: Some(line),
+        })
     }
 
     fn bug(&self, slug: &str) -> Result<Bug, String> {
@@ -220,7 +236,8 @@ impl Resolver<'_> {
             let family = format!("proofs/src/{}", target.family);
             let record = format!("known(\"{slug}\"");
             let file = self.sources.file_with(&family, &record)?.to_owned();
-            Some(Bug { slug: slug.to_owned(), title: known.title.clone(), file })
+            let line = self.sources.line_with(&file, &record);
+            Some(Bug { slug: slug.to_owned(), title: known.title.clone(), file, line })
         };
         let found = self.catalogue.targets.iter().find_map(of_target);
         found.ok_or_else(|| format!("there is no seeded bug {slug}"))

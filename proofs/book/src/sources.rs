@@ -91,6 +91,11 @@ impl Sources {
         below.find(|(_, source)| source.text.contains(text)).map(|(path, _)| path.as_str())
     }
 
+    /// Returns the number of the first line of a Rust file that contains the text.
+    pub(crate) fn line_with(&self, path: &str, text: &str) -> Option<usize> {
+        Some(1 + self.rust.get(path)?.text.lines().position(|line| line.contains(text))?)
+    }
+
     /// Returns the one item of a kind that `[file.rs: ][Type::]name` means in these files and
     /// folders.
     pub(crate) fn find(

@@ -49,11 +49,17 @@ pub(crate) fn lead_to_files_of_the_site() -> Result<(), Failed> {
             let path = if file.is_empty() { page.clone() } else { page.with_file_name(file) };
             let path = path.canonicalize().ok().filter(|path| path.starts_with(&site));
             let has_anchor = |path: &PathBuf| {
-                let id = format!(" id=\"{anchor}\"");
+                // The anchor of a puzzle is `algorithm:bug/moves`.
+                let id = match anchor.contains(':') {
+                    true => format!("\"link\":\"{anchor}\""),
+                    false => format!(" id=\"{anchor}\""),
+                };
                 anchor.is_empty() || texts.get(path).is_some_and(|text| text.contains(&id))
             };
             checked += 1;
-            if !path.is_some_and(|path| path.is_file() && has_anchor(&path)) {
+            // Many servers hide a file or folder whose name begins with a dot.
+            let is_hidden = file.split('/').any(|part| part.starts_with('.') && part != "..");
+            if is_hidden || !path.is_some_and(|path| path.is_file() && has_anchor(&path)) {
                 dead.push(format!("{}: {address}", page.display()));
             }
         }

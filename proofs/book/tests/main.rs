@@ -18,8 +18,9 @@ fn built(path: &str) -> PathBuf {
 fn main() -> ExitCode {
     let mut trials = vec![Trial::test("site::links", links::lead_to_files_of_the_site)];
     for width in [400, 1_400] {
+        // The narrow browser is a visitor of a hosted site, and the wide one opens it from disk.
         for (name, reader) in browser::READERS {
-            let works = move || browser::works(reader, width);
+            let works = move || browser::works(reader, width, width == 400);
             trials.push(Trial::test(format!("site::{name}_{width}"), works));
         }
     }

@@ -4,6 +4,8 @@
 /** @type {Point[]} */
 const CENTRES = [[210, 62], [62, 306], [358, 306]];
 const RADIUS = 40;
+/** The most messages that the picture shows on one lane. A number stands for the others. */
+const SHOWN = 2;
 
 /** The messages of the last picture, by serial number. */
 let lastDrawn = /** @type {Map<number, {at: Point, message: Message}>} */ (new Map());
@@ -16,28 +18,22 @@ function onLane(from, to, way) {
   const [[x0, y0], [x1, y1]] = [CENTRES[from], CENTRES[to]];
   const length = Math.hypot(x1 - x0, y1 - y0);
   const [nx, ny] = [(y0 - y1) / length, (x1 - x0) / length];
-  const side = 14 + 17 * Math.abs(nx); // Messages are wide, so steep lanes lie further apart.
+  const side = 14 + 25 * Math.abs(nx); // Messages are wide, so steep lanes lie further apart.
   return [x0 + (x1 - x0) * way + nx * side, y0 + (y1 - y0) * way + ny * side];
 }
 
 /**
- * Returns the place of a message. The oldest one on a lane is nearest to its receiver.
- * @param {Message} message @param {Message[]} messages @returns {Point}
+ * Returns the place of a message, given the number of messages ahead of it on its lane.
+ * @param {Message} message @param {number} rank @returns {Point}
  */
-function placeOf(message, messages) {
-  const { from, to } = message;
-  const lane = messages.filter((other) => other.from === from && other.to === to);
-  const [rank, gaps] = [lane.indexOf(message), Math.max(lane.length - 1, 1)];
-  if (from === to) {
-    // A node's messages to itself wait outside the triangle.
-    const [x, y] = CENTRES[to];
-    const step = rank * Math.min(1, 2 / gaps);
-    return to === 0 ? [x + 88, y - 46 + step * 24] : [x + (to === 1 ? 56 : -56) * step, y + 60];
-  }
-  const gap = Math.min(CENTRES[from][1] === CENTRES[to][1] ? 0.22 : 0.11, 0.4 / gaps);
+function placeOf({ from, to }, rank) {
+  const [x, y] = CENTRES[to];
+  // A node's messages to itself wait outside the triangle.
+  if (from === to && to === 0) return [x + 90, y - 46 + rank * 26];
+  if (from === to) return [x + (to === 1 ? 1 : -1) * [0, 80, 134][rank], y + 60];
   // The steep lanes have more room at the bottom.
-  const middle = from === 0 ? 0.56 : to === 0 ? 0.44 : 0.5;
-  return onLane(from, to, middle + gap * ((lane.length - 1) / 2 - rank));
+  const ways = to === 0 ? [0.52, 0.41, 0.3] : from === 0 ? [0.7, 0.59, 0.48] : [0.7, 0.43, 0.24];
+  return onLane(from, to, ways[rank]);
 }
 
 /** @param {Point} point */
@@ -63,29 +59,37 @@ function pill({ tag, kind, says, outdated }, attributes, frames) {
 /** Returns the messages. @param {Cluster} scene @param {Offer} offer @param {?string} lastMove */
 function pills({ messages }, { hint }, lastMove) {
   const before = lastDrawn;
-  lastDrawn = new Map(messages.map((message) =>
-    [message.serial, { at: placeOf(message, messages), message }]));
+  lastDrawn = new Map();
+  const isHint = (/** @type {Message} */ { name }) => Number(`deliver-${name}` === hint);
+  const ordered = messages.toSorted((a, b) => isHint(b) - isHint(a));
+  const counts = ordered.map((message) => {
+    const lane = ordered.filter(({ from, to }) => from === message.from && to === message.to);
+    const rank = lane.indexOf(message);
+    if (rank < SHOWN) lastDrawn.set(message.serial, { at: placeOf(message, rank), message });
+    if (rank !== SHOWN) return null;
+    const [x, y] = placeOf(message, rank);
+    return svg("text", { class: "more", x, y }, `+${lane.length - SHOWN}`);
+  });
   const gone = [...before.values()].filter(({ message }) => !lastDrawn.has(message.serial));
   const leaving = gone.filter(() => lastMove).map(({ at, message }) => {
     const end = lastMove?.startsWith("deliver-") ? CENTRES[message.to] : at;
     const frames = [{ transform: translate(at) }, { transform: translate(end), opacity: 0 }];
     return pill(message, { class: "message gone" }, frames);
   });
-  const staying = [...lastDrawn.values()].reverse().map(({ at, message }) => {
+  const staying = [...lastDrawn.values()].map(({ at, message }) => {
     const start = lastMove ? before.get(message.serial)?.at ?? CENTRES[message.from] : at;
     const move = `deliver-${message.name}`;
     const attributes = { class: `message ${move === hint ? "hint" : ""}`, "data-move": move };
     return pill(message, attributes, [start, at].map((point) => ({ transform: translate(point) })));
   });
-  // The highlighted message is drawn last, so that no other one hides it.
-  const isHint = (/** @type {Element} */ it) => Number(it.classList.contains("hint"));
-  return [...leaving, ...staying.sort((a, b) => isHint(a) - isHint(b))];
+  return [...leaving, ...staying, ...counts];
 }
 
 /** Returns the triangle. @param {Cluster} scene @param {Offer} offer @param {?string} lastMove */
 function triangle(scene, offer, lastMove) {
   const lanes = [[0, 1], [1, 0], [0, 2], [2, 0], [1, 2], [2, 1]].map(([from, to]) => {
-    const [[x1, y1], [x2, y2]] = [onLane(from, to, 0.17), onLane(from, to, 0.83)];
+    const [x1, y1] = onLane(from, to, from === 0 ? 0.25 : 0.17);
+    const [x2, y2] = onLane(from, to, to === 0 ? 0.75 : 0.83);
     return svg("line", { class: "lane", x1, y1, x2, y2, "marker-end": "url(#arrow)" });
   });
   const nodes = scene.nodes.map(({ role, epoch }, id) => {
@@ -93,7 +97,8 @@ function triangle(scene, offer, lastMove) {
     const own = offer.moves.filter(({ actor }) => actor === id);
     const hinted = own.find(({ name }) => name === offer.hint);
     const move = hinted ?? own.find(({ name }) => /^(timeout|propose)/.test(name));
-    const attributes = { class: `node ${role} ${hinted ? "hint" : ""}`, "data-move": move?.name };
+    const marks = `${hinted ? "hint" : ""} ${offer.isolated.includes(id) ? "isolated" : ""}`;
+    const attributes = { class: `node ${role} ${marks}`, "data-move": move?.name };
     return svg("g", { ...attributes, transform: `translate(${CENTRES[id]})` },
       svg("title", {}, capital(move?.says ?? "")),
       svg("circle", { class: "halo", r: RADIUS + 6 }),
@@ -127,11 +132,15 @@ function nodeCard({ noun, caption, nodes }, id, offer) {
     return html("li", { class: note ? `${toneOf(tone)} ${firm ? "firm" : ""}` : "empty" },
       html("sup", {}, String(head)), html("b", {}, text, firm && "✓"), html("small", {}, note));
   });
+  const isIsolated = offer.isolated.includes(id);
+  const title = `${isIsolated ? "Reconnect" : "Isolate"} this ${noun}`;
+  const isolate = html("button", { "data-isolate": id, title, class: isIsolated && "isolated" },
+    isIsolated ? "Reconnect" : "Isolate");
   return html("div", { class: `card ${role}`, "data-node": id },
     html("h3", {}, `${capital(noun)} ${id} `, html("span", { class: "badge" }, role), ` ${epoch}`),
     html("p", {}, facts.join(" · ")),
     html("ol", { class: "cells", "aria-label": caption }, ...row),
-    buttons(offer, ({ actor }) => actor === id));
+    buttons(offer, ({ actor }) => actor === id, isolate));
 }
 
 /** @param {Cluster} scene @param {Offer} offer @param {?string} lastMove @param {string} legend */

@@ -35,13 +35,16 @@ const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 /** Returns the class that gives a colour. Tone 0 is grey. @param {number} tone */
 const toneOf = (tone) => (tone ? `tone-${tone % 6}` : "");
 
-/** Returns some moves' buttons. @param {Offer} offer @param {(move: Move) => boolean} isOwn */
-const buttons = ({ moves, hint }, isOwn) =>
+/**
+ * Returns some moves' buttons, and further ones.
+ * @param {Offer} offer @param {(move: Move) => boolean} isOwn @param {Child[]} further
+ */
+const buttons = ({ moves, hint }, isOwn, ...further) =>
   html("div", { class: "moves" }, ...moves.filter(isOwn).map(({ name, label, says }) => {
     const described = { title: capital(says), "aria-label": `${label}: ${says}` };
     const attributes = { "data-move": name, class: name === hint && "hint", ...described };
     return html("button", attributes, label);
-  }));
+  }), ...further);
 
 /** Returns a rule's Markdown as text with code spans. @param {string} markdown */
 const prose = (markdown) =>
@@ -78,6 +81,6 @@ function code({ file, line, text }, puzzle) {
     }
     return editedLines(text, text.slice(0, text.search(/\S/)) + puzzle.edited);
   });
-  const block = html("pre", { tabindex: 0 }, html("div", {}, ...lines));
+  const block = html("pre", {}, ...lines);
   return html("figure", {}, html("figcaption", {}, `${file}:${line}`), block);
 }

@@ -1,4 +1,4 @@
-// Draws the text around the picture: the puzzle, the checks, the rule and the steps.
+// Draws the text around the picture: the narrator, the checks, the rule and the steps.
 "use strict";
 
 const SCHEDULER = "You are the scheduler: choose which thread steps next. This is the model";
@@ -14,14 +14,14 @@ const TEXTS = {
   "paxos": [
     "You are the network and the clients. Three nodes run the real code of",
     "Click a message to deliver it, or a node to let it propose. A dashed request is below its " +
-      "receiver's promise. Each cell is a ballot.",
+      "receiver's promise. Each cell is a ballot, and a vote for a chosen value has a ✓.",
   ],
   "hash-ring": [
     "Add and remove nodes, and see which keys move. This is the real code of",
     "A round key belongs to the next square point, clockwise. A key that has just moved shows " +
       "its previous owner inside the circle.",
   ],
-  "mutex": [`${SCHEDULER}, not the code of`, POSITION],
+  "mutex": [`${SCHEDULER}, with the matching lines of`, POSITION],
   "counter": [`${SCHEDULER}, not the code of`, POSITION],
   "thread-pool": [`${SCHEDULER}, not the code of`, POSITION],
 };
@@ -31,7 +31,8 @@ const MEANINGS = {
   ElectionSafety: "A term has at most one leader.",
   LogMatching: "Logs agree up to any shared entry.",
   LeaderCompleteness: "Later leaders have all committed entries.",
-  StateMachineSafety: "No two committed logs conflict.",
+  StateMachineSafety: "No index commits two different entries.",
+  Durability: "No committed entry is lost or replaced.",
   OneVoteInATerm: "A server votes for one candidate in a term.",
   MatchIndexIsTrue: "A leader overrates no follower's log.",
   agreement: "At most one value is chosen.",
@@ -46,84 +47,67 @@ const MEANINGS = {
   "sleepers are announced": "Some thread will wake each sleeper.",
 };
 
-/** @param {View} view @param {Puzzle} [puzzle] */
-const isSolved = ({ invariants }, puzzle) =>
-  invariants.some(([name, holds]) => name === puzzle?.invariant && !holds);
+/** Returns a rule's title, as a link if possible. @param {Content} content @param {string} title */
+function ruleLink({ chapter }, title) {
+  const anchor = title.toLowerCase().replace(/[^\w -]/g, "").replaceAll(" ", "-");
+  return chapter ? html("a", { href: `${chapter}#${anchor}` }, title) : title;
+}
 
 /**
  * Draws the parts that change only with the algorithm or the puzzle.
  * @param {View} view @param {Content} content @param {Puzzle} [puzzle]
  */
-function drawVariant({ algorithm, bug }, { file, chapter, puzzles }, puzzle) {
+function drawVariant({ algorithm }, { file, chapter }, puzzle) {
   for (const link of document.querySelectorAll("nav a")) {
     link.setAttribute("aria-current", link.parentElement?.id === algorithm ? "page" : "false");
   }
   document.title = `${puzzle?.goal ?? "Play"} · ${byId(algorithm).textContent} · Bisim`;
   fill(byId("intro"), `${TEXTS[algorithm][0]} `, html("code", {}, file), ". ",
     chapter && html("a", { href: chapter }, "Read the chapter."));
-  const option = (/** @type {Puzzle} */ it) =>
-    html("option", { value: `${algorithm}:${it.bug}`, selected: it.bug === bug }, it.goal);
-  fill(byId("variant"),
-    html("option", { value: algorithm }, "No bug (or choose a puzzle)"),
-    html("optgroup", { label: "Puzzles" }, ...puzzles.map(option)));
-  fill(byId("gallery"), ...puzzles.map((it) =>
-    html("a", { class: "card", href: `#${algorithm}:${it.bug}` },
-      html("b", {}, it.goal), html("span", {}, ...prose(it.says)),
-      html("small", {}, `Our solution has ${it.solution.split(" ").length} steps.`))));
-
-  byId("puzzle").hidden = !puzzle;
-  if (!puzzle) return;
-  const lines = code(puzzle.code, puzzle);
-  fill(byId("puzzle"),
-    html("h2", {}, `Your goal: ${puzzle.goal}`),
-    html("p", {}, ...prose(puzzle.says),
-      " Break the invariant ", html("b", {}, puzzle.invariant), "."),
-    puzzle.edited ? lines
-      : html("details", {}, html("summary", {}, "The model's wrong step"), lines),
-    html("div", { class: "bar" },
-      html("details", {}, html("summary", {}, "Hint"), puzzle.hint),
-      html("button", { id: "show" }, "Show me")));
 }
 
 /**
  * Draws the sentences above the picture.
- * @param {View} view @param {?Move} hinted @param {Puzzle} [puzzle]
+ * @param {View} view @param {Step | undefined} last The step to describe.
+ * @param {string} opening The text that stands in its place. @param {Puzzle} [puzzle]
  */
-function drawNarrator(view, hinted, puzzle) {
-  const last = view.steps.at(-1);
+function drawNarrator(view, last, opening, puzzle) {
+  const target = targetOf(view, puzzle);
   const differs = view.steps.findIndex((step) => step.difference);
-  const broken = view.invariants.filter(([, holds]) => !holds).map(([name]) => `“${name}”`);
+  const broken = view.invariants.filter((it) => it.broken_at).map(({ name }) => `“${name}”`);
   let [kind, verdict] = ["good", "✓ The model allows this step, and every invariant holds."];
-  if (isSolved(view, puzzle)) {
+  if (target?.broken_at) {
     kind = "solved";
-    verdict = `★ Solved: “${puzzle?.invariant}” is broken. `;
+    verdict = `★ Solved: step ${target.broken_at} broke “${target.name}”.`;
+    if (!solved.has(view.bug ?? "")) verdict += " Reset, and win by yourself to earn the ✓.";
   } else if (broken.length) {
     kind = "bad";
-    verdict = `✗ Broken: ${broken.join(", ")}.${puzzle ? " The goal is still ahead." : ""}`;
+    verdict = `✗ Broken: ${broken.join(", ")}.`;
+    if (target && !target.near_miss) verdict += ` You win only when ${WINS[target.name]}.`;
   } else if (differs >= 0) {
     kind = "differs";
     verdict = `≠ Step ${differs + 1} differs from the model. No invariant is broken yet.`;
   } else if (!last) {
-    kind = "";
-    verdict = hinted ? `Click the highlighted button: ${hinted.says}.` : "Choose any button.";
+    [kind, verdict] = ["", opening];
   }
+  const nearMiss = last && kind !== "solved" && target?.near_miss;
   byId("narrator").className = kind;
   fill(byId("narrator"),
-    html("b", {}, last ? `${view.steps.length}. ${capital(last.says)}.` : "Your move."),
-    html("span", {}, verdict,
-      kind === "solved" && html("button", { id: "correct" }, "Replay without the bug")));
+    html("b", {}, last ? `${view.steps.indexOf(last) + 1}. ${capital(last.says)}.` : "Your move."),
+    html("span", {}, verdict),
+    nearMiss && html("i", {}, `Not yet: ${nearMiss}`));
 }
 
-/** Draws the invariants, the model's actions and the steps. @param {View} view */
-function drawChecks({ invariants, steps }) {
-  fill(byId("invariants"), ...invariants.map(([name, holds]) =>
-    html("li", { class: holds ? "good" : "bad" },
-      html("b", {}, holds ? `✓ ${name}` : `✗ ${name}: broken`),
+/** Draws the invariants and the steps. @param {View} view @param {Step} [last] */
+function drawChecks({ invariants, steps }, last) {
+  fill(byId("invariants"), ...invariants.map(({ name, broken_at }) =>
+    html("li", { class: broken_at ? "bad" : "good" },
+      html("b", {}, broken_at ? `✗ ${name}: broken in step ${broken_at}` : `✓ ${name}`),
       html("small", {}, MEANINGS[name]))));
 
-  const actions = steps.at(-1)?.actions ?? [];
+  const actions = last?.actions ?? [];
   const differs = steps.findIndex((step) => step.difference);
-  const none = steps.length ? "None: the model's state stays as it is." : "None yet.";
+  const none = last ? "None: the model's state stays as it is." : "None yet.";
   fill(byId("actions"),
     ...actions.map((action) =>
       html("div", {}, html("b", {}, action.split(/\W/)[0]), action.replace(/^\w+/, ""))),
@@ -139,26 +123,27 @@ function drawChecks({ invariants, steps }) {
 }
 
 /**
- * Draws the rule of the last step.
- * @param {View} view @param {Content} content @param {Puzzle} [puzzle]
+ * Draws the rule of a step.
+ * @param {View} view @param {Step | undefined} last @param {Content} content
+ * @param {Puzzle} [puzzle]
  */
-function drawRule({ steps, scene }, { rules, chapter }, puzzle) {
-  const last = steps.at(-1);
-  const rule = last && rules.find((it) => it.title === last.rule || it.actions.includes(last.rule));
+function drawRule({ scene }, last, content, puzzle) {
+  const rule = last &&
+    content.rules.find((it) => it.title === last.rule || it.actions.includes(last.rule));
   if (!rule) {
     fill(byId("rule"), html("h2", {}, "The rule"),
-      html("p", {}, "After each move, the rule that applied appears here with its lines of code."));
+      html("p", {}, last ? "No rule of the chapter is about this step."
+        : "After each move, the rule that applied appears here with its lines of code."));
     return;
   }
-  const anchor = rule.title.toLowerCase().replace(/[^\w -]/g, "").replaceAll(" ", "-");
-  // The code that has just run comes first.
+  // The code that has just run comes first, and its counterpart is folded away.
   const action = rule.model.filter(({ name }) => name === last.rule.toLowerCase());
-  const excerpts = scene.kind !== "threads" ? [...rule.small, ...rule.model]
-    : [...(action.length ? action : rule.model), ...rule.small];
+  const [ran, other, summary] = scene.kind !== "threads" ? [rule.small, rule.model, "The model"]
+    : [action.length ? action : rule.model, rule.small, "The code"];
   fill(byId("rule"),
     html("h2", {}, last.difference ? "The broken rule: " : "The rule: ",
-      chapter ? html("a", { href: `${chapter}#${anchor}` }, rule.title) : rule.title,
-      html("small", {}, ...prose(rule.paper))),
+      ruleLink(content, rule.title), html("small", {}, ...prose(rule.paper))),
     html("p", {}, ...prose(rule.says)),
-    html("div", { class: "excerpts" }, ...excerpts.map((excerpt) => code(excerpt, puzzle))));
+    ...ran.map((excerpt) => code(excerpt, puzzle)),
+    html("details", {}, html("summary", {}, summary), ...other.map((excerpt) => code(excerpt))));
 }

@@ -40,7 +40,7 @@ function drawRing({ positions, names, points, keys }, offer, legend) {
   const cards = names.map((name, node) => {
     const own = points.filter((point) => point[1] === name).map(([at]) => at);
     const share = keys.filter(({ owner }) => owner === node).length;
-    return html("div", { class: `card ${toneOf(node + 1)}` },
+    return html("div", { class: `card member ${toneOf(node + 1)}` },
       html("h3", {}, html("span", { class: "badge" }, `Node ${name}`),
         own.length ? ` ${share} keys · points at ${own.join(", ")}` : " not on the ring"),
       html("div", { class: "share", style: `--share: ${(100 * share) / keys.length}%` }),
@@ -62,7 +62,7 @@ function drawThreads({ shared, threads }, offer, legend) {
       html("h3", {}, html("span", { class: "badge" }, capital(name))),
       html("ol", { class: "program" }, ...positions.map((position, index) =>
         html("li", { "aria-current": index === at && "step" }, position))),
-      html("p", {}, note),
+      html("p", {}, ...note.split(/(?<=[.(])/).flatMap((part) => [part, html("wbr", {})])),
       buttons(offer, ({ actor }) => actor === id)));
   return [
     html("div", { class: "columns" }, ...variables),

@@ -3,7 +3,8 @@
 /**
  * The result of `bisim_play::view`. The Rust types of the same names describe the fields.
  * @typedef {{algorithm: string, bug: ?string, error: ?string, steps: Step[], moves: Move[],
- *   suggestion: ?string, invariants: [string, boolean][], scene: Cluster | Ring | Threads}} View
+ *   suggestion: ?string, invariants: Invariant[], scene: Cluster | Ring | Threads}} View
+ * @typedef {{name: string, broken_at: ?number, near_miss: ?string}} Invariant
  * @typedef {{name: string, actor: ?number, label: string, says: string}} Move
  * @typedef {{name: string, says: string, actions: string[], rule: string,
  *   difference: ?string}} Step
@@ -26,13 +27,18 @@
  * @typedef {{title: string, says: string, paper: string, actions: string[], small: Excerpt[],
  *   model: Excerpt[]}} Rule
  * @typedef {{name: string, file: string, line: number, text: string}} Excerpt
- * @typedef {{bug: string, goal: string, invariant: string, hint: string, solution: string,
- *   says: string, code: Excerpt, edited: ?string}} Puzzle
+ * @typedef {{bug: string, goal: string, invariant: string, hint: string, lesson: string,
+ *   incidents: string[], link: string, solution: string[], says: string, rule: string,
+ *   code: Excerpt, edited: ?string, cure: ?Excerpt}} Puzzle
  */
 
 /**
- * The possible moves, and the name of the one to highlight.
- * @typedef {{moves: Move[], hint: ?string}} Offer
+ * The possible moves, the name of the one to highlight, and the isolated nodes.
+ * @typedef {{moves: Move[], hint: ?string, isolated: number[]}} Offer
+ *
+ * A run to which Undo or Redo can return.
+ * @typedef {{link: string, isolated: number[]}} Position
+ *
  * @typedef {Node | string | false | null | undefined} Child
  * @typedef {Record<string, string | number | boolean | null | undefined>} Attributes
  * @typedef {[number, number]} Point

@@ -11,11 +11,26 @@ pub(crate) trait Game {
     /// Makes a move. Returns `None`, and changes nothing, if no possible move has this name.
     fn play(&mut self, name: &str) -> Option<Step>;
 
+    /// Starts a shortcut, which stands for several moves. Returns whether one has this name.
+    fn start_shortcut(&mut self, _name: &str) -> bool {
+        false
+    }
+
+    /// Returns the next move that a shortcut calls for, given the last name in the link so far.
+    fn follow_up(&self, _name: &str) -> Option<String> {
+        None
+    }
+
     /// Returns the name of the next move of a run without faults, given the number of steps so far.
     fn suggestion(&self, steps: usize) -> Option<String>;
 
     /// Returns each invariant's name, and whether it holds now.
     fn invariants(&self) -> Vec<(&'static str, bool)>;
+
+    /// If the run only looks as if it broke an invariant, returns a sentence on what is missing.
+    fn near_miss(&self, _invariant: &str) -> Option<String> {
+        None
+    }
 
     /// Returns the state, in the form in which the page draws it.
     fn scene(&self) -> Value;
@@ -43,7 +58,8 @@ pub(crate) struct Step {
     pub(crate) says: String,
     /// The actions that the model has taken.
     pub(crate) actions: Vec<String>,
-    /// The title of the rule that applies, or the name of an action that the rule lists.
+    /// The title of the rule that applies, or the name of an action that the rule lists. It is
+    /// empty if no rule applies.
     pub(crate) rule: &'static str,
     /// The run's first difference from the correct model, if it is in this step.
     pub(crate) difference: Option<String>,

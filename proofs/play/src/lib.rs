@@ -4,6 +4,9 @@
 //! the algorithm, a seeded bug if there is one, and the moves. [`view`] replays a link, and returns
 //! all that the page draws. The script in `page/` only draws that view, and appends the reader's
 //! next move to the link. `puzzles.toml` has the goals of the puzzles and their solutions.
+//!
+//! In Raft and Paxos, a link may also name the shortcuts `quiet`, `drop-outdated` and `isolate-N`.
+//! The view lists the ordinary steps that they stand for, and the page's address gets only those.
 
 #![deny(unsafe_code)]
 
@@ -14,9 +17,11 @@ mod game;
 mod ring;
 mod threads;
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 
-use game::Game;
+use game::{Game, Step};
 
 /// The most moves of one run. Each click replays the run, so a longer one would feel slow.
 const MAX_MOVES: usize = 500;
@@ -28,7 +33,7 @@ const MAX_MOVES: usize = 500;
 pub fn view(link: &str) -> Value {
     let (head, moves) = link.split_once('/').unwrap_or((link, ""));
     let (algorithm, bug) = head.split_once(':').map_or((head, None), |(a, bug)| (a, Some(bug)));
-    let Some(mut game) = start(algorithm, bug) else {
+    let Some(game) = start(algorithm, bug) else {
         let (fallback, error) = match bug.filter(|_| start(algorithm, None).is_some()) {
             Some(bug) => (algorithm, damaged("there is no puzzle", bug)),
             None => ("raft", damaged("there is no algorithm", algorithm)),
@@ -38,18 +43,14 @@ pub fn view(link: &str) -> Value {
         return view;
     };
 
-    let (mut steps, mut error) = (Vec::new(), None);
-    for name in moves.split(',').filter(|name| !name.is_empty()) {
-        if steps.len() == MAX_MOVES {
-            error = Some(format!("A run ends after {MAX_MOVES} steps. Undo some, or reset."));
-            break;
-        }
-        let Some(step) = game.play(name) else {
-            error = Some(damaged(&format!("step {} cannot be", steps.len() + 1), name));
-            break;
-        };
-        steps.push(step);
-    }
+    let mut replay = Replay { game, steps: Vec::new(), broken_at: BTreeMap::new() };
+    let mut names = moves.split(',').filter(|name| !name.is_empty());
+    let error = names.try_for_each(|name| replay.play(name)).err();
+    let Replay { game, steps, broken_at } = replay;
+    let invariant = |(name, _)| {
+        let (broken_at, near_miss) = (broken_at.get(name), game.near_miss(name));
+        json!({ "name": name, "broken_at": broken_at, "near_miss": near_miss })
+    };
     json!({
         "algorithm": algorithm,
         "bug": bug,
@@ -57,9 +58,44 @@ pub fn view(link: &str) -> Value {
         "steps": steps,
         "moves": game.moves(),
         "suggestion": game.suggestion(steps.len()),
-        "invariants": game.invariants(),
+        "invariants": game.invariants().into_iter().map(invariant).collect::<Value>(),
         "scene": game.scene(),
     })
+}
+
+/// A game, and the part of a link that it has played.
+struct Replay {
+    game: Box<dyn Game>,
+    /// At most [`MAX_MOVES`] ordinary steps.
+    steps: Vec<Step>,
+    /// The step, counted from 1, that first broke each broken invariant. Later steps never undo it.
+    broken_at: BTreeMap<&'static str, usize>,
+}
+
+impl Replay {
+    /// Plays a move or a shortcut, and the moves that follow from it.
+    fn play(&mut self, name: &str) -> Result<(), String> {
+        if !self.game.start_shortcut(name) {
+            self.step(name)?;
+        }
+        while let Some(next) = self.game.follow_up(name) {
+            self.step(&next)?;
+        }
+        Ok(())
+    }
+
+    fn step(&mut self, name: &str) -> Result<(), String> {
+        let number = self.steps.len() + 1;
+        if number > MAX_MOVES {
+            return Err(format!("A run ends after {MAX_MOVES} steps. Undo some, or reset."));
+        }
+        let impossible = || damaged(&format!("step {number} cannot be"), name);
+        self.steps.push(self.game.play(name).ok_or_else(impossible)?);
+        for (invariant, _) in self.game.invariants().into_iter().filter(|(_, holds)| !holds) {
+            self.broken_at.entry(invariant).or_insert(number);
+        }
+        Ok(())
+    }
 }
 
 /// Starts an algorithm, with a seeded bug or without. Returns `None` if a name is unknown.

@@ -12,6 +12,10 @@ const ALGORITHMS: [&str; 6] = ["raft", "paxos", "hash-ring", "mutex", "counter",
 struct Puzzle {
     bug: String,
     invariant: String,
+    #[serde(default)]
+    incidents: Vec<String>,
+    #[serde(default)]
+    start: String,
     solution: String,
 }
 
@@ -24,12 +28,31 @@ fn list<'a>(view: &'a Value, key: &str) -> &'a [Value] {
 }
 
 fn broken(view: &Value) -> Vec<&str> {
-    let broken = list(view, "invariants").iter().filter(|invariant| invariant[1] == false);
-    broken.filter_map(|invariant| invariant[0].as_str()).collect()
+    let broken =
+        list(view, "invariants").iter().filter(|invariant| !invariant["broken_at"].is_null());
+    broken.filter_map(|invariant| invariant["name"].as_str()).collect()
 }
 
 fn differences(view: &Value) -> Vec<&str> {
     list(view, "steps").iter().filter_map(|step| step["difference"].as_str()).collect()
+}
+
+/// Plays a link whose moves are separated by spaces. `rv`, `v`, `ae` and `ack` abbreviate the
+/// deliveries of Raft's four messages.
+#[track_caller]
+fn play(link: &str) -> Value {
+    let kinds =
+        [("rv", "requestvote"), ("v", "vote"), ("ae", "appendentries"), ("ack", "appended")];
+    let link = kinds.iter().fold(link.replace([' ', '\n'], ","), |link, (short, kind)| {
+        link.replace(&format!(",{short}-"), &format!(",deliver-{kind}-"))
+    });
+    let end = view(&link);
+    assert_eq!(end["error"], Value::Null, "{link}");
+    end
+}
+
+fn invariant<'a>(view: &'a Value, name: &str) -> &'a Value {
+    list(view, "invariants").iter().find(|it| it["name"] == name).expect("it is an invariant")
 }
 
 #[track_caller]
@@ -40,16 +63,11 @@ fn assert_correct(link: &str, view: &Value) {
 #[test]
 fn each_solution_breaks_its_invariant_with_its_last_move() {
     for (algorithm, puzzles) in puzzles() {
-        for Puzzle { bug, invariant, solution } in puzzles {
-            let mut link = format!("{algorithm}:{bug}/");
-            for name in solution.split_whitespace() {
-                assert!(!broken(&view(&link)).contains(&&*invariant), "{link} is already solved");
-                link += &format!("{name},");
-            }
-            let end = view(&link);
-            assert_eq!(end["error"], Value::Null, "{link}");
-            assert!(broken(&end).contains(&&*invariant), "{link} keeps {invariant}");
-            assert_eq!(differences(&end).len(), 1, "{link} marks the first difference");
+        for Puzzle { bug, invariant: name, start, solution, .. } in puzzles {
+            assert_correct(&bug, &play(&format!("{algorithm}:{bug}/{start}")));
+            let end = play(&format!("{algorithm}:{bug}/{start} {solution}"));
+            assert_eq!(invariant(&end, &name)["broken_at"], list(&end, "steps").len(), "{bug}");
+            assert_eq!(differences(&end).len(), 1, "{bug} marks the first difference");
         }
     }
 }
@@ -58,9 +76,9 @@ fn each_solution_breaks_its_invariant_with_its_last_move() {
 #[test]
 fn no_solution_breaks_the_correct_code() {
     for (algorithm, puzzles) in puzzles() {
-        for Puzzle { solution, .. } in puzzles {
+        for Puzzle { start, solution, .. } in puzzles {
             let mut link = format!("{algorithm}/");
-            for name in solution.split_whitespace() {
+            for name in start.split_whitespace().chain(solution.split_whitespace()) {
                 let next = view(&format!("{link}{name}"));
                 if next["error"].is_null() {
                     link += &format!("{name},");
@@ -85,6 +103,90 @@ fn every_safety_edit_is_a_puzzle() {
     }
 }
 
+#[test]
+fn every_incident_is_in_the_catalogue() {
+    let catalogue = include_str!("../../../docs/known-bugs.md");
+    for incident in puzzles().into_values().flatten().flat_map(|puzzle| puzzle.incidents) {
+        assert!(catalogue.contains(&incident), "docs/known-bugs.md lacks {incident}");
+    }
+}
+
+#[test]
+fn other_wins_count_and_stay_won() {
+    for (link, name, step) in [
+        // The second leader deposes the first.
+        (
+            "raft:votes-twice/timeout-0 timeout-1 rv-0-2 v-2-0 rv-1-2 v-2-1 ae-0-1",
+            "ElectionSafety",
+            6,
+        ),
+        // The two never lead at the same time.
+        ("raft:half-is-a-majority/timeout-0 restart-0 timeout-1", "ElectionSafety", 3),
+        // The only server that knows of the commit forgets it.
+        (
+            "raft:no-log-check/timeout-0 rv-0-1 v-1-0 propose-0 ae-0-1 ack-1-0 restart-0 rv-0-2 \
+             timeout-2 rv-2-1 v-1-2",
+            "LeaderCompleteness",
+            11,
+        ),
+        (
+            "hash-ring:removes-by-prefix/add-AB add-C add-A",
+            "the ring is a function of its members",
+            3,
+        ),
+    ] {
+        assert_eq!(invariant(&play(link), name)["broken_at"], step, "{link}");
+    }
+}
+
+#[test]
+fn a_near_miss_says_what_is_missing() {
+    let two_logs = "raft/timeout-0 quiet isolate-0 propose-0 timeout-1 quiet propose-1";
+    for (link, name, missing) in [
+        (
+            "raft:votes-twice/timeout-1 rv-1-2 v-2-1 rv-1-0 timeout-0 rv-0-2 v-2-0",
+            "ElectionSafety",
+            "Servers 0 and 1 both lead, but in different terms",
+        ),
+        (two_logs, "LeaderCompleteness", "no earlier term has committed it"),
+        (two_logs, "LogMatching", "they share no later entry"),
+        ("paxos/propose-0 quiet propose-1 quiet", "agreement", "both chose the same value"),
+    ] {
+        let end = play(link);
+        let Value::String(said) = &invariant(&end, name)["near_miss"] else { panic!("{link}") };
+        assert!(said.contains(missing) && !broken(&end).contains(&name), "{link}: {said}");
+    }
+}
+
+#[test]
+fn a_shortcut_is_a_sequence_of_ordinary_steps() {
+    for (shortcuts, steps) in [
+        ("timeout-0 isolate-2", "timeout-0 drop-requestvote-0-2"),
+        (
+            "isolate-2 timeout-0 quiet",
+            "timeout-0 drop-requestvote-0-2 rv-0-1 v-1-0 drop-appendentries-0-2 ae-0-1 ack-1-0",
+        ),
+        (
+            "timeout-0 timeout-0 rv-0-1 drop-outdated",
+            "timeout-0 timeout-0 rv-0-1 drop-requestvote-0-1",
+        ),
+    ] {
+        assert_eq!(play(&format!("raft/{shortcuts}")), play(&format!("raft/{steps}")));
+    }
+}
+
+#[test]
+fn paxos_says_when_a_majority_has_voted() {
+    let link = "paxos/propose-0 deliver-prepare-0-0 deliver-prepare-0-1 deliver-promise-0-0 \
+                deliver-promise-1-0 deliver-accept-0-0";
+    let is_marked = |view: &Value| view["scene"]["nodes"][0]["cells"][0]["firm"] == true;
+    assert!(!is_marked(&play(link)));
+    let end = play(&format!("{link} deliver-accept-0-1 deliver-accept-0-2"));
+    let says = |step: &Value| step["says"].to_string().contains("so A is chosen");
+    let saying: Vec<_> = (1..).zip(list(&end, "steps")).filter(|(_, step)| says(step)).collect();
+    assert!(is_marked(&end) && matches!(saying[..], [(7, _)]), "{saying:?}");
+}
+
 /// Returns the link and the view after some suggested moves.
 fn follow_suggestions(algorithm: &str, moves: usize) -> (String, Value) {
     let mut link = format!("{algorithm}/");
@@ -107,6 +209,8 @@ fn the_suggested_moves_make_progress() {
     }
     let (link, paxos) = follow_suggestions("paxos", 100);
     assert!(list(&paxos["scene"], "nodes").iter().all(|node| node["role"] == "decided"), "{link}");
+    let (link, _) = follow_suggestions("mutex", 20);
+    assert!(link.contains("sleep-") && link.contains("wake-"), "{link}");
     let (link, pool) = follow_suggestions("thread-pool", 100);
     assert!(list(&pool, "moves").is_empty(), "{link}");
 }
@@ -133,12 +237,23 @@ fn every_offered_move_can_be_played() {
 }
 
 #[test]
+fn the_winning_links_of_06bfe1f9_still_win() {
+    let puzzles: Vec<_> = puzzles().into_values().flatten().collect();
+    for link in include_str!("links-06bfe1f9.txt").lines() {
+        let end = play(link);
+        let puzzle = puzzles.iter().find(|puzzle| end["bug"] == puzzle.bug).expect("it exists");
+        assert!(broken(&end).contains(&&*puzzle.invariant), "{link}");
+    }
+}
+
+#[test]
 fn a_damaged_link_plays_as_far_as_it_can() {
     for (link, algorithm, steps, fault) in [
         ("zab/timeout-0", "raft", 0, "there is no algorithm “zab”"),
         ("zab:gone", "raft", 0, "there is no algorithm “zab”"),
         ("paxos:gone/propose-0", "paxos", 0, "there is no puzzle “gone”"),
         ("raft/timeout-0,deliver-vote-1-0,timeout-1", "raft", 1, "2 cannot be “deliver-vote-1-0”"),
+        ("raft/timeout-0,isolate-3", "raft", 1, "step 2 cannot be “isolate-3”"),
         ("mutex/lock-0,lock-7", "mutex", 1, "step 2 cannot be “lock-7”"),
         (
             &format!("hash-ring/{}", "é".repeat(999)),

@@ -2,8 +2,9 @@
 
 pub(crate) mod paxos;
 pub(crate) mod raft;
+mod raft_history;
 
-use bisim_small_proofs::cluster::{Algorithm, Cluster, Code, Event, Run};
+use bisim_small_proofs::cluster::{Algorithm, Cluster, Code, Event, Route, Run};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -29,6 +30,19 @@ trait Drawn: Algorithm {
 
     /// Returns the event that makes progress when no message is in flight.
     fn when_quiet(cluster: &Cluster<Self>) -> Option<Event>;
+
+    /// Returns each invariant's name, and whether the last step and the earlier ones keep it.
+    fn invariants_of_run(run: &Run<Self>) -> Vec<(&'static str, bool)> {
+        Self::invariants(run)
+    }
+
+    /// See [`Game::near_miss`].
+    fn near_miss(run: &Run<Self>, invariant: &str) -> Option<String>;
+
+    /// Returns a clause on a result of the last step that its node cannot know, if there is one.
+    fn consequence(_: &Run<Self>) -> Option<String> {
+        None
+    }
 }
 
 #[derive(Serialize)]
@@ -51,7 +65,7 @@ struct Cell {
     note: String,
     /// Cells with the same tone get the same colour.
     tone: u64,
-    /// Whether the entry is committed, or the acceptor has voted.
+    /// Whether the entry is committed, or the vote is for a value that its ballot has chosen.
     firm: bool,
 }
 
@@ -62,10 +76,13 @@ struct Nodes<A: Algorithm> {
     serials: Vec<usize>,
     /// The number of messages so far.
     sent: usize,
+    /// The network drops each message between one of these nodes and any other node.
+    isolated: Vec<usize>,
 }
 
 fn start<A: Drawn>(code: Code<A>) -> Box<dyn Game> {
-    Box::new(Nodes { run: Run::new(code, NODES), serials: Vec::new(), sent: 0 })
+    let run = Run::new(code, NODES);
+    Box::new(Nodes { run, serials: Vec::new(), sent: 0, isolated: Vec::new() })
 }
 
 impl<A: Drawn> Game for Nodes<A> {
@@ -95,19 +112,41 @@ impl<A: Drawn> Game for Nodes<A> {
         }
         let played = self.run.play(event)?;
         let difference = played.difference.as_ref();
-        let step = Step {
+        let mut step = Step {
             name: name.to_owned(),
             says: A::describe(&played.step),
             actions: played.actions.iter().map(|action| format!("{action:?}")).collect(),
             rule: difference.map_or_else(|| A::rule(&played.step), |difference| difference.rule),
             difference: difference.map(|difference| difference.what.clone()),
         };
+        step.says.extend(A::consequence(&self.run));
         // The network appends new messages.
         while self.serials.len() < self.run.cluster().network().len() {
             self.serials.push(self.sent);
             self.sent += 1;
         }
         Some(step)
+    }
+
+    fn start_shortcut(&mut self, name: &str) -> bool {
+        let isolated = (0..NODES).find(|id| name == format!("isolate-{id}"));
+        self.isolated.extend(isolated);
+        isolated.is_some() || ["quiet", "drop-outdated"].contains(&name)
+    }
+
+    fn follow_up(&self, name: &str) -> Option<String> {
+        let cluster = self.run.cluster();
+        let is_lost = |message: &A::Message| {
+            let Route { from, to, .. } = A::route(message);
+            let is_cut = from != to && self.isolated.iter().any(|id| [from, to].contains(id));
+            is_cut || name == "drop-outdated" && A::is_outdated(message, &cluster.nodes()[to])
+        };
+        let event = match cluster.network().iter().position(is_lost) {
+            Some(lost) => Event::Drop(cluster.message_names()[lost]),
+            None if name == "quiet" => Event::Deliver(*cluster.message_names().first()?),
+            None => return None,
+        };
+        Some(event.to_string())
     }
 
     fn suggestion(&self, _: usize) -> Option<String> {
@@ -118,7 +157,11 @@ impl<A: Drawn> Game for Nodes<A> {
     }
 
     fn invariants(&self) -> Vec<(&'static str, bool)> {
-        A::invariants(&self.run)
+        A::invariants_of_run(&self.run)
+    }
+
+    fn near_miss(&self, invariant: &str) -> Option<String> {
+        A::near_miss(&self.run, invariant)
     }
 
     fn scene(&self) -> Value {
@@ -137,7 +180,8 @@ impl<A: Drawn> Game for Nodes<A> {
                 "outdated": A::is_outdated(message, &cluster.nodes()[name.route.to]),
             })
         });
-        let messages: Vec<_> = messages.collect();
+        let mut messages: Vec<_> = messages.collect();
+        messages.sort_by_key(|message| message["outdated"] == true);
         json!({
             "kind": "cluster",
             "noun": A::NODE,

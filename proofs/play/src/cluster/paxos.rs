@@ -1,13 +1,14 @@
 //! The picture of Paxos: each acceptor's promise and vote, and its part in every ballot so far.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 
-use bisim_small::paxos::Body;
-use bisim_small_proofs::cluster::{Algorithm, Cluster, Event, Run, letter};
+use bisim_small::paxos::{Ballot, Body};
+use bisim_small_proofs::cluster::{Algorithm, Cluster, Event, Played, Run, Value, letter};
 use bisim_small_proofs::paxos::{Message, Node, Paxos};
 use bisim_small_proofs::{paxos_copies, paxos_mutants};
 
-use super::{Cell, Drawn, DrawnNode, list};
+use super::{Cell, Drawn, DrawnNode, NODES, list};
 use crate::game::Game;
 
 paxos_copies!(paxos_mutants);
@@ -57,32 +58,71 @@ impl Drawn for Paxos {
     fn when_quiet(cluster: &Cluster<Self>) -> Option<Event> {
         cluster.nodes().iter().find(|node| node.chosen.is_none()).map(|it| Event::Propose(it.id))
     }
+
+    fn near_miss(run: &Run<Self>, invariant: &str) -> Option<String> {
+        let votes = votes(run.played());
+        let values: BTreeSet<_> = votes.keys().map(|(_, value)| value).collect();
+        let learned = run.played().iter().find_map(|played| played.step.after.chosen);
+        match invariant {
+            "agreement" if values.len() > 1 => {
+                Some("Two values have votes, but each needs two votes in one ballot.".to_owned())
+            }
+            "agreement" if votes.values().filter(|it| is_majority(it)).count() > 1 => {
+                Some("Two ballots have chosen, but both chose the same value.".to_owned())
+            }
+            "learners agree" => {
+                Some(format!("So far, nodes have learned only {}.", letter(learned?)))
+            }
+            _ => None,
+        }
+    }
+
+    fn consequence(run: &Run<Self>) -> Option<String> {
+        let (last, earlier) = run.played().split_last()?;
+        let (vote, _) = votes(slice::from_ref(last)).pop_first()?;
+        let is_chosen = |played| votes(played).get(&vote).is_some_and(is_majority);
+        let clause = format!(". A majority has now voted, so {} is chosen", letter(vote.1));
+        (is_chosen(run.played()) && !is_chosen(earlier)).then_some(clause)
+    }
 }
 
-/// Returns a cell for each ballot of the run. An acceptor forgets its earlier promises and votes,
-/// so they come from the messages that it has sent.
+fn is_majority(voters: &BTreeSet<usize>) -> bool {
+    voters.len() > NODES / 2
+}
+
+/// Returns the voters for each value in each ballot. An acceptor forgets its earlier votes, so they
+/// come from the messages that it has sent.
+fn votes(played: &[Played<Paxos>]) -> BTreeMap<(Ballot, Value), BTreeSet<usize>> {
+    let mut votes = BTreeMap::<_, BTreeSet<_>>::new();
+    for message in played.iter().flat_map(|played| &played.step.sent) {
+        if let Body::Accepted { value } = message.body {
+            votes.entry((message.ballot, value)).or_default().insert(message.from);
+        }
+    }
+    votes
+}
+
+/// Returns a node's cell for each ballot of the run.
 fn ballots(run: &Run<Paxos>, node: &Node) -> Vec<Cell> {
     let sent = || run.played().iter().flat_map(|played| &played.step.sent);
+    let votes = votes(run.played());
     let cell = |ballot| {
-        let own = || sent().filter(move |it| it.from == node.id && it.ballot == ballot);
-        let votes = own().filter_map(|message| match message.body {
-            Body::Accepted { value } => Some(value),
-            _ => None,
-        });
         // Only a seeded bug lets an acceptor vote for two values in one ballot.
-        let votes: BTreeSet<_> = votes.collect();
-        let has_promised = own().any(|message| matches!(message.body, Body::Promise { .. }));
-        let note = match (votes.is_empty(), has_promised) {
-            (false, _) => "vote",
-            (true, true) => "promise",
-            (true, false) => "",
+        let own = || votes.iter().filter(|(vote, by)| vote.0 == ballot && by.contains(&node.id));
+        let is_chosen = own().any(|(_, voters)| is_majority(voters));
+        let mut replies = sent().filter(|it| it.from == node.id && it.ballot == ballot);
+        let note = match own().next() {
+            Some(_) if is_chosen => "chosen",
+            Some(_) => "vote",
+            None if replies.any(|it| matches!(it.body, Body::Promise { .. })) => "promise",
+            None => "",
         };
         Cell {
             head: ballot,
-            text: votes.iter().copied().map(letter).collect(),
+            text: own().map(|(vote, _)| letter(vote.1)).collect(),
             note: note.to_owned(),
-            tone: votes.first().map_or(0, |&value| u64::from(value) + 2),
-            firm: !votes.is_empty(),
+            tone: own().next().map_or(0, |(vote, _)| u64::from(vote.1) + 2),
+            firm: is_chosen,
         }
     };
     let ballots: BTreeSet<_> = sent().map(|message| message.ballot).collect();

@@ -5,7 +5,7 @@ use bisim_small_proofs::cluster::{Algorithm, Cluster, Event, Run, letter};
 use bisim_small_proofs::raft::{Message, Node, Raft, leads};
 use bisim_small_proofs::{raft_copies, raft_mutants};
 
-use super::{Cell, Drawn, DrawnNode, list};
+use super::{Cell, Drawn, DrawnNode, list, raft_history};
 use crate::game::Game;
 
 raft_copies!(raft_mutants);
@@ -85,5 +85,13 @@ impl Drawn for Raft {
         } else {
             (leader.durable.log.len() < COMMANDS).then_some(Event::Propose(leader.id))
         }
+    }
+
+    fn invariants_of_run(run: &Run<Self>) -> Vec<(&'static str, bool)> {
+        raft_history::invariants(run)
+    }
+
+    fn near_miss(run: &Run<Self>, invariant: &str) -> Option<String> {
+        raft_history::near_miss(run, invariant)
     }
 }

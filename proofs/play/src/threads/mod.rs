@@ -21,6 +21,11 @@ trait Drawn: Spec {
         true
     }
 
+    /// Returns the name by which the page finds the rule of an action. See [`Step::rule`].
+    fn rule(action: &Self::Action) -> &'static str {
+        Self::ACTIONS[Self::class_of(action)].name
+    }
+
     /// Returns the threads, in the order of the model's lanes.
     fn threads(state: &Self::State) -> Vec<Thread>;
 
@@ -38,7 +43,7 @@ struct Thread {
     positions: &'static [&'static str],
     /// The index of its current position.
     at: usize,
-    /// The value of its local variables.
+    /// The value of its local variables, or its current line of code.
     note: String,
 }
 
@@ -116,7 +121,7 @@ impl<M: Drawn> Game for Threads<M> {
             name: offer.name,
             says: offer.says,
             actions: (!self.has_differed).then(|| format!("{action:?}")).into_iter().collect(),
-            rule: M::ACTIONS[M::class_of(&action)].name,
+            rule: M::rule(&action),
             difference,
         })
     }

@@ -19,6 +19,8 @@ const POSITIONS: &[&str] = &[
     "must wake one",
 ];
 
+const SOURCE: &str = include_str!("../../../../impls/small/src/mutex.rs");
+
 pub(crate) fn start(bug: Option<&str>) -> Option<Box<dyn Game>> {
     let bug: Bug<Mutex> = match bug {
         None => |_, _, _, _| None,
@@ -58,18 +60,26 @@ impl Drawn for Mutex {
         Some((format!("{name}-{thread}"), label.to_owned(), says.to_owned()))
     }
 
+    /// The holder unlocks only once another thread sleeps, so that the slow path shows early.
+    fn is_usual(state: &State, action: &Action) -> bool {
+        !matches!(action, Action::Release { .. }) || state.sleepers().next().is_some()
+    }
+
     fn threads(state: &State) -> Vec<Thread> {
         let threads = state.threads.iter().enumerate().map(|(id, thread)| {
-            let at = match thread.pc {
-                Pc::Idle => 0,
-                Pc::Spinning => 1,
-                Pc::Waiting => 2,
-                Pc::Sleeping => 3,
-                Pc::Marking => 4,
-                Pc::Holding => 5,
-                Pc::Waking => 6,
+            let (at, code) = match thread.pc {
+                Pc::Idle => (0, "compare_exchange("),
+                Pc::Spinning => (1, "swap(CONTENDED"),
+                Pc::Waiting => (2, "::wait("),
+                Pc::Sleeping => (3, "::wait("),
+                Pc::Marking => (4, "swap(CONTENDED"),
+                Pc::Holding => (5, "swap(UNLOCKED"),
+                Pc::Waking => (6, "::wake_one("),
             };
-            Thread { name: format!("thread {id}"), positions: POSITIONS, at, note: String::new() }
+            // A reader's edit of the file may have removed the line.
+            let line = (1..).zip(SOURCE.lines()).find(|(_, line)| line.contains(code));
+            let note = line.map_or(String::new(), |(n, line)| format!("{n}: {}", line.trim()));
+            Thread { name: format!("thread {id}"), positions: POSITIONS, at, note }
         });
         threads.collect()
     }

@@ -51,6 +51,14 @@ impl Drawn for TaskQueue {
         }
     }
 
+    /// The chapter lists `Finish` under its rule on panics, which a normal end does not use.
+    fn rule(action: &Action) -> &'static str {
+        match action {
+            Action::Finish(_) => "",
+            _ => Self::ACTIONS[Self::class_of(action)].name,
+        }
+    }
+
     fn threads(state: &State) -> Vec<Thread> {
         let workers = state.executors.iter().enumerate().map(|(id, executor)| {
             let (at, note) = match executor {

@@ -3,7 +3,7 @@
 use bisim_models::raft::{self as model, Server};
 use bisim_small::raft::Body;
 
-use super::{Message, Node, Raft, leads, state};
+use super::{Entry, Message, Node, Raft, leads, state};
 use crate::cluster::{Input, Step, Value, announce, letter};
 
 pub(super) fn step(step: &Step<Raft>) -> String {
@@ -50,11 +50,25 @@ pub(super) fn message(message: &Message) -> String {
         Body::RequestVote { .. } => "a request for a vote".to_owned(),
         Body::Vote { granted: true } => "a vote".to_owned(),
         Body::Vote { granted: false } => "a refusal to vote".to_owned(),
-        Body::AppendEntries { prev_index, ref entries, .. } => match entries.len() {
-            0 => "a heartbeat".to_owned(),
-            1 => format!("entry {}", prev_index + 1),
-            count => format!("entries {} to {}", prev_index + 1, prev_index + count),
-        },
+        Body::AppendEntries { prev_index, ref entries, .. } => {
+            let (first, last) = (prev_index + 1, prev_index + entries.len());
+            match &entries[..] {
+                [] => "a heartbeat".to_owned(),
+                // A leader also sends the entries of earlier leaders.
+                [oldest, ..] if oldest.term != message.term => {
+                    let entry =
+                        |(index, it): (_, &Entry)| format!("entry {index} (term {})", it.term);
+                    let entries: Vec<_> = (first..).zip(entries).map(entry).collect();
+                    return format!(
+                        "{} in a request of term {}",
+                        entries.join(" and "),
+                        message.term
+                    );
+                }
+                [_] => format!("entry {first}"),
+                _ => format!("entries {first} to {last}"),
+            }
+        }
         Body::Appended { match_index: Some(index) } => {
             format!("an acknowledgement of index {index}")
         }

@@ -1,0 +1,25 @@
+// Lets the search find "wake-up" for "wakeup". mdBook's index splits each word at its hyphens.
+"use strict";
+
+/** @typedef {{ref: string}} Result */
+/** @typedef {(query: string, options: object) => Result[]} Search */
+
+{
+  const { elasticlunr } = /** @type {{elasticlunr: {Index: {prototype: {search: Search}}}}} */ (
+    /** @type {unknown} */ (window));
+  const { search } = elasticlunr.Index.prototype;
+  elasticlunr.Index.prototype.search = function (query, options) {
+    const isWord = (/** @type {string} */ word) =>
+      search.call(this, word, { ...options, expand: false }).length > 0;
+    const split = query.replace(/\w+/g, (word) => {
+      for (let at = word.length - 2; at > 2; at--) {
+        const halves = [word.slice(0, at), word.slice(at)];
+        if (halves.every(isWord)) return halves.join(" ");
+      }
+      return word;
+    });
+    // The results for the query as it was typed come first.
+    const results = [query, split].flatMap((it) => search.call(this, it, options));
+    return [...new Map(results.map((result) => [result.ref, result])).values()];
+  };
+}
