@@ -95,12 +95,13 @@ fn find_ignored(
     let mut trials = TRIALS.max(TRIAL_BYTES / bytes.len());
     // The paths that have had their trial, and the names of fields that are written but never read.
     let (mut tried, mut unread) = (HashSet::new(), HashSet::new());
-    for field in fields.iter().filter(|field| !known.contains(&field.path.exact)) {
+    // The fields with a value come first. So even if the trials run out, `AnyField` finds a field
+    // whenever `FieldWithValue` does, and no leader admits a command that would stop it.
+    let empty = fields.iter().filter(|field| field.is_none && loss == Loss::AnyField);
+    let suspects = fields.iter().filter(|field| !field.is_none).chain(empty);
+    for field in suspects.filter(|field| !known.contains(&field.path.exact)) {
         let mut ancestors = std::iter::successors(parent(field), |it| parent(it));
-        if (field.is_none && loss == Loss::FieldWithValue)
-            || ancestors.any(|it| unread.contains(it.name))
-            || !tried.insert(field.path.keys)
-        {
+        if ancestors.any(|it| unread.contains(it.name)) || !tried.insert(field.path.keys) {
             continue;
         }
         trials = trials.checked_sub(1)?;

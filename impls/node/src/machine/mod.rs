@@ -12,6 +12,7 @@
 
 pub(crate) mod digests;
 
+use std::any::type_name;
 use std::fmt::Display;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
@@ -81,23 +82,54 @@ pub(crate) fn too_large() -> Error {
 
 /// Decodes a command, a query or an answer.
 pub(crate) fn unpack<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
-    let value = guarded(|| decode(bytes.get(NONCE..).unwrap_or_default(), MAX_DEPTH))?;
+    unpack_checked(bytes).map(|(value, _)| value)
+}
+
+/// Decodes a value, and returns whether its type may have ignored a part of it.
+fn unpack_checked<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, bool), String> {
+    let value = guarded(|| decode_checked(bytes.get(NONCE..).unwrap_or_default(), MAX_DEPTH))?;
     value.map_err(|why| {
-        let name = std::any::type_name::<T>();
+        let name = type_name::<T>();
         format!("cannot decode a {name} ({why}): use the same types in all members and clients")
     })
 }
 
+/// Decodes a command or a query, and returns the name of a field that its type has lost, if any.
+fn unpack_with_loss<T: Serialize + DeserializeOwned>(
+    bytes: &[u8],
+    loss: Loss,
+) -> Result<(T, Option<&str>), String> {
+    let (value, may_have_ignored) = unpack_checked(bytes)?;
+    let find = || unknown_field(&bytes[NONCE..], &value, MAX_DEPTH, loss);
+    let lost = if may_have_ignored { guarded(find)? } else { None };
+    Ok((value, lost))
+}
+
 /// Checks that a command or a query can be decoded, and that no field of it would be ignored.
 pub(crate) fn admit<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
-    let value = unpack(bytes)?;
-    match guarded(|| unknown_field(&bytes[NONCE..], &value, MAX_DEPTH, Loss::AnyField))? {
-        None => Ok(value),
-        Some(field) => Err(format!(
+    match unpack_with_loss(bytes, Loss::AnyField)? {
+        (value, None) => Ok(value),
+        (_, Some(field)) => Err(format!(
             "this member's {} has no field `{field}`: upgrade all members before a client sends \
              it, and until then omit it with `skip_serializing_if`",
-            std::any::type_name::<T>()
+            type_name::<T>()
         )),
+    }
+}
+
+/// Decodes a command of the log, or stops the member. The leader that admitted the command may have
+/// run a newer program. It may also have run the release dadb819, which ignored unknown fields, and
+/// whose entries look like all others.
+fn logged<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> T {
+    match unpack_with_loss(bytes, Loss::FieldWithValue) {
+        Ok((command, None)) => command,
+        Ok((_, Some(field))) => halt(format!(
+            "in the log: a {} would lose the field `{field}`: run the program that wrote it, or a \
+             later one; if all members have ignored the field, declare it with its type and \
+             `#[serde(default, skip_serializing)]`",
+            type_name::<T>()
+        )),
+        Err(why) => halt(format!("in the log: {why}")),
     }
 }
 
@@ -164,7 +196,12 @@ impl<M: StateMachine> Encoded<M> {
 
     /// Returns the state's digest. A panic gives none.
     pub(crate) fn digest(&self) -> Option<u64> {
-        guarded(|| self.state.digest()).ok()?
+        self.try_digest().ok()?
+    }
+
+    /// Returns the state's digest, or the message of its panic.
+    pub(crate) fn try_digest(&self) -> Result<Option<u64>, String> {
+        guarded(|| self.state.digest())
     }
 }
 
@@ -180,8 +217,7 @@ impl<M: StateMachine> Machine for Encoded<M> {
         if bytes.is_empty() {
             return Bytes::new();
         }
-        // The leader has decoded the command before it proposed it.
-        let command = unpack(bytes).unwrap_or_else(|why| halt(format!("in the log: {why}")));
+        let command = logged(bytes);
         answer(bytes, || Ok(self.state.apply(command)))
     }
 

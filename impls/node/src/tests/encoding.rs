@@ -167,3 +167,18 @@ fn caches_hide_no_unknown_field_and_are_none() {
     items.insert("z".into(), json!({"cache": {}, "new": 1}));
     assert_eq!(ignored::<HashMap<String, Item>>(items.into()), Some("new".into()));
 }
+
+/// A large command gets few trials. Fields without a value must not use them up.
+#[test]
+fn a_leader_refuses_every_field_at_which_a_member_would_stop() {
+    #[derive(Serialize, Deserialize)]
+    struct Item {
+        #[serde(alias = "old")]
+        present: Option<u8>,
+    }
+
+    let mut items = BTreeMap::from_iter((0..20).map(|key| (key, BTreeMap::from([("old", None)]))));
+    items.insert(20, [("new", Some(Bytes::from(vec![0; 1_000_000])))].into());
+    let command = machine::pack([0; 8], &items).unwrap();
+    assert!(machine::admit::<BTreeMap<u8, Item>>(&command).is_err_and(|why| why.contains("`new`")));
+}

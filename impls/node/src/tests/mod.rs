@@ -2,6 +2,7 @@
 
 mod backups;
 mod balancer;
+mod commands;
 mod damage;
 mod driver;
 mod encoding;

@@ -43,14 +43,6 @@ async fn an_old_leader_refuses_a_new_field() {
     .await;
 }
 
-#[test]
-fn a_stored_entry_with_an_unknown_field_is_still_applied() {
-    use bisim::service::Machine as _;
-    let add = json!({"Add": {"output_bytes": 0, "millis": 0, "removed": 30}});
-    let output = machine::Encoded::<Probe>::default().apply(&machine::pack([0; 8], &add).unwrap());
-    assert_eq!(machine::unpack(&output), Ok(Ok::<_, String>((1_u64, Bytes::new()))));
-}
-
 /// Gives member 3 a version in which an existing command also updates a new field.
 pub(super) async fn upgrade_wrongly(cluster: &Cluster) {
     cluster.client.call(Change::SupplyDigest).await.unwrap();
