@@ -51,6 +51,8 @@ impl Node {
     ///
     /// Every call founds another cluster. Name, algorithm, ids and addresses may be new or old: its
     /// members refuse those of the old cluster, and those of any other restore.
+    /// [`BackupInfo`](crate::BackupInfo) has the old algorithm, and the backup's warnings. This
+    /// function only logs those.
     ///
     /// # Errors
     /// The name or the founders are not valid; a founder's folder exists or cannot be written; or
@@ -94,11 +96,12 @@ impl Node {
     ///
     /// It also warns when it leaves out a folder that is damaged or holds no state, and when
     /// [digests](StateMachine::digest) differ. It then takes the state that most folders have, and
-    /// in a tie that of the folder named first.
+    /// in a tie that of the folder named first. A folder that is too far behind cannot be compared,
+    /// which gives a warning unless a majority of the voters has the chosen state.
     ///
     /// # Errors
     /// A folder holds no member, or is locked; the folders belong to different clusters; none is
-    /// intact and has a state; or `M` cannot read a state whole.
+    /// intact and has a state; or `M` cannot read a state or a command whole.
     pub fn backup_folders<M: StateMachine>(
         folders: impl IntoIterator<Item: AsRef<Path>>,
     ) -> Result<FolderBackup, Error> {
@@ -109,7 +112,8 @@ impl Node {
     /// Returns a backup from the folder of one stopped member. It only reads the folder.
     ///
     /// Prefer [`backup_folders`](Self::backup_folders). **One folder of several may lack
-    /// acknowledged writes, even the last leader's**, and this function only logs a warning.
+    /// acknowledged writes, even the last leader's**, and this function returns no warning. It
+    /// only logs one, and [records](crate::BackupInfo::warnings) it in the backup.
     ///
     /// # Errors
     /// The folder holds no member with a state, or is locked or damaged.
@@ -122,7 +126,7 @@ impl Node {
     /// # Errors
     /// The folder holds no member, or is locked, damaged or full; the address cannot be used, or
     /// the certificate does not fit it; the member already runs on another copy of the folder; or
-    /// `M` lacks a field of the stored state.
+    /// `M` lacks a field of the stored state, or of a command in the log.
     pub async fn open<M: StateMachine>(
         folder: impl AsRef<Path>,
         options: Options,

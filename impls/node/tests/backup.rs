@@ -1,6 +1,7 @@
 //! The example's commands for a backup, a new cluster, and a stop.
 
 use std::path::Path;
+use std::{fs, process};
 
 use bisim_node::{Algorithm, Client, NodeId};
 
@@ -10,6 +11,11 @@ use crate::store::{Command, Store};
 
 fn run(words: &[&str], path: &Path) -> Process {
     Process::start(kv().args(["--cluster", NAME]).args(words).arg(path))
+}
+
+fn algorithm_of(folder: &Path) -> serde_json::Value {
+    let identity = fs::read(folder.join("member.json")).unwrap();
+    serde_json::from_slice::<serde_json::Value>(&identity).unwrap()["algorithm"].take()
 }
 
 #[tokio::test]
@@ -40,6 +46,7 @@ async fn a_backup_or_a_folder_founds_a_new_cluster() {
         member.prints("Leader").await;
         let asking = Process::start(kv().args(["count", "--cluster", NAME, "--at", &address]));
         assert_eq!(asking.exits(0).await, count);
+        assert_eq!(algorithm_of(&folder), "zab");
     }
 }
 
@@ -56,6 +63,10 @@ async fn the_manuals_recovery_restores_every_write() {
     let [one, three] = [1, 3].map(|id| cluster.folder(NodeId(id)).to_str().unwrap().to_owned());
     let printed = run(&["backup", "--folder", &one], &root.path().join("few")).exits(0).await;
     assert!(printed.contains("warning: the folders are those of 1 of 3 voters"), "{printed}");
+    let few = format!("{}/few", root.path().display());
+    let restore = ["restore", "--founders", "1=127.0.0.1:7001", &few];
+    let printed = run(&restore, &root.path().join("doubtful")).exits(0).await;
+    assert!(printed.contains("those of 1 of 3 voters"), "{printed}");
     let file = root.path().join("backup");
     let printed = run(&["backup", "--folder", &one, "--folder", &three], &file).exits(0).await;
     assert!(printed.contains(": cluster \"test-cluster\", origin "), "{printed}");
@@ -69,4 +80,39 @@ async fn the_manuals_recovery_restores_every_write() {
     let _members = ["7", "8"].map(|id| run(&["serve"], &parent.join(id)));
     let client = Client::<Store>::new(NAME, [first]).unwrap().with_timeout(PATIENCE);
     assert_eq!(client.call(Command::Add(1)).await, Ok(Some(7)));
+}
+
+#[tokio::test]
+async fn a_restore_keeps_the_algorithm_unless_one_is_named() {
+    let (root, tests) = (tempfile::tempdir().unwrap(), env!("CARGO_MANIFEST_DIR"));
+    let new = format!("{}/backup", root.path().display());
+    let old = format!("{tests}/format-2/06bfe1f9.backup");
+    run(&["backup", "--folder", &format!("{tests}/format-1/zab")], new.as_ref()).exits(0).await;
+    for (words, algorithm, has_note) in [
+        (&[&*new][..], "zab", false),
+        (&[&new, "--algorithm", "multi-paxos"], "multi-paxos", false),
+        (&[&old], "raft", true),
+    ] {
+        let (parent, restore) = (root.path().join(algorithm), ["restore", "--founders=1=[::1]:7"]);
+        let printed = run(&[&restore, words].concat(), &parent).exits(0).await;
+        assert_eq!(algorithm_of(&parent.join("1")), algorithm);
+        assert_eq!(printed.contains("does not name its algorithm"), has_note, "{printed}");
+    }
+}
+
+/// A library whose `fsync` fails for every folder.
+const FAILING_FSYNC: &str = "#include <sys/stat.h>
+    int fsync(int fd) { struct stat it; return fstat(fd, &it) || S_ISDIR(it.st_mode) ? -1 : 0; }";
+
+#[tokio::test]
+async fn a_backup_fails_if_its_folder_cannot_be_synced() {
+    let root = tempfile::tempdir().unwrap();
+    fs::write(root.path().join("fsync.c"), FAILING_FSYNC).unwrap();
+    let flags = ["-shared", "-fPIC", "-o", "fsync.so", "fsync.c"];
+    Process::start(process::Command::new("cc").args(flags).current_dir(&root)).exits(0).await;
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/format-1/raft");
+    let mut backup = kv();
+    backup.args(["backup", "file", "--folder", folder]).current_dir(&root);
+    Process::start(backup.env("LD_PRELOAD", "./fsync.so")).fails("cannot write file").await;
+    assert!(!root.path().join("file").exists());
 }

@@ -46,9 +46,9 @@ pub(crate) enum Action {
         /// An id that the cluster has never had
         #[arg(long)]
         id: u32,
-        /// raft, zab or multi-paxos
-        #[arg(long, default_value = "raft")]
-        algorithm: Algorithm,
+        /// raft, zab or multi-paxos [default: that of --backup, or else raft]
+        #[arg(long)]
+        algorithm: Option<Algorithm>,
         /// All members of a new cluster
         #[arg(long, value_name = "ID=HOST:PORT,...", value_delimiter = ',', value_parser = seat)]
         #[arg(required_unless_present = "address")]
@@ -72,9 +72,9 @@ pub(crate) enum Action {
         file: PathBuf,
         /// The parent of the new folders, which are named after the founders' ids
         parent: PathBuf,
-        /// raft, zab or multi-paxos
-        #[arg(long, default_value = "raft")]
-        algorithm: Algorithm,
+        /// raft, zab or multi-paxos [default: that of the backup]
+        #[arg(long)]
+        algorithm: Option<Algorithm>,
         /// All members of the new cluster
         #[arg(long, value_name = "ID=HOST:PORT,...", value_delimiter = ',', value_parser = seat)]
         #[arg(required = true)]

@@ -3,6 +3,7 @@
 //! `cargo run -p bisim-node --example kv -- demo`
 
 mod arguments;
+mod backup;
 mod demo;
 mod ports;
 mod store;
@@ -12,11 +13,11 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::Duration;
 
-use bisim_node::{BackupInfo, Client, Identity, Membership, Node, NodeId, Options};
+use bisim_node::{Algorithm, Client, Identity, Membership, Node, NodeId, Options};
 use clap::Parser as _;
 use tokio::signal::unix::{SignalKind, signal};
 
-use arguments::{Action, Arguments, Request, read};
+use arguments::{Action, Arguments, Request};
 use demo::Demo;
 use store::{Command, Query, Store};
 
@@ -42,13 +43,17 @@ async fn run(arguments: &Arguments) -> Result<String> {
         (Action::Demo { algorithm }, _) => demo::run(*algorithm).await,
         (Action::Create { folder, id, algorithm, founders, address, backup }, _) => {
             let (cluster, id) = (arguments.cluster()?, NodeId(*id));
+            let backup =
+                backup.as_deref().map(|file| backup::load(file, *algorithm)).transpose()?;
+            let algorithm =
+                backup.as_ref().map(|it| it.1).or(*algorithm).unwrap_or(Algorithm::Raft);
             let identity = match address {
-                Some(address) => Identity::joiner(cluster, *algorithm, id, address),
-                None => Identity::founder(cluster, *algorithm, id, &founders_of(founders)?),
+                Some(address) => Identity::joiner(cluster, algorithm, id, address),
+                None => Identity::founder(cluster, algorithm, id, &founders_of(founders)?),
             };
             match backup {
-                Some(file) => {
-                    Node::restore::<Store>(folder, &identity, &read(file)?)?;
+                Some((backup, _)) => {
+                    Node::restore::<Store>(folder, &identity, &backup)?;
                     eprintln!("warning: two restores with --backup can mix: prefer `kv restore`");
                 }
                 None => Node::create(folder, &identity)?,
@@ -72,20 +77,14 @@ async fn run(arguments: &Arguments) -> Result<String> {
             serve(folder, options).await
         }
         (Action::Backup { file, folders }, demo) if folders.is_empty() => {
-            save(file, &client(arguments, demo)?.backup().await?)
+            backup::save(file, &client(arguments, demo)?.backup().await?)
         }
         (Action::Backup { file, folders }, _) => {
-            let found = Node::backup_folders::<Store>(folders)?;
-            let saved = save(file, &found.backup)?;
-            found.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
-            Ok(saved)
+            backup::save(file, &Node::backup_folders::<Store>(folders)?.backup)
         }
         (Action::Restore { file, parent, algorithm, founders }, _) => {
             let (cluster, founders) = (arguments.cluster()?, founders_of(founders)?);
-            let backup = read(file)?;
-            Node::restore_cluster::<Store>(parent, cluster, *algorithm, &founders, &backup)?;
-            let (info, parent) = (BackupInfo::of(&backup)?, parent.display());
-            Ok(format!("restored {info}\nmove each folder in {parent} to its member's host"))
+            backup::restore(file, parent, cluster, *algorithm, &founders)
         }
         (Action::Request(request), demo) => ask(&client(arguments, demo)?, request).await,
         (Action::KillLeader, Some(demo)) => demo.kill_leader().await,
@@ -114,20 +113,6 @@ fn client(arguments: &Arguments, demo: Option<Demo>) -> Result<Client<Store>> {
     }
     let client = Client::new(arguments.cluster()?, &arguments.at);
     Ok(client.map_err(|why| format!("--at: {why}"))?.with_security(arguments.security()?))
-}
-
-/// Writes a file that does not exist yet, and leaves no part of it after a failure.
-fn save(path: &Path, backup: &[u8]) -> Result<String> {
-    let write = || {
-        let folder = path.parent().filter(|it| it.is_dir()).unwrap_or(".".as_ref());
-        let mut file = tempfile::NamedTempFile::new_in(folder)?;
-        file.write_all(backup)?;
-        file.as_file().sync_all()?;
-        io::Result::Ok(file.persist_noclobber(path)?)
-    };
-    let name = path.display();
-    write().map_err(|why| format!("cannot write {name} ({why}): name a new file"))?;
-    Ok(format!("wrote {} bytes to {name}: {}", backup.len(), BackupInfo::of(backup)?))
 }
 
 async fn ask(client: &Client<Store>, request: &Request) -> Result<String> {

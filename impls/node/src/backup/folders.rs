@@ -30,7 +30,7 @@ pub struct FolderBackup {
     /// The backup, for [`Node::restore_cluster`](crate::Node::restore_cluster).
     pub backup: Vec<u8>,
     /// The reasons to doubt the backup, one line each. Without any, it has every acknowledged
-    /// write.
+    /// write. The backup [records](BackupInfo::warnings) them too.
     pub warnings: Vec<String>,
 }
 
@@ -56,17 +56,17 @@ pub(crate) fn backup<M: StateMachine>(paths: &[PathBuf]) -> Result<FolderBackup,
         return Err(different_clusters(&first.path, &other.path));
     }
     let (name, algorithm) = cluster(first);
-    let result = match algorithm {
-        Algorithm::Raft => read::<Raft, M>(name, folders, unusable),
-        Algorithm::Zab => read::<Zab, M>(name, folders, unusable),
-        Algorithm::MultiPaxos => read::<MultiPaxos, M>(name, folders, unusable),
-    }?;
-    result.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
-    Ok(result)
+    let read = match algorithm {
+        Algorithm::Raft => read::<Raft, M>,
+        Algorithm::Zab => read::<Zab, M>,
+        Algorithm::MultiPaxos => read::<MultiPaxos, M>,
+    };
+    read(name, algorithm, folders, unusable)
 }
 
 fn read<C: Undecided<Hard: DeserializeOwned>, M: StateMachine>(
     cluster: String,
+    algorithm: Algorithm,
     folders: Vec<Folder>,
     mut unusable: Vec<Error>,
 ) -> Result<FolderBackup, Error> {
@@ -95,7 +95,9 @@ fn read<C: Undecided<Hard: DeserializeOwned>, M: StateMachine>(
         return Err(no_folder(unusable));
     };
     warnings.extend(unusable.iter().map(|why| format!("a folder was left out: {why}")));
-    let info = BackupInfo { cluster: Some(cluster), origin, index: member.applied() };
+    let (cluster, algorithm, index) = (Some(cluster), Some(algorithm), member.applied());
+    let info = BackupInfo { cluster, algorithm, origin, index, warnings: warnings.clone() };
+    info.log_warnings();
     Ok(FolderBackup { backup: encode(info, &member.machine().snapshot()), warnings })
 }
 
@@ -170,12 +172,17 @@ pub(crate) fn merge<C: Undecided, M: StateMachine>(
         warnings.extend(check_majority(next, &present));
     }
 
-    let lacking = |member: &Member<_, _>| decided_entries(&sources, member.applied(), applied);
-    let lacking = Vec::from_iter(members().map(lacking));
-    let states = sources.into_iter().zip(lacking).filter_map(|(source, decided)| {
-        Some(source.extend([decided?, undecided.clone()].concat()))
+    let voters = BTreeSet::from_iter(configuration.members.voters());
+    let lacking = Vec::from_iter(members().map(|member| {
+        let decided = decided_entries(&sources, member.applied(), applied);
+        (decided.is_some(), decided.or_else(|| stored_entries(member, applied)))
+    }));
+    let mut sources = Vec::from_iter(sources.into_iter().zip(lacking));
+    sources.sort_by_key(|(_, (is_certain, _))| !is_certain);
+    let states = sources.into_iter().filter_map(|(source, (is_certain, entries))| {
+        Some((source.extend([entries?, undecided.clone()].concat()), is_certain))
     });
-    most_common(states, warnings)
+    most_common(states, present, &voters, warnings)
 }
 
 /// Returns a warning unless a majority of a configuration's voters is present.
@@ -209,38 +216,70 @@ fn decided_entries<C: Core, M: StateMachine>(
     Some(entries)
 }
 
+/// Returns the entries of a member's own log that it has not applied, if they reach the index
+/// `last`. The last decided entries are often among them, but they may also have been overruled.
+fn stored_entries<C: Undecided, M: StateMachine>(
+    member: &Member<C, Encoded<M>>,
+    last: u64,
+) -> Option<Vec<Entry>> {
+    let after = LogIndex(member.applied() - member.base());
+    let entries = C::undecided(&[C::durable(member.core()?)], after);
+    entries.get(..(last - member.applied()) as usize).map(<[_]>::to_vec)
+}
+
 /// Returns the state that the most members have, and of those the first. All are at one index, so
 /// their digests differ only if a member has diverged.
+///
+/// Each state comes with whether it is certain, and the certain ones come first. The others rest on
+/// [`stored_entries`], so they can only confirm a state. If some member in `present` cannot be
+/// compared, the chosen state is in doubt, unless a majority of the voters has it.
 fn most_common<C: Core, M: StateMachine>(
-    states: impl Iterator<Item = Source<C, M>>,
+    states: impl Iterator<Item = (Source<C, M>, bool)>,
+    present: BTreeSet<NodeId>,
+    voters: &BTreeSet<NodeId>,
     warnings: &mut Vec<String>,
 ) -> Option<Source<C, M>> {
-    let mut groups = Vec::<(u64, BTreeSet<NodeId>, Source<C, M>)>::new();
-    for state in states {
+    // A member whose digest panics forms a group of its own, without a digest.
+    let mut groups = Vec::<(Option<u64>, BTreeSet<NodeId>, Source<C, M>)>::new();
+    for (state, is_certain) in states {
         let id = state.member.id();
-        let Some(digest) = state.member.machine().digest() else {
-            if groups.is_empty() {
-                return Some(state);
-            }
-            continue;
+        let digest = match state.member.machine().try_digest() {
+            Ok(None) if groups.is_empty() => return Some(state),
+            digest => digest.ok().flatten(),
         };
-        match groups.iter_mut().find(|group| group.0 == digest) {
+        match groups.iter_mut().find(|group| digest.is_some() && group.0 == digest) {
             Some((_, ids, _)) => _ = ids.insert(id),
-            None => groups.push((digest, [id].into(), state)),
+            None if is_certain => groups.push((digest, [id].into(), state)),
+            None => {}
         }
     }
-    groups.sort_by_key(|(_, ids, _)| std::cmp::Reverse(ids.len()));
+    groups.sort_by_key(|(digest, ids, _)| (digest.is_none(), std::cmp::Reverse(ids.len())));
     let mut groups = groups.into_iter();
     let (_, chosen, state) = groups.next()?;
-    warnings.extend(groups.map(|(_, others, _)| {
-        format!(
-            "the state of member {} differs from that of member {}, which the backup has: check \
-             it, and make `apply` deterministic and the same in all versions",
-            list(&others, " and "),
-            list(&chosen, " and ")
-        )
-    }));
+    let mut uncompared = &present - &chosen;
+    for (_, others, _) in groups.filter(|(digest, ..)| digest.is_some()) {
+        warnings.push(mismatch_warning(&chosen, &others));
+        uncompared = &uncompared - &others;
+    }
+    if !uncompared.is_empty() && 2 * chosen.intersection(voters).count() <= voters.len() {
+        warnings.push(format!(
+            "the state of member {}, which the backup has, could not be compared with that of \
+             member {}, so it may have diverged: check it, or add the folder of another voter",
+            list(&chosen, " and "),
+            list(&uncompared, " and ")
+        ));
+    }
     Some(state)
+}
+
+/// Returns the warning that the members `others` have another state than the backup.
+pub(crate) fn mismatch_warning(chosen: &BTreeSet<NodeId>, others: &BTreeSet<NodeId>) -> String {
+    format!(
+        "the state of member {} differs from that of member {}, which the backup has: check it, \
+         and make `apply` deterministic and the same in all versions",
+        list(others, " and "),
+        list(chosen, " and ")
+    )
 }
 
 fn list<'a>(ids: impl IntoIterator<Item = &'a NodeId>, separator: &str) -> String {

@@ -6,23 +6,24 @@
 //! | format | header |
 //! |---|---|
 //! | 1 | the origin and the index, in 8 bytes each, little-endian |
-//! | 2 | a line of JSON with the cluster's name, the origin and the index |
+//! | 2 | a line of JSON with the fields of [`BackupInfo`] |
 //!
+//! The release 06bfe1f9 writes neither the algorithm nor warnings, and ignores them when it reads.
 //! Members send format 1, because clients of the release a4f660c read no other. A newer client then
-//! adds the name.
+//! completes the header.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::Error;
 use crate::ErrorKind::{Damaged, Refused};
+use crate::{Algorithm, Error};
 
 /// The beginning of every backup.
 const NAME: &[u8] = b"bisim-node backup ";
 
-/// The cluster and the index of a backup. It prints as one line.
+/// The header of a backup. It prints as one line, with the cluster and the index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BackupInfo {
@@ -33,6 +34,11 @@ pub struct BackupInfo {
     /// The index of the last entry in the state. Of two backups with the same name and origin, the
     /// one with the greater index is newer.
     pub index: u64,
+    /// The algorithm of the cluster. A backup of the release 06bfe1f9 or earlier has none.
+    pub algorithm: Option<Algorithm>,
+    /// The reasons to doubt the backup, one line each. The release 06bfe1f9 and earlier ones did
+    /// not record them.
+    pub warnings: Vec<String>,
 }
 
 /// The header of format 2.
@@ -41,10 +47,22 @@ struct Header {
     cluster: String,
     origin: u64,
     index: u64,
+    algorithm: Option<Algorithm>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 impl BackupInfo {
-    /// Checks that a backup is intact, and returns its cluster and index.
+    /// Creates a header of format 1.
+    pub(crate) fn unnamed(origin: u64, index: u64) -> Self {
+        Self { cluster: None, origin, index, algorithm: None, warnings: Vec::new() }
+    }
+
+    pub(crate) fn log_warnings(&self) {
+        self.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+    }
+
+    /// Checks that a backup is intact, and returns its header.
     ///
     /// # Errors
     /// The bytes are no backup, or are damaged, or have a later format.
@@ -64,11 +82,12 @@ impl fmt::Display for BackupInfo {
 
 /// Returns the backup of an encoded state: in format 2 if the cluster has a name, or else in 1.
 pub(crate) fn encode(info: BackupInfo, state: &[impl AsRef<[u8]>]) -> Vec<u8> {
-    let BackupInfo { cluster, origin, index } = info;
+    let BackupInfo { cluster, origin, index, algorithm, warnings } = info;
     let mut backup = match cluster {
         Some(cluster) => {
-            let header = serde_json::to_vec(&Header { cluster, origin, index });
-            [NAME, b"2\n", &header.expect("a text and two numbers always encode"), b"\n"].concat()
+            let header =
+                serde_json::to_vec(&Header { cluster, origin, index, algorithm, warnings });
+            [NAME, b"2\n", &header.expect("texts and numbers always encode"), b"\n"].concat()
         }
         None => [NAME, b"1\n", &origin.to_le_bytes(), &index.to_le_bytes()].concat(),
     };
@@ -105,10 +124,13 @@ fn parse(content: &[u8]) -> Option<(BackupInfo, &[u8])> {
         let (origin, rest) = rest.split_first_chunk()?;
         let (index, state) = rest.split_first_chunk()?;
         let (origin, index) = (u64::from_le_bytes(*origin), u64::from_le_bytes(*index));
-        return Some((BackupInfo { cluster: None, origin, index }, state));
+        return Some((BackupInfo::unnamed(origin, index), state));
     }
     let rest = content.strip_prefix(b"2\n")?;
     let (line, state) = rest.split_at(rest.iter().position(|byte| *byte == b'\n')? + 1);
-    let Header { cluster, origin, index } = serde_json::from_slice(line).ok()?;
-    Some((BackupInfo { cluster: Some(cluster), origin, index }, state))
+    let Header { cluster, origin, index, algorithm, warnings } =
+        serde_json::from_slice(line).ok()?;
+    // A program prints the warnings, and the file may come from anywhere.
+    let warnings = warnings.iter().map(|warning| warning.replace(char::is_control, " ")).collect();
+    Some((BackupInfo { cluster: Some(cluster), origin, index, algorithm, warnings }, state))
 }

@@ -8,7 +8,7 @@
 //! not do: it may hold entries that a later leader has overruled.
 //!
 //! A member sends a backup in format 1, which older clients check. The client adds the cluster's
-//! name, which makes format 2.
+//! name, its algorithm and any warning, which makes format 2.
 
 pub(crate) mod folders;
 mod format;

@@ -76,7 +76,9 @@ fn seed<M: StateMachine>(
     backup: &[u8],
     origin: u64,
 ) -> Result<Seed, Error> {
-    let machine = Encoded::<M>::decode_whole(decode(backup)?.1, Loss::AnyField).map_err(|why| {
+    let (info, state) = decode(backup)?;
+    info.log_warnings();
+    let machine = Encoded::<M>::decode_whole(state, Loss::AnyField).map_err(|why| {
         let (name, cure) = (std::any::type_name::<M>(), "run the program that wrote it");
         Refused.because(format!("the backup holds no {name} ({why}): {cure}"))
     })?;

@@ -1,20 +1,24 @@
 //! The download of a backup from one member.
 
+use std::collections::BTreeSet;
+
 use tokio::time::{Instant, timeout_at};
 
 use super::router::PROMPT;
 use super::{Client, refusal};
 use crate::ErrorKind::Unavailable;
+use crate::backup::folders::mismatch_warning;
 use crate::network::wire::{Answer, Ask};
-use crate::{BackupInfo, Error, StateMachine, backup};
+use crate::{Error, StateMachine, backup};
 
 impl<M: StateMachine> Client<M> {
     /// Returns a backup of the state, for [`Node::restore_cluster`](crate::Node::restore_cluster).
-    /// It has every call that returned before. [`BackupInfo::of`] shows its cluster and index.
+    /// It has every call that returned before. [`BackupInfo`](crate::BackupInfo) shows its header.
     ///
     /// A follower encodes it if one can, and pauses meanwhile. A member refuses if digests show
-    /// that no majority has its state. The encoding and each part of the download have ten times
-    /// the timeout, so a backup goes on as long as it makes progress.
+    /// that no majority has its state. If it only knows that some member has another state, the
+    /// backup records a [warning](crate::BackupInfo::warnings). The encoding and each part of the
+    /// download have ten times the timeout, so a backup goes on as long as it makes progress.
     pub async fn backup(&self) -> Result<Vec<u8>, Error> {
         // A change of leader can make every member refuse for a moment.
         match self.download_from_any().await {
@@ -69,6 +73,10 @@ impl<M: StateMachine> Client<M> {
             Answer::Backup { backup, size } => (backup, size),
             other => return Err(refusal(other)),
         };
+        let donor = match ask(Ask::Status { of_leader: false }).await? {
+            Answer::Status(status) => status,
+            other => return Err(refusal(other)),
+        };
         let mut bytes = Vec::new();
         while (bytes.len() as u64) < size {
             let part = ask(Ask::Part { backup: name, offset: bytes.len() as u64 }).await?;
@@ -78,7 +86,14 @@ impl<M: StateMachine> Client<M> {
             };
             bytes.extend_from_slice(&part);
         }
-        let (info, state) = backup::decode(&bytes)?;
-        Ok(backup::encode(BackupInfo { cluster: Some(router.cluster.clone()), ..info }, &[state]))
+        let (mut info, state) = backup::decode(&bytes)?;
+        (info.cluster, info.algorithm) = (Some(router.cluster.clone()), Some(donor.algorithm));
+        let others = donor.peers.iter().filter(|peer| peer.mismatch.is_some());
+        let others = BTreeSet::from_iter(others.map(|peer| peer.id));
+        if !others.is_empty() {
+            info.warnings.push(mismatch_warning(&[donor.id].into(), &others));
+        }
+        info.log_warnings();
+        Ok(backup::encode(info, &[state]))
     }
 }

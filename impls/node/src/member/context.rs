@@ -119,7 +119,7 @@ impl<C: Core, M: StateMachine> Context<C, M> {
 
     pub(crate) fn backup(&self) -> Vec<u8> {
         let (origin, index) = (self.hub.origin.get().unwrap_or_default(), self.member().applied());
-        let info = BackupInfo { cluster: None, origin, index };
+        let info = BackupInfo::unnamed(origin, index);
         self.timed("encoding a backup", |machine| backup::encode(info, &machine.snapshot()))
     }
 

@@ -176,10 +176,8 @@ async fn a_backup_shows_its_cluster_and_index() {
     let info = BackupInfo::of(&live).unwrap();
     assert_eq!((info.cluster.as_deref(), info.index), (Some("test"), index));
     let (origin, header) = (info.origin, live.split(|byte| *byte == b'\n').nth(1).unwrap());
-    assert_eq!(
-        header,
-        format!(r#"{{"cluster":"test","origin":{origin},"index":{index}}}"#).as_bytes()
-    );
+    let json = format!(r#""cluster":"test","origin":{origin},"index":{index},"algorithm":"raft""#);
+    assert_eq!(header, format!("{{{json}}}").as_bytes());
     assert_eq!(info.to_string(), format!("cluster \"test\", origin {origin}, index {index}"));
 
     // A client of a4f660c reads only format 1.

@@ -93,6 +93,35 @@ async fn folders_give_the_state_of_the_majority() {
 }
 
 #[tokio::test]
+async fn states_that_cannot_be_compared_warn_unless_a_majority_agrees() {
+    for_all(async |algorithm| {
+        for diverges in [true, false] {
+            let mut cluster = Cluster::new(algorithm, 3, &quick().with_snapshot_bytes(500)).await;
+            cluster.client.call(Change::SupplyDigest).await.unwrap();
+            if diverges {
+                upgrades::upgrade_wrongly(&cluster).await;
+            }
+            // Member 2 stores a state, and then misses the entries that the snapshots replace.
+            for _ in 0..3 {
+                cluster.client.call(ONE).await.unwrap();
+                cluster.settles().await;
+            }
+            cluster.nodes[1] = None;
+            for _ in 0..100 {
+                cluster.client.call(ONE).await.unwrap();
+            }
+            cluster.nodes.fill_with(|| None);
+            let warnings = |folders| Node::backup_folders::<Probe>(folders).unwrap().warnings;
+            let two = warnings(&cluster.folders[1..]).concat();
+            assert!(two.contains("could not be compared with that of member 2"), "{two}");
+            let all = warnings(&cluster.folders);
+            assert_eq!(all.is_empty(), !diverges, "{algorithm}: {all:?}");
+        }
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn only_intact_folders_of_one_cluster_count() {
     let (one, other) = tokio::join!(stopped(Algorithm::Raft), stopped(Algorithm::Raft));
     let [a, b, c] = [0, 1, 2].map(|at| one.folders[at].path());

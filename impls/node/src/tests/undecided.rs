@@ -36,6 +36,10 @@ impl StateMachine for List {
     }
 
     fn query(&self, (): ()) {}
+
+    fn digest(&self) -> Option<u64> {
+        Some(self.0.iter().fold(0, |hash, number| hash.wrapping_mul(31).wrapping_add(*number)))
+    }
 }
 
 struct Host<C: Core> {
@@ -143,8 +147,9 @@ impl<C: Undecided> World<C> {
     }
 
     /// Returns whether the backup of some journals has every acknowledged command at its position,
-    /// and whether it comes with a warning.
-    fn back_up(&self, ids: impl Iterator<Item = u32>) -> Option<(bool, bool)> {
+    /// and whether it warns that writes may be missing.
+    fn back_up(&self, ids: impl Iterator<Item = u32> + Clone) -> Option<(bool, bool)> {
+        let has_all = ids.clone().eq(0..NODES);
         let recover = |id| Source::recover(NodeId(id), self.hosts[id as usize].journal.clone());
         let sources = ids.map(recover).filter(|it: &Source<C, List>| it.member.applied() > 0);
         let mut warnings = Vec::new();
@@ -152,7 +157,9 @@ impl<C: Undecided> World<C> {
         let List(list) = crate::encoding::decode(&state, 9).unwrap();
         assert_eq!(BTreeSet::from_iter(&list).len(), list.len(), "a command was applied twice");
         let is_whole = self.acknowledged.iter().all(|(at, number)| list.get(*at) == Some(number));
-        Some((is_whole, !warnings.is_empty()))
+        let warnings = warnings.concat();
+        assert!(!warnings.contains("differs") && (!has_all || warnings.is_empty()), "{warnings}");
+        Some((is_whole, warnings.contains("may be missing")))
     }
 }
 

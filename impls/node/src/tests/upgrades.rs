@@ -106,6 +106,18 @@ async fn a_backup_has_the_state_of_the_majority() {
     }
 }
 
+#[tokio::test]
+async fn a_backup_records_a_mismatch_that_no_majority_has_settled() {
+    let mut cluster = Cluster::new(Algorithm::Raft, 3, &quick().with_snapshot_bytes(1 << 24)).await;
+    upgrade_wrongly(&cluster).await;
+    cluster.nodes[1] = None;
+    cluster.client.call(ONE).await.unwrap();
+    soon(async || mismatches(&cluster, 0).await == [3] && mismatches(&cluster, 2).await == [1])
+        .await;
+    let warnings = BackupInfo::of(&cluster.client.backup().await.unwrap()).unwrap().warnings;
+    assert!(warnings.concat().contains("differs from that of member"), "{warnings:?}");
+}
+
 /// Returns a cluster with snapshots, in which member 1 leads and has noticed that member 3 differs.
 pub(super) async fn diverged(algorithm: Algorithm) -> Cluster {
     let options = Options::default().with_snapshot_bytes(1000);
