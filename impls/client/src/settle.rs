@@ -5,8 +5,9 @@
 //! still reads. The client reads at one revision, and computes the answer that a second copy would
 //! have had there.
 //!
-//! Before 3.5, etcd also refuses transactions without puts. Later versions answer those as usual,
-//! so they never get here. The method is the same for both, because it needs only reads.
+//! Before 3.4.20, and from 3.5.0 to 3.5.6, etcd also refuses transactions without puts. Other
+//! versions answer those as usual, so they never get here. The method is the same for all, because
+//! it needs only reads.
 
 use bisim::store::{
     Answer, Compare, KeyValue, Operation, Property, Range, Relation, Response, Revision, Txn,

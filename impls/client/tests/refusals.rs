@@ -128,10 +128,9 @@ async fn a_full_database_refuses_only_what_it_has_not_done() {
         });
     }
     let clients = soon(JoinSet::from_iter(clients).join_all()).await;
-    // From 3.5 on, a full etcd accepts a transaction without puts. Either answer must be true.
-    let removed = ended.remove("a").await;
-    let left = read(&etcd, &"ended/result/a".into()).await.len();
-    assert!(matches!((&removed, left), (Ok(true), 0) | (Err(Error::Refused(_)), 1)), "{removed:?}");
+    // From 3.4.20 and 3.5.7 on, a full etcd accepts a transaction without puts.
+    assert_eq!(ended.remove("a").await, Ok(true));
+    assert_eq!(read(&etcd, &"ended/result/a".into()).await.len(), 0);
     write(&etcd, Operation::DeleteRange(Keys::prefix(&"jobs".into()))).await;
     let now = etcd.execute(&Range::of(&"any".into()).into()).await.unwrap().unwrap().revision;
     for command in [&format!("compact --physical {}", now.0), "defrag", "alarm disarm"] {

@@ -37,7 +37,7 @@ pub(crate) enum Quirk {
     AnswersRemainingTime,
     /// A lease gets this time to live, whatever the client asks for.
     Grants(u32),
-    /// The database is full as in etcd 3.5: it refuses grants and transactions with puts, and
+    /// The database is full as in etcd 3.5.7: it refuses grants and transactions with puts, and
     /// accepts all other transactions.
     IsFull,
 }
