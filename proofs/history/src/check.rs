@@ -15,12 +15,13 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use crate::budget::Budget;
-use crate::decide::decide;
+use crate::decide::{Decision, decide, decide_briefly};
 use crate::edn::Edn;
 use crate::parse::parse;
 use crate::plan::Plan;
 use crate::search::Effort;
 use crate::source::Pipe;
+use crate::written::refuse_other_shapes;
 use crate::{Options, Outcome, ReadError, Report};
 
 /// Reads a history in any format, checks it, and explains a violation.
@@ -57,7 +58,7 @@ fn check_until(
     let start = Instant::now();
     let stop = || interrupt.load(Ordering::Relaxed) || start.elapsed() >= options.time;
     let budget = Budget::new(options.memory, &stop);
-    let initial = options.initial.as_deref().map(Edn::json).transpose();
+    let initial = options.initial.as_deref().map(Edn::argument).transpose();
     let initial = initial.map_err(|why| ReadError { line: 1, why: format!("--initial: {why}") })?;
     let plan = parse(input, initial.as_ref(), &budget)
         .and_then(|parsed| Plan::new(parsed, options, initial.as_ref(), &budget));
@@ -70,11 +71,35 @@ fn check_until(
         () if stop() => "the time ran out: raise --seconds",
         () => "the memory ran out: raise --memory",
     };
-    let report = Report { plan, decisions, limit };
+    let mut report = Report { plan, decisions, limit, with_strict_nil: None };
     if options.strict_nil != Some(true) {
         refuse_omitted_answers(&report)?;
     }
+    for key in report.keys() {
+        if let Decision::Conflict(conflict) = key.decision {
+            refuse_other_shapes(&report.plan, key.of, conflict)?;
+        }
+    }
+    if options.strict_nil.is_none() && report.outcome() == Outcome::Linearizable {
+        report.with_strict_nil = with_strict_nil(&report.plan, effort);
+    }
     Ok(report)
+}
+
+/// Returns the verdict that `--strict-nil true` would give a linearizable history, unless that is
+/// the same. Each key gets only a short search, because the history already has its verdict.
+fn with_strict_nil(plan: &Plan, effort: Effort<'_>) -> Option<Outcome> {
+    let mut outcome = None;
+    for key in plan.subhistories.iter().filter(|key| key.ignores_nil()) {
+        let budget = Budget::new(effort.bytes, effort.stop);
+        let strict = budget.poll().ok().and_then(|()| key.with_strict_nil(&budget).ok());
+        match strict.map(|key| decide_briefly(&key, Effort { bytes: budget.left(), ..effort })) {
+            Some(Decision::Order(_)) => {}
+            Some(Decision::Conflict(_)) => return Some(Outcome::NotLinearizable),
+            Some(Decision::Unknown(_)) | None => outcome = Some(Outcome::Unknown),
+        }
+    }
+    outcome
 }
 
 /// Refuses a violation that may depend on reading an omitted answer as `nil`. Many programs omit

@@ -56,6 +56,12 @@ pub(crate) fn decide(keys: &[Subhistory], effort: Effort<'_>) -> Vec<Decision> {
     decisions
 }
 
+/// Decides one key with the work of the second round.
+pub(crate) fn decide_briefly(key: &Subhistory, effort: Effort<'_>) -> Decision {
+    let found = round(&[key], 1, Effort { work: ROUNDS[1], ..effort }).pop();
+    found.and_then(OnceLock::into_inner).unwrap_or(Decision::Unknown(0))
+}
+
 /// Tries each key once, with `effort.work` for each of its operations.
 fn round(keys: &[&Subhistory], threads: usize, effort: Effort<'_>) -> Vec<OnceLock<Decision>> {
     let found = vec![OnceLock::new(); keys.len()];

@@ -19,6 +19,8 @@ pub(crate) struct Edn<'t> {
     pub(crate) text: &'t str,
     pub(crate) line: usize,
     pub(crate) is_json: bool,
+    /// True once the reader has taken a bare word for a text.
+    has_symbols: bool,
     budget: &'t Budget<'t>,
     /// The memory spent on the current event or value.
     spent: usize,
@@ -26,13 +28,21 @@ pub(crate) struct Edn<'t> {
 
 impl<'t> Edn<'t> {
     pub(crate) fn new(text: &'t str, line: usize, budget: &'t Budget<'t>) -> Self {
-        Self { text, line, is_json: false, budget, spent: 0 }
+        Self { text, line, is_json: false, has_symbols: false, budget, spent: 0 }
     }
 
-    /// Reads a text that is one value of JSON.
-    pub(crate) fn json(text: &str) -> Result<Datum, String> {
-        serde_json::from_str::<IgnoredAny>(text).map_err(|why| why.to_string())?;
-        Edn { is_json: true, ..Edn::new(text, 1, &Budget::unlimited()) }.value()
+    /// Reads a text that is one value of JSON, or else of EDN. Faulty JSON is often valid EDN with
+    /// another meaning, so the EDN may have no symbol, and no colon directly after a text.
+    pub(crate) fn argument(text: &str) -> Result<Datum, String> {
+        let budget = Budget::unlimited();
+        let is_json = serde_json::from_str::<IgnoredAny>(text).is_ok();
+        let mut edn = Edn { is_json, ..Edn::new(text, 1, &budget) };
+        let value = edn.value().and_then(|value| match edn.peek(0)? {
+            None if is_json || !(edn.has_symbols || text.contains("\":")) => Ok(value),
+            _ => Err(format!("cannot read {}", Datum::from(text))),
+        });
+        let cure = r#"write JSON or EDN, such as null, 0, '"text"' or '{0 50, 1 50}'"#;
+        value.map_err(|why| format!("{why}: {cure}"))
     }
 
     /// Returns the next character after white space, commas, comments and discarded values.
@@ -118,9 +128,10 @@ impl<'t> Edn<'t> {
                 "null" if self.is_json => Datum::Nil,
                 "true" => Datum::Bool(true),
                 "false" => Datum::Bool(false),
-                word => {
-                    number(word).unwrap_or_else(|| word.strip_prefix(':').unwrap_or(word).into())
-                }
+                word => number(word).unwrap_or_else(|| {
+                    self.has_symbols |= !word.starts_with(':');
+                    word.strip_prefix(':').unwrap_or(word).into()
+                }),
             }),
         }
     }

@@ -9,6 +9,7 @@ use crate::part::{Parts, shrink};
 use crate::plan::{Plan, Subhistory};
 use crate::request::Conventions;
 use crate::search::Effort;
+use crate::written::refuse_other_shapes;
 use crate::{Call, History, Limits, Object, Observed, Operation, Options, ReadError, Value};
 
 /// The verdict on one object.
@@ -40,7 +41,8 @@ pub struct Judgement {
 /// The first object that is not linearizable ends the others, whose verdict is then unknown.
 ///
 /// # Errors
-/// The events make no operations, or do not fit the object.
+/// The events make no operations, or do not fit the object, or a violation rests on an answer in a
+/// shape that no write has.
 pub fn judge(
     history: &History,
     object: Option<Object>,
@@ -59,11 +61,16 @@ pub fn judge(
     // The limit counts situations. Large states must not multiply the memory that it stands for.
     let bytes = limits.memory.saturating_mul(400).max(64 << 20);
     let decisions = decide(&plan.subhistories, Effort { bytes, ..limits.into() });
+    for (key, decision) in plan.subhistories.iter().zip(&decisions) {
+        if let Decision::Conflict(conflict) = decision {
+            refuse_other_shapes(&plan, key, conflict)?;
+        }
+    }
     let judgement = |(key, decision): (&Subhistory, Decision)| {
         let calls: Vec<_> = key.requests.iter().map(|request| request.plain(conventions)).collect();
         let named = |ids: Vec<usize>| ids.into_iter().map(|id| calls[id].clone()).collect();
         let verdict = match decision {
-            Decision::Order(order) if plan.has_success => Verdict::Linearizable(named(order)),
+            Decision::Order(order) if plan.successes > 0 => Verdict::Linearizable(named(order)),
             Decision::Order(_) => Verdict::Unknown(0),
             Decision::Unknown(length) => Verdict::Unknown(length),
             Decision::Conflict(ids) => Verdict::NotLinearizable(named(part(key, ids, limits))),

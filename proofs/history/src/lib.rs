@@ -42,6 +42,7 @@ mod timed;
 mod tuples;
 mod value;
 mod workloads;
+mod written;
 
 pub use check::{check, check_file};
 pub use events::{Event, Kind, ReadError, operations};

@@ -11,7 +11,7 @@ use crate::Object;
 pub struct Options {
     /// The object behind every key.
     pub object: Option<Object>,
-    /// The initial value of each object, or of each register, as JSON.
+    /// The initial value of each object, or of each register, as JSON or EDN.
     pub initial: Option<String>,
     /// Whether values have the form `[key value]`.
     pub key_tuples: Option<bool>,

@@ -7,8 +7,9 @@ use crate::datum::Datum;
 use crate::entry::Verb;
 use crate::infer::{self, Missing};
 use crate::parse::Parsed;
-use crate::request::{Conventions, Request, join};
+use crate::request::{Conventions, Request, fail_try_locks, join};
 use crate::shapes::Shapes;
+use crate::written::Written;
 use crate::{Call, Function, Object, Operation, Options, ReadError, Value, tuples};
 
 /// The bytes that one key takes, without its operations.
@@ -24,9 +25,27 @@ pub(crate) struct Subhistory {
     pub(crate) requests: Vec<Request>,
     /// The same operations for the search, in which a drain is several that begin together.
     pub(crate) operations: Vec<Operation<Call>>,
+    /// The rules by which `operations` were made from `requests`.
+    shapes: Shapes,
 }
 
 impl Subhistory {
+    /// Returns whether some read of `nil` says nothing.
+    pub(crate) fn ignores_nil(&self) -> bool {
+        self.requests.iter().any(|request| self.shapes.conventions.ignores_nil_of(request))
+    }
+
+    /// Returns a copy in which a read of `nil` says that there was no value.
+    pub(crate) fn with_strict_nil(&self, budget: &Budget<'_>) -> Result<Self, ReadError> {
+        let bytes = size_of_val(&*self.requests) + size_of_val(&*self.operations);
+        budget.spend(bytes).map_err(ReadError::at(1))?;
+        let (mut shapes, requests) = (self.shapes.clone(), self.requests.clone());
+        shapes.conventions.strict_nil = true;
+        let operations = shapes.operations(&requests, &self.initial.0, budget)?;
+        let (key, initial) = (self.key.clone(), self.initial.clone());
+        Ok(Self { key, object: self.object, initial, requests, operations, shapes })
+    }
+
     /// Turns places among the operations into places among the requests. A drain stands where its
     /// last step does.
     pub(crate) fn requests_of(&self, ids: Vec<usize>) -> Vec<usize> {
@@ -45,11 +64,14 @@ pub(crate) struct Plan {
     /// The name of the format; `None` if a limit ended the reading.
     pub(crate) format: Option<&'static str>,
     pub(crate) has_tuples: bool,
-    pub(crate) has_success: bool,
     /// True if two records with times begin in the same line.
     pub(crate) shares_lines: bool,
-    /// The number of operations with an unknown outcome, including the reads that were dropped.
+    /// The numbers of operations that succeeded, that failed, and whose outcome is unknown. Each
+    /// invocation counts in exactly one, whether or not the search needs it.
+    pub(crate) successes: usize,
+    pub(crate) failures: usize,
     pub(crate) unknown_outcomes: usize,
+    pub(crate) written: Written,
     /// Assumptions that may hide a violation.
     pub(crate) lenient: Vec<String>,
     /// Assumptions that may cause one.
@@ -73,15 +95,22 @@ impl Plan {
             plan.lenient.push(note.clone());
             plan.strict.push(note);
         }
-        let requests = join(entries)?;
-        plan.has_success = requests.iter().any(|request| request.answer.is_some());
-        plan.unknown_outcomes = requests.iter().filter(|request| request.end.is_none()).count();
+        let mut requests = join(entries)?;
         plan.has_tuples = options.key_tuples.map_or_else(|| tuples::detect(&requests), Ok)?;
+        if plan.has_tuples {
+            requests.iter_mut().try_for_each(tuples::split)?;
+        }
+        if fail_try_locks(&mut requests) {
+            let note = "an acquire that answers false did not take the lock, and says nothing else";
+            plan.lenient.push(note.to_owned());
+            plan.strict.push(note.to_owned());
+        }
+        plan.successes = requests.iter().filter(|request| request.answer.is_some()).count();
+        plan.unknown_outcomes = requests.iter().filter(|request| request.end.is_none()).count();
+        plan.failures = requests.len() - plan.successes - plan.unknown_outcomes;
+        plan.written = Written::by(&requests);
         let mut keys = BTreeMap::<_, Vec<_>>::new();
-        for mut request in requests {
-            if plan.has_tuples {
-                tuples::split(&mut request)?;
-            }
+        for request in requests {
             let all = keys.entry(request.key.clone()).or_default();
             budget.spend(if all.is_empty() { KEY } else { 0 }).map_err(ReadError::at(1))?;
             all.push(request);
@@ -107,7 +136,8 @@ impl Plan {
             let operations = shapes.operations(&requests, initial, budget)?;
             shapes.check_range(initial, &requests)?;
             let initial = (initial.clone(), shapes.initial(initial, &requests)?);
-            plan.subhistories.push(Subhistory { key, object, initial, requests, operations });
+            let subhistory = Subhistory { key, object, initial, requests, operations, shapes };
+            plan.subhistories.push(subhistory);
         }
         plan.note(conventions, &missing);
         Ok(plan)
@@ -125,10 +155,7 @@ impl Plan {
             }
         };
         let text = "a read of nil says nothing, as in Knossos (--strict-nil true checks it)";
-        note(false, text, &|_, request| match (request.function(), &request.answer) {
-            (Function::Txn, Some(steps)) => steps.members().iter().any(|s| conventions.ignores(s)),
-            _ => request.reads_nil() && !conventions.strict_nil,
-        });
+        note(false, text, &|_, request| conventions.ignores_nil_of(request));
         let text = "acquire answers fencing tokens, which must grow; mutual exclusion is not \
                     checked (--object mutex checks it)";
         note(false, text, &|object, _| object == Object::Tokens);

@@ -72,6 +72,8 @@ impl Report {
         json!({
             "file": file, "objects": objects, "verdict": verdict, "format": self.plan.format,
             "assumed": self.assumptions(), "unknown_outcomes": self.unknown_outcomes(),
+            "succeeded": self.plan.successes, "failed": self.plan.failures,
+            "depends_on_nil_default": self.with_strict_nil.is_some(),
         })
     }
 
@@ -106,13 +108,23 @@ impl fmt::Display for Report {
             Outcome::Vacuous => "vacuous: no operation succeeded",
             Outcome::Unknown => "unknown within the limits",
         })?;
-        let operations = count(self.keys().map(|key| key.of.requests.len()).sum(), "operation");
+        if let Some(strict) = self.with_strict_nil {
+            let doubt = if strict == Outcome::Unknown { ", perhaps" } else { "" };
+            write!(f, "{doubt} only if a read of nil says nothing (the default for EDN)")?;
+        }
+        let mut operations = count(self.plan.successes, "operation");
+        if self.plan.failures + self.unknown_outcomes() > 0 {
+            operations += " succeeded";
+        }
         match &self.plan.subhistories[..] {
             _ if self.plan.format.is_none() => f.write_str(" · the reading did not finish"),
             _ if outcome == Outcome::Vacuous => Ok(()),
             [one] => write!(f, " · {}, {operations}", one.object.name()),
             all => write!(f, " · {}, {operations}", count(all.len(), "object")),
         }?;
+        if self.plan.failures > 0 {
+            write!(f, " · {} failed", grouped(self.plan.failures))?;
+        }
         if self.unknown_outcomes() > 0 {
             write!(f, " · {}", count(self.unknown_outcomes(), "unknown outcome"))?;
         }
@@ -232,7 +244,12 @@ fn odd_element(key: KeyReport<'_>) -> Option<String> {
 
 /// Prints a number of things: `1 key`, `10,000 keys`.
 fn count(number: usize, thing: &str) -> String {
+    format!("{} {thing}{}", grouped(number), if number == 1 { "" } else { "s" })
+}
+
+/// Prints a number with its digits in groups of three.
+fn grouped(number: usize) -> String {
     let mut digits = number.to_string();
     (1..digits.len().saturating_sub(2)).rev().step_by(3).for_each(|at| digits.insert(at, ','));
-    format!("{digits} {thing}{}", if number == 1 { "" } else { "s" })
+    digits
 }

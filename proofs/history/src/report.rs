@@ -29,6 +29,8 @@ pub struct Report {
     pub(crate) decisions: Vec<Decision>,
     /// The reason, should the outcome be unknown.
     pub(crate) limit: &'static str,
+    /// The outcome with `--strict-nil true`, if it differs and the option was left to its default.
+    pub(crate) with_strict_nil: Option<Outcome>,
 }
 
 impl Report {
@@ -38,7 +40,7 @@ impl Report {
         match () {
             () if has(Outcome::NotLinearizable) => Outcome::NotLinearizable,
             () if has(Outcome::Unknown) || self.plan.format.is_none() => Outcome::Unknown,
-            () if self.plan.has_success => Outcome::Linearizable,
+            () if self.plan.successes > 0 => Outcome::Linearizable,
             () => Outcome::Vacuous,
         }
     }
@@ -51,7 +53,7 @@ impl Report {
 
     /// Returns the result for each key. There is none if a limit ended the reading.
     pub fn keys(&self) -> impl Iterator<Item = KeyReport<'_>> {
-        let has_success = self.plan.has_success;
+        let has_success = self.plan.successes > 0;
         let keys = self.plan.subhistories.iter().zip(&self.decisions);
         keys.map(move |(of, decision)| KeyReport { of, decision, has_success })
     }

@@ -10,7 +10,7 @@ use crate::parse::Layout;
 use crate::{Call, Function, Kind, Operation, Options, Output, ReadError};
 
 /// The meaning of the events on which tools disagree.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Conventions {
     pub(crate) strict_nil: bool,
     /// The same for `[:r key nil]`. That is Elle's spelling, and Elle means the initial value.
@@ -24,6 +24,14 @@ impl Conventions {
             strict_nil: options.strict_nil.unwrap_or(layout != Layout::Edn),
             strict_r: options.strict_nil.unwrap_or(true),
             strict_cas: options.strict_cas.unwrap_or(layout == Layout::EarlyLog),
+        }
+    }
+
+    /// Returns whether an operation has read a `nil` that says nothing.
+    pub(crate) fn ignores_nil_of(self, request: &Request) -> bool {
+        match (request.function(), &request.answer) {
+            (Function::Txn, Some(steps)) => steps.members().iter().any(|step| self.ignores(step)),
+            _ => request.reads_nil() && !self.strict_nil,
         }
     }
 
@@ -116,6 +124,20 @@ pub(crate) fn join(entries: impl IntoIterator<Item = Entry>) -> Result<Vec<Reque
         request.answer = (kind == Kind::Ok).then_some(value);
     }
     Ok(requests)
+}
+
+/// Turns each `acquire` that answers `false` into a failure, and returns whether there was one. If
+/// no `acquire` has another answer, `false` may not mean a failure, so nothing changes.
+pub(crate) fn fail_try_locks(requests: &mut [Request]) -> bool {
+    let acquires = requests.iter_mut().filter(|it| it.function() == Function::Acquire);
+    let (refused, granted): (Vec<_>, Vec<_>) = acquires
+        .filter(|it| it.answer.is_some())
+        .partition(|it| it.answer == Some(Datum::Bool(false)) && it.input != Datum::Bool(false));
+    let applies = !refused.is_empty() && !granted.is_empty();
+    if applies {
+        refused.into_iter().for_each(|request| request.answer = None);
+    }
+    applies
 }
 
 impl Request {

@@ -21,9 +21,10 @@ use crate::{Call, Object, Operation, Output, ReadError, Value};
 const STEP: usize = 320;
 
 /// The rules for the operations on one key.
+#[derive(Clone, Debug)]
 pub(crate) struct Shapes {
     object: Object,
-    conventions: Conventions,
+    pub(crate) conventions: Conventions,
     deleted: Datum,
     /// True if the value must stay a whole number.
     adds: bool,
@@ -183,9 +184,10 @@ impl Shapes {
                 Err("expected the argument, true or false as the answer")
             }
             _ if says_done => Ok(Output::Unknown),
-            (_, Datum::Bool(false)) => {
-                Err("ok with the answer false is ambiguous: use the type fail, or omit the answer")
-            }
+            (_, Datum::Bool(false)) => Err(
+                "ok with the answer false is ambiguous: use the type fail if the operation took no \
+                 effect, or omit the answer if it did",
+            ),
             (Write | Put | Add | Enqueue, _) if input.is_nil() && request.verb != Verb::Delete => {
                 Err("only the completion has a value: put the argument in the invocation")
             }

@@ -7,8 +7,6 @@ use crate::entry::Verb;
 use crate::request::Request;
 use crate::{Function, ReadError};
 
-const CURE: &str = "expected [key value]; if values hold no keys, say --key-tuples false";
-
 /// Returns whether some invocation makes sense only with a key. Writes of pairs alone do not
 /// decide it, since a register may hold pairs.
 pub(crate) fn detect(requests: &[Request]) -> Result<bool, ReadError> {
@@ -52,11 +50,12 @@ fn refuse_other_keys(requests: &[Request]) -> Result<(), ReadError> {
             && read.answer.as_ref().is_some_and(|answer| *answer != read.input)
             && (keys.contains(&read.input) || !read.input.members().is_empty())
     };
-    requests.iter().find(names_key).map_or(Ok(()), |read| {
-        Err(read.wrong_input(
-            "a read has no argument: put a key in the field key, or say --key-tuples false",
-        ))
-    })
+    let Some(read) = requests.iter().find(names_key) else { return Ok(()) };
+    // With `--key-tuples false`, reads of different keys would give a false violation.
+    let mut parts = read.input.members().iter().flat_map(|it| it.members().iter().chain([it]));
+    let is_key = keys.contains(&read.input) || parts.any(|part| keys.contains(part));
+    let other = if is_key { "" } else { ", or say --key-tuples false if this names no key" };
+    Err(read.wrong_input(&format!("a read has no argument: put a key in the field key{other}")))
 }
 
 /// Moves the key out of the values of an operation.
@@ -67,13 +66,19 @@ pub(crate) fn split(request: &mut Request) -> Result<(), ReadError> {
         (None, answered) if request.input.is_nil() && request.function().reads() => {
             [answered.as_ref().map_or(Datum::Nil, |[key, _]| key.clone()), Datum::Nil]
         }
-        _ => return Err(request.wrong_input(CURE)),
+        _ => {
+            return Err(request.wrong_input(
+                "expected [key value]: write the key in every operation, or in none",
+            ));
+        }
     };
     match (answered, &request.answer) {
         (Some([same, answer]), _) if same == key => request.answer = Some(answer),
         (Some(_), _) => return Err(request.wrong_answer("the answer has another key")),
         (None, Some(answer)) if request.function().answers() && !answer.is_nil() => {
-            return Err(request.wrong_answer(CURE));
+            return Err(request.wrong_answer(
+                "this answer lacks the key that the others have: write [key value]",
+            ));
         }
         (None, _) => {}
     }

@@ -7,6 +7,7 @@ mod generate;
 mod input;
 mod limits;
 mod meaning;
+mod misread;
 mod oracle;
 mod outcomes;
 mod recorded;

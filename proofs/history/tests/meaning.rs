@@ -61,7 +61,8 @@ fn values_are_equal_if_they_mean_the_same() {
     ];
     for written in classes {
         for (class, seen) in classes.iter().flat_map(|all| all.iter().map(move |one| (all, one))) {
-            let text = table(&format!("write {}; read > {seen}", written[0]));
+            // The first write gives the history a value of the answer's shape.
+            let text = table(&format!("write {seen}; write {}; read > {seen}", written[0]));
             assert_says(&text, |_| {}, if class == written { YES } else { NO });
         }
     }
@@ -115,7 +116,7 @@ fn an_operation_that_is_not_understood_is_an_error() {
         ("append :a; get > [:a]", "line 4"),
         ("cas [1 2 3]", "line 1: cas [1 2 3]: expected [old new]"),
         ("cas [1 2] > {:swapped false}", "line 2"),
-        ("acquire; acquire > false", "line 4: acquire → false: ok with"),
+        ("acquire; release > false", "line 4: release → false: ok with"),
         ("acquire > 1; acquire", "line 4"),
         ("write > 1; read > 1", "line 2"),
         ("put [:k 1]; get :k > 1", "line 3: get \"k\": a read has no argument"),

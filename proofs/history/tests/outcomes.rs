@@ -281,7 +281,11 @@ fn a_cas_has_the_same_outcomes() {
 #[test]
 fn a_read_without_a_response_is_unknown() {
     let text = include_str!("data/cases/read-without-result.jsonl");
-    assert_says(text, |_| {}, "= linearizable · register, 1 operation · 1 unknown outcome\n");
+    assert_says(
+        text,
+        |_| {},
+        "= linearizable · register, 1 operation succeeded · 1 unknown outcome\n",
+    );
     let answered = r#""op":"read","value":null,"result":2"#;
     for read in [
         r#""op":"read""#,

@@ -80,7 +80,7 @@ fn the_fields_of_a_record_have_their_usual_meaning() {
         (format!("{cas} :status :timeout"), "1 unknown outcome"),
         (format!("{cas} :status :odd"), "cas with status \"odd\" is ambiguous"),
         (format!("{cas} :output true :cached true"), "fields: cached"),
-        (":process :c1 :type :info :op :put :value 2 :call 21".to_owned(), "2 operations"),
+        (":process :c1 :type :info :op :put :value 2 :call 21".to_owned(), "1 unknown outcome"),
         (":process :nemesis :type :info :f :kill :call 21".to_owned(), "1 operation"),
         (format!("{cas} :output {{}}"), "line 2: the output of cas has no field ok"),
         (format!("{get} :call 21 :return 30 :output {{:ok false}}"), "ambiguous"),

@@ -82,6 +82,9 @@ fn flags_override_assumptions() {
         ("--strict-nil false txn-lost-write.jsonl", 0),
         ("--initial -1 read-only-key.jsonl", 2),
         ("--initial 0 initial-zero.edn", 0),
+        ("--initial {0,50,1,50} bank-without-transfers.edn", 0),
+        ("--initial None initial-zero.edn", 1),
+        ("--key-tuples false last-read-without-key.edn", 1),
         ("--object tokens mutex-with-number.jsonl", 0),
     ] {
         assert_eq!(exit(&bisim(&cases(), &format!("history {args}"))), code, "{args}");

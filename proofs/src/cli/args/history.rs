@@ -13,8 +13,8 @@ pub(crate) struct HistoryArgs {
     /// or registers [default: the one that has the operations].
     #[arg(long, value_name = "NAME")]
     pub(crate) object: Option<String>,
-    /// The first value of each object, or of each register, as JSON [default: nil, 0, or empty].
-    #[arg(long, value_name = "VALUE", value_parser = json, allow_negative_numbers = true)]
+    /// The first value of each object or register, as JSON or EDN [default: nil, 0, or empty].
+    #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub(crate) initial: Option<String>,
     /// Whether values are pairs of a key and a value [default: if the invocations show it].
     #[arg(long, value_name = "BOOL")]
@@ -37,12 +37,4 @@ pub(crate) struct HistoryArgs {
     /// Print one JSON object.
     #[arg(long)]
     pub(crate) json: bool,
-}
-
-/// Checks the syntax, and keeps the text so that no number is rounded.
-fn json(text: &str) -> Result<String, String> {
-    match serde_json::from_str::<serde::de::IgnoredAny>(text) {
-        Ok(_) => Ok(text.to_owned()),
-        Err(why) => Err(format!("{why}: write JSON, such as null, 0 or '\"text\"'")),
-    }
 }

@@ -1,0 +1,126 @@
+//! Files that are easy to misread. None gets a false violation, and no advice leads to one.
+
+use bisim_history::{Limits, Options, check, judge, read};
+
+use crate::meaning::{NO, YES, assert_says, table};
+
+const SHAPE: &str = "no write has the shape of";
+
+#[test]
+fn an_answer_in_a_shape_that_no_write_has_is_refused() {
+    for (operations, says) in [
+        ("write :a; read > [:a 1]", SHAPE),
+        ("put :a; get > {:value :a}", SHAPE),
+        ("write [1 2]; read > #{1 2}", SHAPE),
+        ("write [1 2]; read > [[1 2] 7]", SHAPE),
+        ("write {:a 1}; read > {:a 1 :revision 7}", SHAPE),
+        ("write {:value 1}; read > 1", SHAPE),
+        ("write 1; cas [{:value 1} 2]", SHAPE),
+        ("enqueue 1; dequeue > {:id 7 :body 1}", SHAPE),
+        ("enqueue 1; drain > [[7 1]]", SHAPE),
+        ("add 1; read > [{:id 1}]", SHAPE),
+        ("txn [[:w :x 1]]; txn [[:r :x nil]] > [[:r :x [1 7]]]", SHAPE),
+        // A value in a shape that some write has is a violation, as is a missing value.
+        ("write {:a 1}; read > {:a 2}", NO),
+        ("write {1 2}; read > {3 4}", NO),
+        ("write {:a 1}; write {:b 2}; read > {:a 1 :b 2}", NO),
+        ("write []; read > [1]", NO),
+        ("write 1; write [2] > fail; read > [2]", NO),
+        ("put [1]; get > nil", NO),
+        ("put [1]; get > \"\"", NO),
+        ("write 1; write 2; read > 1; read > [2]", NO),
+    ] {
+        assert_says(&table(operations), |_| {}, says);
+    }
+    let history = read(table("write 1; read > {:value 1}").as_bytes()).unwrap();
+    assert!(judge(&history, None, Limits::default()).unwrap_err().why.contains(SHAPE));
+}
+
+#[test]
+fn the_initial_value_may_be_edn() {
+    let bank = include_str!("data/cases/bank-without-transfers.edn");
+    let versioned = table("read > {:version 0}; write 1; read > {:version 1}");
+    for (text, initial, says) in [
+        (bank, "{0 50, 1 50}", YES),
+        (bank, "{0 40, 1 60}", NO),
+        (bank, r#"{"0": 50, "1": 50}"#, SHAPE),
+        (&versioned, "{:version 0}", "line 6"),
+        (&table("read > [:a #{nil}]"), "[:a #{nil}]", YES),
+    ] {
+        assert_says(text, |options| options.initial = Some(initial.into()), says);
+    }
+    // EDN would read these mistakes as other values.
+    for initial in ["None", "'a'", "[null,]", r#"{"a":true,}"#, "1 2", "{0", ""] {
+        assert_says(bank, |options| options.initial = Some(initial.into()), "JSON or EDN");
+    }
+}
+
+#[test]
+fn an_error_offers_an_option_only_where_it_can_help() {
+    for (operations, is_offered) in [
+        ("read > {0 50}", true),
+        ("read > {0 50}; read > {0 40}", false),
+        ("read > {:value nil}; write 1", false),
+        ("write 1; read {:quorum 2} > 1", true),
+        ("put [:k 1]; put [:j 2]; get :k > [:k 1]", false),
+        ("put {:key :k}; put {:key :j}; get {:id :k} > {:key :k}", false),
+        ("write [1 5]; write 7; read [1 nil] > [1 5]", false),
+        ("add [7 1]; read [7 nil] > [1]", false),
+    ] {
+        let why = check(table(operations).as_bytes(), &Options::default()).unwrap_err().why;
+        let offers = why.contains("--initial") || why.contains("--key-tuples false");
+        assert_eq!(offers, is_offered, "{operations}: {why}");
+    }
+}
+
+#[test]
+fn an_acquire_that_answers_false_has_failed() {
+    for (operations, says) in [
+        ("acquire; acquire > false; release; acquire", "did not take the lock"),
+        ("acquire > 1; acquire > false; acquire > 2", YES),
+        ("acquire [1 nil] > [1 true]; acquire [1 nil] > [1 false]", YES),
+        ("acquire > true; acquire > false; acquire > true", NO),
+        // Here `false` may be the only answer that the lock gives.
+        ("acquire > false; release", "line 2: acquire → false: ok with"),
+    ] {
+        assert_says(&table(operations), |_| {}, says);
+    }
+}
+
+#[test]
+fn the_counts_add_up_to_the_invocations() {
+    let text = table("write 1; write 2 > fail; cas [2 3] > fail; read > 1")
+        + "1 :invoke :write 3\n2 :invoke :read nil\n3 :invoke :write 4\n3 :info :write 4";
+    for strict_cas in [false, true] {
+        let mut options = Options::default();
+        options.strict_cas = Some(strict_cas);
+        let report = check(text.as_bytes(), &options).unwrap();
+        let counts = "register, 2 operations succeeded · 2 failed · 3 unknown outcomes\n";
+        assert!(report.to_string().contains(counts), "{report}");
+        let json = report.to_json("");
+        assert_eq!([&json["succeeded"], &json["failed"], &json["unknown_outcomes"]], [2, 2, 3]);
+    }
+}
+
+#[test]
+fn the_first_line_says_when_the_verdict_depends_on_ignoring_nil() {
+    let lost = include_str!("data/cases/lost-write.edn");
+    let lines = Vec::from_iter(lost.lines());
+    let read_first = [&lines[2..], &lines[..2]].concat().join("\n");
+    let transactions = lost.replace(":write, :value 5", ":txn, :value [[:write :x 5]]");
+    let transactions = transactions.replace(":read, :value nil", ":txn, :value [[:read :x nil]]");
+    for (text, strict_nil, depends) in [
+        (lost, None, true),
+        (&transactions, None, true),
+        (&read_first, None, false),
+        (lost, Some(false), false),
+    ] {
+        let mut options = Options::default();
+        options.strict_nil = strict_nil;
+        let report = check(text.as_bytes(), &options).unwrap();
+        let verdict =
+            if depends { "linearizable only if a read of nil" } else { "linearizable ·" };
+        assert!(report.to_string().starts_with(verdict), "{report}");
+        assert_eq!(report.to_json("")["depends_on_nil_default"], depends);
+    }
+}
