@@ -25,6 +25,14 @@ const FAMILIES: [&str; 11] = [
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let is_whole = env!("CARGO_PKG_NAME") == "bisim-proofs";
     let proofs = Path::new(if is_whole { "." } else { ".." });
+    // In a clone without symbolic links, a link is a file that holds the path of its target.
+    let ring = proofs.join("src/hash_ring/hash_ring/mapping/small_ring.rs");
+    if fs::read_to_string(ring).is_ok_and(|text| text.starts_with("../")) {
+        println!(
+            "cargo::error=`small_ring.rs` must be a symbolic link: clone again with \
+             `git clone -c core.symlinks=true` (on Windows, in Developer Mode)"
+        );
+    }
     let mut entries = Vec::new();
     for family in FAMILIES {
         if is_whole || env::var_os(format!("CARGO_FEATURE_{}", family.to_uppercase())).is_some() {
