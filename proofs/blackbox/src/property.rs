@@ -139,14 +139,13 @@ impl Rule {
         Self { raft, paxos: Some(paxos) }
     }
 
-    /// Returns the title of the rule, with its place in Bisim's book.
-    pub(crate) fn cite(self, is_raft: bool) -> String {
-        let (chapter, title) = match self.paxos {
-            Some(title) if !is_raft => ("multi-paxos", title),
-            _ => ("raft", self.raft),
-        };
-        let anchor = title.to_lowercase().replace(' ', "-");
-        format!("{title} (docs/algorithms/{chapter}.md#{anchor})")
+    /// Returns the rule's title and its place in Bisim's book, for each chapter that may apply.
+    pub(crate) fn cite(self, is_raft: bool) -> impl Iterator<Item = String> {
+        let paxos = self.paxos.filter(|_| !is_raft).map(|title| ("multi-paxos", title));
+        [("raft", self.raft)].into_iter().chain(paxos).map(|(chapter, title)| {
+            let anchor = title.to_lowercase().replace(' ', "-");
+            format!("{title} (docs/algorithms/{chapter}.md#{anchor})")
+        })
     }
 }
 
@@ -155,7 +154,7 @@ fn every_cited_rule_is_in_the_book() {
     use Rule as R;
     let safety = [R::VOTE_ONCE, R::UP_TO_DATE, R::APPEND, R::CHECK_PREVIOUS, R::TRUNCATE];
     let others = [R::ELECT, R::SEND, R::GO_BACK, R::COMMIT, R::LEARN, R::SURVIVE, R::SNAPSHOT];
-    for citation in safety.iter().chain(&others).flat_map(|it| [it.cite(true), it.cite(false)]) {
+    for citation in safety.iter().chain(&others).flat_map(|it| it.cite(false)) {
         let (title, link) = citation.split_once(" (").unwrap();
         let chapter = std::fs::read_to_string(format!("../../{}", link.split('#').next().unwrap()));
         assert!(chapter.unwrap().contains(&format!("### {title}\n")), "{citation}");

@@ -84,7 +84,8 @@ impl Failure {
         lines.push(format!("broken property: {property}"));
         let restarts = outcome.events.iter().any(|it| matches!(it.action, Action::Restart(_)));
         let rules = rule.iter().chain(restarts.then_some(&Rule::SURVIVE));
-        lines.extend(rules.map(|rule| format!("related rule: {}", rule.cite(is_raft))));
+        let citations = rules.flat_map(|rule| rule.cite(is_raft));
+        lines.extend(citations.map(|citation| format!("related rule: {citation}")));
         Self { kind: Kind::Broken(*property), text: lines.join("\n"), seed: Some(seed) }
     }
 

@@ -30,7 +30,8 @@ pub(crate) struct Status {
     /// The number of runs that have been started for any purpose.
     pub(crate) serial: u64,
     pub(crate) summary: Summary,
-    pub(crate) is_shrinking: bool,
+    /// The `serial` of the failed run, once it is being shrunk.
+    pub(crate) shrinking_since: Option<u64>,
     run: Run,
     /// See [`Setting::timeout`]. The first election may raise it.
     timeout: u64,
@@ -42,7 +43,7 @@ impl Search {
         let servers = 3.clamp(*test.servers.start(), *test.servers.end());
         let run = Run { seed: 0, servers, script: Script::FirstElection };
         let summary = Summary::default();
-        let status = Status { serial: 0, summary, is_shrinking: false, run, timeout: TIMEOUT };
+        let status = Status { serial: 0, summary, shrinking_since: None, run, timeout: TIMEOUT };
         Self { test, execute, calls: AtomicU64::new(0), status: Mutex::new(status) }
     }
 
@@ -118,7 +119,8 @@ impl Search {
 
     /// Shrinks a failing run, and reports it.
     fn explain(&self, run: &Run, outcome: &Outcome, violation: &Violation) -> Failure {
-        self.status().is_shrinking = true;
+        let serial = self.status().serial;
+        self.status().shrinking_since = Some(serial);
         let mut calls = 0;
         let mut fails = |run: &Run| {
             let is_allowed = calls < SHRINKING && self.test.servers.contains(&run.servers);

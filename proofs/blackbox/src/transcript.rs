@@ -35,7 +35,7 @@ impl Transcript {
         let Packet { label, has_arrived, message } = packet;
         let again = if *has_arrived { " again" } else { "" };
         let sent = self.numbers.get(&label.cause).copied().unwrap_or_default();
-        let message = shorten(&format!("{message:?}"), 160);
+        let message = shorten(&format!("{message:?}"), 360);
         format!("server {} receives{again} from {} (event {sent}): {message}", label.to, label.from)
     }
 
@@ -66,12 +66,15 @@ impl Transcript {
     }
 }
 
-/// Returns a user's text as one line of about `width` characters, which is safe for a terminal.
+/// Returns a user's text as one line that is safe for a terminal. If it has more than `width`
+/// characters, only its two ends are kept.
 pub(crate) fn shorten(text: &str, width: usize) -> String {
+    let text = text.trim_end();
+    let middle = width * 2 / 3..text.chars().count().saturating_sub(width / 3 + 1);
     let mut line = String::new();
-    for (position, character) in text.trim_end().chars().enumerate() {
-        if position == width {
-            return line + " ...";
+    for (position, character) in text.chars().enumerate() {
+        if middle.contains(&position) {
+            line += if position == middle.start { " ... " } else { "" };
         } else if character.is_whitespace() {
             line.push(' ');
         } else if character.is_control() {

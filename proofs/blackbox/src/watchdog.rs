@@ -37,9 +37,12 @@ pub(crate) fn supervise(
     let pulse = || {
         let status = search.status();
         if shown.elapsed() >= PROGRESS {
-            let (done, all) = (status.summary.runs, search.test.runs);
-            let then = if status.is_shrinking { ", and shrinking a failure" } else { "" };
-            eprintln!("{done} of {all} runs have passed{then}");
+            match status.shrinking_since {
+                Some(first) => eprintln!("shrinking a failure: {} attempts", status.serial - first),
+                None => {
+                    eprintln!("{} of {} runs have passed", status.summary.runs, search.test.runs)
+                }
+            }
             shown = Instant::now();
         }
         (!is_interrupted()).then(|| (status.serial, search.calls.load(Relaxed)))
@@ -48,7 +51,7 @@ pub(crate) fn supervise(
         Ok(result) => result,
         Err(Abandoned::Interrupted) => {
             let status = search.status();
-            let then = if status.is_shrinking { "; the next run has failed" } else { "" };
+            let then = status.shrinking_since.map_or("", |_| "; the next run has failed");
             let text = format!("interrupted: {}{then}", status.summary);
             Err(Failure::new(Kind::Interrupted, text))
         }
