@@ -5,7 +5,9 @@
 //! sample thins out, so that the further cost grows with the logarithm of the number of steps. Each
 //! sample is measured in bytes, so that it has fewer states if they are large.
 
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -41,11 +43,13 @@ enum First {
     State(Untyped),
     /// Its `Debug` form, and the values of the properties. A hand-written `Debug` may hide a
     /// difference that a property sees.
-    Form(Arc<str>, Values),
+    Form(Arc<(String, Values)>),
+    /// Two digests of the same: of the exact text, and of the text without the order within its
+    /// sets. They are enough for a tentative search, which need not name a difference.
+    Digests(u64, u64),
 }
 
 /// The values of the properties in a state.
-#[derive(Clone)]
 enum Values {
     /// The state itself. The properties run only if another state has its fingerprint.
     Of(Untyped),
@@ -58,7 +62,7 @@ pub(crate) struct Audit {
     model: UntypedModel,
     /// The tables of an actor system, which tell its local states and messages apart by `==`.
     system: Option<Arc<dyn System>>,
-    /// As [`Strategy::is_tentative`](crate::search::options::Strategy::is_tentative).
+    /// True if the search has a [trial](crate::search::options::Strategy::trial).
     is_tentative: bool,
     pub(crate) to_compare: Sample<BUDGET, { 1 << 20 }>,
     pub(crate) to_repeat: Sample<REPEATED, { REPEATED / 4 }>,
@@ -131,54 +135,88 @@ impl Audit {
         self.to_compare.charge(self.size_of(state));
     }
 
-    /// Compares a state with the first one that had its fingerprint.
-    pub(crate) fn compare(&self, fingerprint: u64, state: Untyped) {
-        let seen = match self.model.comparison {
-            Comparison::Never => return self.to_compare.charge(BUDGET),
+    /// Compares a state with the first one that had its fingerprint. The state is given as two
+    /// trait objects, and as a function that copies it.
+    pub(crate) fn compare(
+        &self,
+        key: u64,
+        (state, any): (&dyn Debug, &dyn Any),
+        copy: &dyn Fn() -> Untyped,
+    ) {
+        match self.model.comparison {
+            Comparison::Never => self.to_compare.charge(BUDGET),
             Comparison::ByForm if self.system.is_none() => {
-                let text = form::text_of(&state);
+                let text = form::text_of(state);
                 self.to_compare.charge(SMALLEST.max(text.len() as u64));
-                let mut values = Values::Of(state);
-                if self.formatted.fetch_add(1, Relaxed) >= KEPT {
-                    values = Values::Known(self.digest(&values));
-                }
-                First::Form(text.into(), values)
+                let values = match self.formatted.fetch_add(1, Relaxed) {
+                    ..KEPT => Values::Of(copy()),
+                    _ => Values::Known(self.values_in(any)),
+                };
+                self.compare_form(key, text, values);
             }
             _ => {
+                let state = copy();
                 self.charge(&|| state.clone());
-                First::State(state)
+                if let Some((First::State(first), second)) = self.first(key, state, First::State) {
+                    self.compare_pair(&first, &second);
+                }
+            }
+        }
+    }
+
+    fn compare_form(&self, key: u64, text: String, values: Values) {
+        let exact = |text: &str, values| fingerprint(&(text, values));
+        let unordered = |text: &str, values| fingerprint(&(form::digest_of_text(text), values));
+        let record = |(mut text, values): (String, Values)| match values {
+            Values::Known(values) if self.is_tentative => {
+                First::Digests(exact(&text, values), unordered(&text, values))
+            }
+            _ => {
+                text.shrink_to_fit();
+                First::Form(Arc::new((text, values)))
             }
         };
-        let mut guard = lock(&self.firsts);
-        let (firsts, halvings) = &mut *guard;
-        if *halvings < self.to_compare.halvings() {
-            *halvings = self.to_compare.halvings();
-            firsts.retain(|&known, _| self.to_compare.has(known));
-            firsts.shrink_to_fit();
-        }
-        let Some(first) = firsts.get(&fingerprint).cloned() else {
-            firsts.insert(fingerprint, seen);
-            return;
-        };
-        drop(guard);
-        match (first, seen) {
-            (First::State(first), First::State(second)) => self.compare_pair(&first, &second),
-            (First::Form(first, values), First::Form(second, others))
-                if self.digest(&values) != self.digest(&others)
-                    || !form::same_text(&first, &second) =>
+        let Some((first, (text, values))) = self.first(key, (text, values), record) else { return };
+        let values = self.digest(&values);
+        match first {
+            First::Form(first)
+                if self.digest(&first.1) != values || !form::same_text(&first.0, &text) =>
             {
-                self.collision.get_or_init(|| collision(&fields(&first), &fields(&second)));
+                self.collision.get_or_init(|| collision(&fields(&first.0), &fields(&text)));
+            }
+            First::Digests(a, b) if a != exact(&text, values) && b != unordered(&text, values) => {
+                self.collision.get_or_init(|| collision(&Value::Null, &Value::Null));
             }
             _ => {}
         }
     }
 
+    /// Returns the record of the first state that had a fingerprint, and gives `seen` back. If
+    /// there is none, `record` makes it from `seen`.
+    fn first<T>(&self, key: u64, seen: T, record: impl FnOnce(T) -> First) -> Option<(First, T)> {
+        let (firsts, halvings) = &mut *lock(&self.firsts);
+        if *halvings < self.to_compare.halvings() {
+            *halvings = self.to_compare.halvings();
+            firsts.retain(|&known, _| self.to_compare.has(known));
+            firsts.shrink_to_fit();
+        }
+        if let Some(first) = firsts.get(&key) {
+            return Some((first.clone(), seen));
+        }
+        firsts.insert(key, record(seen));
+        None
+    }
+
     fn digest(&self, values: &Values) -> u64 {
         match values {
-            // The search meets the panic of a property itself, and then knows the path to it.
-            Values::Of(state) => guarded(|| self.model.values(state)).unwrap_or_default(),
+            Values::Of(state) => self.values_in(state),
             Values::Known(digest) => *digest,
         }
+    }
+
+    fn values_in(&self, state: &dyn Any) -> u64 {
+        // The search meets the panic of a property itself, and then knows the path to it.
+        guarded(|| self.model.values(state)).unwrap_or_default()
     }
 
     /// Compares the states before and after a step that keeps the fingerprint.
@@ -197,8 +235,7 @@ impl Audit {
     /// Ends a tentative search, because a state has [adjacent sets](super::neighbours).
     #[cold]
     pub(crate) fn reject_plain_hash(&self) {
-        let message = "the hash does not tell which of two sets has a member";
-        self.collision.get_or_init(|| Fault::new(FaultKind::Collision, message));
+        self.collision.get_or_init(|| Fault::new(FaultKind::Collision, ADJACENT_SETS));
     }
 
     /// Ends the search of an actor system in which a field that `Hash` leaves out, such as a
@@ -277,6 +314,7 @@ impl Audit {
     }
 }
 
+pub(crate) const ADJACENT_SETS: &str = "the hash does not tell which of two sets has a member";
 pub(crate) const OTHER_START: &str = "its initial states differ from call to call";
 pub(crate) const OTHER_STEPS: &str =
     "the steps from the last state of the trace differ from those during the search";

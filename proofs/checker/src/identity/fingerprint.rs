@@ -20,14 +20,14 @@ pub fn fingerprint<T: Hash>(value: &T) -> u64 {
 /// The fingerprint of a value, and whether it has hashed a `u64` as large as a digest is.
 #[inline]
 pub(crate) fn fingerprint_and_digests<T: Hash>(value: &T) -> (u64, bool) {
-    let mut hasher = Fingerprinter { buffer: [0; BUFFER], used: 0, sip: None, words: 0 };
+    let mut hasher = Fingerprinter::new();
     value.hash(&mut hasher);
     (hasher.finish().max(1), hasher.words >> 32 != 0)
 }
 
 /// The fingerprint of all that a function writes.
 pub(crate) fn fingerprint_with(write: &dyn Fn(&mut dyn Hasher)) -> u64 {
-    let mut hasher = Fingerprinter { buffer: [0; BUFFER], used: 0, sip: None, words: 0 };
+    let mut hasher = Fingerprinter::new();
     write(&mut hasher);
     hasher.finish().max(1)
 }
@@ -39,7 +39,7 @@ const BUFFER: usize = 192;
 /// `usize` and `isize`, which are lengths and the variants of enums as a rule, take one byte if
 /// they are below [`ESCAPE`], and nine otherwise. Other numbers take their bytes in memory, so all
 /// little-endian machines agree on them.
-struct Fingerprinter {
+pub(super) struct Fingerprinter {
     buffer: [u8; BUFFER],
     used: usize,
     /// The hash of the bytes before those in the buffer, if there are any.
@@ -49,6 +49,11 @@ struct Fingerprinter {
 }
 
 impl Fingerprinter {
+    #[inline]
+    pub(super) fn new() -> Self {
+        Self { buffer: [0; BUFFER], used: 0, sip: None, words: 0 }
+    }
+
     #[cold]
     fn spill(&mut self, bytes: &[u8]) {
         let sip = self.sip.get_or_insert_default();

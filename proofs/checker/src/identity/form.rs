@@ -16,7 +16,11 @@ pub(super) fn same_text(a: &str, b: &str) -> bool {
 
 /// A digest of the form of a value.
 pub(crate) fn digest(value: &dyn Debug) -> u64 {
-    read(text_of(value).as_bytes())
+    digest_of_text(&text_of(value))
+}
+
+pub(super) fn digest_of_text(text: &str) -> u64 {
+    read(text.as_bytes())
 }
 
 /// A digest of where the sets and maps of a value end. It tells apart values that have the same
@@ -24,8 +28,7 @@ pub(crate) fn digest(value: &dyn Debug) -> u64 {
 ///
 /// It covers as little other text as it can. That text may show a field that `Hash` leaves out,
 /// such as a timestamp, and the search would then find new states without end.
-pub(super) fn sets(value: &dyn Debug) -> u64 {
-    let text = text_of(value);
+pub(super) fn sets(text: &str) -> u64 {
     let (mut rest, mut digest) = (text.as_bytes(), 0);
     while enter_set(&mut rest) {
         digest = fingerprint(&(digest, read_set(&mut rest, sets_of_member)));
@@ -46,8 +49,7 @@ fn sets_of_member(member: &[u8]) -> u64 {
 }
 
 /// Returns whether a text has two sets, not both empty, between which nothing is surely hashed.
-pub(super) fn has_adjacent_sets(text: &str) -> bool {
-    let mut rest = text.as_bytes();
+pub(super) fn has_adjacent_sets(mut rest: &[u8]) -> bool {
     // Set after the end of a set, until a value follows. True if that set has a member.
     let mut ended: Option<bool> = None;
     while let Some((plain, token)) = next_token(&mut rest) {
@@ -69,6 +71,28 @@ pub(super) fn has_adjacent_sets(text: &str) -> bool {
         }
     }
     false
+}
+
+/// Returns the sizes of the outermost sets that have members. Returns `None` if one of them is
+/// adjacent to an empty set, or has a member with adjacent sets.
+pub(super) fn sizes_of_sets(text: &str) -> Option<Vec<u64>> {
+    const AMBIGUOUS: u64 = 1 << 32;
+    let (mut rest, mut sizes) = (text.as_bytes(), Vec::new());
+    // As in `has_adjacent_sets`.
+    let mut ended: Option<bool> = None;
+    while let Some((plain, token)) = next_token(&mut rest) {
+        if ended.is_some() && (has_value(plain) || matches!(token, [b'"' | b'\'' | b'[', ..])) {
+            ended = None;
+        }
+        if token == b"{" {
+            let size = read_set(&mut rest, |it| if has_adjacent_sets(it) { AMBIGUOUS } else { 1 });
+            if size >= AMBIGUOUS || ended.replace(size > 0) == Some(size == 0) {
+                return None;
+            }
+            sizes.extend((size > 0).then_some(size));
+        }
+    }
+    Some(sizes)
 }
 
 /// Returns whether a text without brackets shows a value that is surely hashed. A name does not
@@ -185,7 +209,7 @@ mod tests {
 
     #[test]
     fn the_digest_of_the_sets_covers_their_places_and_no_other_text() {
-        let sets = |text: &str| super::sets(&format_args!("{text}"));
+        let sets = super::sets;
         assert_eq!(sets("S { a: 1, b: {1, 2} }"), sets("S { a: 2, b: {2, 1} }"));
         assert_ne!(sets("({1}, {})"), sets("({}, {1})"));
         assert_ne!(sets("{A({1}, {})}"), sets("{A({}, {1})}"));
@@ -205,7 +229,7 @@ mod tests {
             "({1: {}}, {})",
             "{{1}, {2}}",
         ] {
-            assert!(super::has_adjacent_sets(adjacent), "{adjacent}");
+            assert!(super::has_adjacent_sets(adjacent.as_bytes()), "{adjacent}");
         }
         for apart in [
             "S { a: {}, b: {} }",
@@ -216,7 +240,7 @@ mod tests {
             "{1: {1}, 2: {1}}",
             "{{\"\\",
         ] {
-            assert!(!super::has_adjacent_sets(apart), "{apart}");
+            assert!(!super::has_adjacent_sets(apart.as_bytes()), "{apart}");
         }
     }
 }

@@ -9,6 +9,7 @@ pub(crate) mod form;
 pub(crate) mod memo;
 pub(crate) mod neighbours;
 mod pool;
+mod runs;
 pub(crate) mod sample;
 
 use std::fmt::Debug;
@@ -18,7 +19,9 @@ use std::sync::Arc;
 use bisim_models::common::Plain;
 
 use crate::identity::fingerprint::{fingerprint, fingerprint_and_digests};
+use crate::model::value::by_hash;
 use pool::Pool;
+use runs::RunKey;
 
 /// Makes the key of a state.
 pub(crate) type Key<S> = dyn Fn(&S) -> u64 + Send + Sync;
@@ -126,15 +129,23 @@ impl<S> Identity<S> {
     }
 }
 
+/// Returns a key that tells the same states apart as [`with_sets`], but formats [fewer](runs). It
+/// assumes that `Hash` and `Debug` show the same fields, so a search trusts it only while the audit
+/// finds no collision.
+pub(crate) fn run_key<S: Debug + Hash>() -> Arc<Key<S>> {
+    let key = RunKey::default();
+    Arc::new(move |state| key.of(state, &|hasher| by_hash(state, hasher)))
+}
+
 /// The fingerprint of a value, which also covers where each of its sets and maps ends.
 ///
 /// Stateright's collections hash as the digests of their members, and nothing else. Only the
 /// `Debug` form shows which collection has which member. Formatting is slow, so a value without
-/// digests is not formatted, and a search uses this key only after it has found
-/// [a state](neighbours) that the plain hash could confuse with another.
+/// digests is not formatted, and a search uses this key only after the audit has rejected the plain
+/// hash.
 pub(crate) fn with_sets<T: Debug + Hash>(value: &T) -> u64 {
     match fingerprint_and_digests(value) {
         (hash, false) => hash,
-        (hash, true) => fingerprint(&(hash, form::sets(value))),
+        (hash, true) => fingerprint(&(hash, form::sets(&form::text_of(value)))),
     }
 }

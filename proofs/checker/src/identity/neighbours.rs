@@ -43,7 +43,7 @@ impl Neighbours {
         let text = form::text_of(state);
         for &number in &self.unknown {
             if !text.contains(&number.to_string()) {
-                return form::has_adjacent_sets(&text);
+                return form::has_adjacent_sets(text.as_bytes());
             }
             self.plain.insert(number);
         }

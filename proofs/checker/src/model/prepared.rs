@@ -2,24 +2,25 @@
 
 use std::panic::resume_unwind;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bisim_models::common::Plain;
 use stateright::Model;
 
-use crate::identity::{Comparison, Key};
+use crate::identity::audit::ADJACENT_SETS;
+use crate::identity::{Comparison, Key, run_key};
 use crate::model::actors::System;
 use crate::model::fault::{Failure, Fault, FaultKind, guarded};
 use crate::report::PartialAudit;
 use crate::search::interned::InternedSearch;
 use crate::search::memory;
-use crate::search::options::Strategy;
+use crate::search::options::{Strategy, Trial};
 use crate::search::safety::{self, Decided};
 use crate::search::worker::{Eraser, Explore, Search};
-use crate::temporal::Recording;
+use crate::temporal::{Recording, Shortcut};
 use crate::{
     Classes, Cut, Engine, Hosts, Mutation, NO_DEADLOCK, Options, PlainAction, PropertyOutcome,
-    PropertyVerdict, Untyped, UntypedModel, UntypedOutcome, temporal,
+    PropertyVerdict, TemporalProperty, Untyped, UntypedModel, UntypedOutcome, temporal,
 };
 
 /// A model without its types, with all that a check needs.
@@ -31,8 +32,9 @@ pub struct Prepared {
     pub classes: Classes<UntypedModel>,
     /// The search on the model's own types, which is faster than one without them.
     typed: Option<Arc<dyn Explore>>,
-    /// The same model with the plain hash as the key of a state, if its own key formats states.
-    unformatted: Option<Box<Prepared>>,
+    /// The same model with each faster key, in the order in which a check tries them. It is empty
+    /// unless the model's own key formats states.
+    trials: Vec<(Trial, Prepared)>,
     pub(crate) strategy: Strategy,
 }
 
@@ -47,8 +49,12 @@ impl Prepared {
     {
         let (key, system) = classes.keys(&model);
         let formats = system.is_none() && classes.identity.comparison() == Comparison::ByForm;
-        let unformatted = formats.then(|| Box::new(Self::keyed(&model, classes, None, None)));
-        Self { unformatted, ..Self::keyed(&model, classes, key, system) }
+        let mut trials = Vec::new();
+        if formats {
+            trials.push((Trial::PlainHash, Self::keyed(&model, classes, None, None)));
+            trials.push((Trial::Runs, Self::keyed(&model, classes, Some(run_key()), None)));
+        }
+        Self { trials, ..Self::keyed(&model, classes, key, system) }
     }
 
     fn keyed<M>(
@@ -86,7 +92,7 @@ impl Prepared {
             model,
             classes,
             typed: Some(typed),
-            unformatted: None,
+            trials: Vec::new(),
             strategy: Strategy::default(),
         }
     }
@@ -106,7 +112,7 @@ impl Prepared {
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let (model, classes) = UntypedModel::new(model, classes, Some(mutation));
-        Self { model, classes, typed: None, unformatted: None, strategy: Strategy::default() }
+        Self { model, classes, typed: None, trials: Vec::new(), strategy: Strategy::default() }
     }
 
     /// The same model with one property alone.
@@ -126,7 +132,7 @@ impl Prepared {
             1,
             "there is one property {property}"
         );
-        Self { typed: None, unformatted: None, ..self }
+        Self { typed: None, trials: Vec::new(), ..self }
     }
 
     /// Explores the model with the engine that the options name, and decides its properties.
@@ -163,22 +169,29 @@ impl Prepared {
         Decided { audit: decided.audit.filter(|_| needs_audit), ..decided }
     }
 
-    /// Searches by the plain hash first, and again by the model's own key if the audit objects.
+    /// Searches by the plain hash first, and again by a slower key each time that the audit
+    /// objects.
     fn decide_by_either_key(&self, options: &Options) -> Decided {
-        let Some(plain) = self.unformatted.as_deref().filter(|_| options.engine == Engine::Bisim)
-        else {
-            return self.decide_early(options);
-        };
-        let classes = Classes { symmetry: plain.classes.symmetry.clone(), ..self.classes.clone() };
-        let strategy = Strategy { is_tentative: true, ..self.strategy.clone() };
-        let first = Self { classes, strategy, ..plain.clone() }.decide_early(options);
-        if first.failure.as_ref().is_none_or(|it| it.fault.kind != FaultKind::Collision) {
-            let own = |state: Untyped| self.model.copy_state(state.as_any());
-            return Decided { outcome: first.outcome.map(own, |action| action), ..first };
+        let mut lost = Duration::ZERO;
+        for (trial, keyed) in self.trials.iter().filter(|_| options.engine == Engine::Bisim) {
+            let symmetry = keyed.classes.symmetry.clone();
+            let classes = Classes { symmetry, ..self.classes.clone() };
+            let strategy = Strategy { trial: Some(*trial), ..self.strategy.clone() };
+            let mut tried = Self { classes, strategy, ..keyed.clone() }.decide_early(options);
+            tried.outcome.elapsed += lost;
+            lost = tried.outcome.elapsed;
+            match tried.failure.as_ref().map(|failure| &failure.fault) {
+                Some(fault) if fault.message == ADJACENT_SETS => {}
+                Some(fault) if fault.kind == FaultKind::Collision => break,
+                _ => {
+                    let own = |state: Untyped| self.model.copy_state(state.as_any());
+                    return Decided { outcome: tried.outcome.map(own, |action| action), ..tried };
+                }
+            }
         }
-        let mut second = self.decide_early(options);
-        second.outcome.elapsed += first.outcome.elapsed;
-        second
+        let mut last = self.decide_early(options);
+        last.outcome.elapsed += lost;
+        last
     }
 
     /// A lasso shows only after a search. So one that is to stop when every property is decided
@@ -206,12 +219,8 @@ impl Prepared {
     fn decide_all(&self, options: &Options, strategy: &Strategy) -> Decided {
         let memory = memory::Watch::start();
         let properties = self.classes.temporal(&self.model);
-        let sees_all =
-            options.engine == Engine::Bisim && options.hosts.is_none() && !options.symmetry;
-        let recording = Recording::new(&self.model, &properties, self.classes.temporal.len());
-        let recording = recording.filter(|_| options.temporal && sees_all);
-        let Decided { mut outcome, mut failure, audit, mut without_cause } =
-            self.decide_safety((options, strategy), recording.clone());
+        let (Decided { mut outcome, mut failure, audit, mut without_cause }, recording) =
+            self.record(&properties, (options, strategy));
         if options.temporal && !properties.is_empty() {
             let undecided = properties.iter().map(|it| PropertyOutcome::undecided(it.name));
             outcome.properties.extend(undecided);
@@ -235,6 +244,34 @@ impl Prepared {
             None => outcome.cut_by(outcome.cut),
         }
         Decided { outcome, failure, audit, without_cause }
+    }
+
+    /// Searches, and records what the temporal properties need if this search can do so.
+    fn record(
+        &self,
+        properties: &[TemporalProperty<UntypedModel>],
+        how @ (options, strategy): (&Options, &Strategy),
+    ) -> (Decided, Option<Arc<Recording>>) {
+        let sees_all =
+            options.engine == Engine::Bisim && options.hosts.is_none() && !options.symmetry;
+        let declared = self.classes.temporal.len();
+        let search = |shortcut| {
+            let recording = Recording::new(&self.model, properties, declared, shortcut);
+            let recording = recording.filter(|_| options.temporal && sees_all);
+            (self.decide_safety(how, recording.clone()), recording)
+        };
+        // The shortcut cannot tell which edges a bound leaves out of the graph.
+        let is_bounded = options.max_depth.is_some()
+            || options.max_states.is_some()
+            || !strategy.goals.is_empty();
+        let is_plain = declared == 0 && !strategy.depth_first && !is_bounded;
+        let (first, recording) = search(is_plain.then(Shortcut::default));
+        if !recording.iter().flat_map(|it| &it.shortcut).any(Shortcut::has_failed) {
+            return (first, recording);
+        }
+        let (mut second, recording) = search(None);
+        second.outcome.elapsed += first.outcome.elapsed;
+        (second, recording)
     }
 
     fn decide_safety(

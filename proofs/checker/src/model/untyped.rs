@@ -25,7 +25,8 @@ trait AnyModel: Send + Sync {
     fn next_state(&self, last: &Untyped, action: &UntypedAction) -> Option<Untyped>;
     fn within_boundary(&self, state: &Untyped) -> bool;
     fn properties(&self) -> Vec<(Expectation, &'static str)>;
-    fn holds(&self, property: usize, state: &Untyped) -> bool;
+    /// Evaluates a property in a state of the model's own type.
+    fn holds(&self, property: usize, state: &dyn Any) -> bool;
     fn same(&self, a: &Untyped, b: &Untyped) -> bool;
 }
 
@@ -102,13 +103,14 @@ where
         properties.map(|property| (property.expectation.clone(), property.name)).collect()
     }
 
-    fn holds(&self, property: usize, state: &Untyped) -> bool {
-        (self.properties[property].condition)(&self.model, state.get())
+    fn holds(&self, property: usize, state: &dyn Any) -> bool {
+        let state = state.downcast_ref().expect("a model is given its own states");
+        (self.properties[property].condition)(&self.model, state)
     }
 
     fn same(&self, a: &Untyped, b: &Untyped) -> bool {
         // A hand-written `Debug` may hide a difference that a property sees.
-        let agree = |property| self.holds(property, a) == self.holds(property, b);
+        let agree = |property| self.holds(property, a.as_any()) == self.holds(property, b.as_any());
         self.identity.same.is_none_or(|same| same(a.get(), b.get()))
             && (self.identity.comparison() != Comparison::ByForm
                 || (0..self.properties.len()).all(agree))
@@ -227,8 +229,9 @@ impl UntypedModel {
         self.model.same(a, b)
     }
 
-    /// A digest of the values that the properties have in a state.
-    pub(crate) fn values(&self, state: &Untyped) -> u64 {
+    /// A digest of the values that the properties have in a state, with or without its type.
+    pub(crate) fn values(&self, state: &dyn Any) -> u64 {
+        let state = state.downcast_ref().map_or(state, Untyped::as_any);
         let values = (0..self.properties).map(|property| self.model.holds(property, state));
         // Each round is a bijection, so a change of any one value changes the digest.
         values.fold(1, |digest: u64, holds| {
@@ -244,7 +247,7 @@ impl UntypedModel {
     const CONDITIONS: Conditions<Self, Untyped> = conditions_by_index!();
 
     fn nth<const N: usize>(&self, state: &Untyped) -> bool {
-        self.model.holds(N, state)
+        self.model.holds(N, state.as_any())
     }
 
     /// Returns the model with its type.

@@ -10,7 +10,7 @@ use crate::identity::audit::Audit;
 use crate::search::hosts::Status;
 use crate::search::memory;
 use crate::search::options::Strategy;
-use crate::temporal::Recording;
+use crate::temporal::{Recording, Shortcut};
 use crate::{Cut, Options};
 
 /// The bounds of a search, and how far it is.
@@ -99,6 +99,12 @@ impl Control {
         !self.options.symmetry && self.recording.is_none() && !self.strategy.depth_first
     }
 
+    /// Returns the shortcut for temporal properties, if the search takes it.
+    #[inline]
+    pub(crate) fn shortcut(&self) -> Option<&Shortcut> {
+        self.recording.as_ref()?.shortcut.as_ref()
+    }
+
     /// The bounds of a search by one worker, down to a depth.
     pub(crate) fn alone(depth: u32, symmetry: bool, interrupt: &Arc<AtomicBool>) -> Self {
         let (max_depth, interrupt) = (Some(depth), Arc::clone(interrupt));
@@ -127,7 +133,9 @@ impl Control {
             self.interrupted.store(true, Relaxed);
             self.ended.store(true, Relaxed);
         }
-        self.ended.load(Relaxed) || self.audit.as_ref().is_some_and(Audit::ends_search)
+        self.ended.load(Relaxed)
+            || self.shortcut().is_some_and(Shortcut::has_failed)
+            || self.audit.as_ref().is_some_and(Audit::ends_search)
     }
 
     /// Takes new distinct states into account, unless there are too many. If their number is

@@ -40,22 +40,23 @@ use crate::search::found::Found;
 use crate::search::hosts;
 use crate::search::progress::Progress;
 use crate::search::store::queues::Queues;
+use crate::search::store::tree::GENERATION;
 use crate::search::store::visited::Visited;
 use crate::search::work::{NewWork, Setup, Work};
 
 /// The most states of a block: enough to make a lock cheap, few enough to share a level.
-const BLOCK: usize = 1 << 8;
+const BLOCK: usize = GENERATION;
 
 /// Runs the search on as many threads as the options ask for, together with those of the other
 /// processes. Returns what the workers of this process have found.
-pub(crate) fn run(control: &Arc<Control>, new: Arc<NewWork>) -> Vec<Found> {
+pub(crate) fn run(control: &Arc<Control>, new: Arc<NewWork>, is_dense: bool) -> Vec<Found> {
     let (builders, guard) = match &control.options.hosts {
         None => hosts::alone(control.options.workers),
         Some(hosts) => hosts.allocators(),
     };
     let searches_with_others = control.options.hosts.is_some();
     let (control, config) = (Arc::clone(control), timely::WorkerConfig::default());
-    let visited = Arc::new(Visited::new(control.options.workers));
+    let visited = Arc::new(Visited::new(control.options.workers, is_dense));
     let queues = Arc::new(Queues::new(control.options.workers));
     let work = move |worker: &mut Worker| {
         let (visited, queues) = (Arc::clone(&visited), Arc::clone(&queues));

@@ -1,9 +1,12 @@
 //! The findings of one worker.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use crate::model::fault::Fault;
 use crate::search::store::parents::Parents;
+use crate::search::store::tree::Generation;
 
 /// The last state of the shortest path that decides a property: of the smallest depth, and among
 /// those the one that a single worker finds first; or, of several workers, that of the smallest
@@ -38,6 +41,9 @@ pub(crate) struct Found {
     /// The states in the shard that has the worker's number, each with its parent.
     #[serde(skip)]
     pub(crate) parents: Parents,
+    /// The worker's part of the tree, which has the parents of the states that were not stored.
+    #[serde(skip)]
+    pub(crate) generations: Vec<Arc<Generation>>,
     /// In a depth-first search, which keeps no parents, the fingerprints on the way to each end.
     #[serde(skip)]
     pub(crate) paths: Vec<(End, Vec<u64>)>,
@@ -65,6 +71,7 @@ impl Found {
             (self.taken.clone(), self.ends.clone(), self.step_ends.clone());
         Self {
             parents: Parents::default(),
+            generations: Vec::new(),
             paths: Vec::new(),
             taken,
             ends,

@@ -32,7 +32,7 @@ impl Explore for InternedSearch {
             return Arc::clone(&self.plain).run(control);
         }
         let shared = Arc::clone(control);
-        worker::run(control, move || self.of_worker(&shared))
+        worker::run(control, None, move || self.of_worker(&shared))
     }
 
     fn system(&self) -> Option<Arc<dyn System>> {

@@ -23,6 +23,7 @@ pub(crate) mod interrupt;
 pub(crate) mod memory;
 pub(crate) mod options;
 pub(crate) mod paths;
+mod policy;
 pub(crate) mod progress;
 pub(crate) mod safety;
 pub(crate) mod stateright;

@@ -1,6 +1,8 @@
 //! From the end of a path back to the whole path: the fingerprints of a state's ancestors are read
 //! from the workers' records, and the model is run again along them.
 
+use std::collections::BTreeMap;
+
 use crate::explorer::{step_to, try_walk};
 use crate::identity::Key;
 use crate::identity::audit::{OTHER_START, OTHER_STEPS};
@@ -47,9 +49,13 @@ pub(crate) fn ancestors(end: End, found: &[Found]) -> Option<Vec<u64>> {
     let mut parents: Vec<_> = found.iter().map(|part| part.parents.finder()).collect();
     let mut path = vec![end.fingerprint];
     let mut at = end.fingerprint;
-    for _ in 1..end.depth {
-        let shard = (at % shards) as usize;
-        at = parents[shard](at)?;
+    let mut levels = BTreeMap::<_, Vec<_>>::new();
+    for generation in found.iter().flat_map(|part| &part.generations) {
+        levels.entry(generation.depth).or_default().push(generation);
+    }
+    for depth in (2..=end.depth).rev() {
+        let in_tree = levels.get(&depth).into_iter().flatten().find_map(|it| it.parent_of(at));
+        at = in_tree.or_else(|| parents[(at % shards) as usize](at))?;
         path.push(at);
     }
     path.reverse();

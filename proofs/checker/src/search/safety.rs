@@ -107,7 +107,7 @@ pub(crate) fn search_here(
     (options, strategy): (&Options, &Strategy),
     recording: Option<Arc<Recording>>,
 ) -> (Vec<Found>, Arc<Control>) {
-    let audit = Audit::new(model.clone(), search.system(), strategy.is_tentative);
+    let audit = Audit::new(model.clone(), search.system(), strategy.trial.is_some());
     let of_states = state_properties(model).into_iter().map(|it| (it.name, it.expectation));
     let of_steps = classes.steps.iter().map(|it| (it.name, it.expectation.clone()));
     let no_deadlock = classes.is_final.iter().map(|_| (NO_DEADLOCK, Expectation::Always));

@@ -51,10 +51,11 @@ pub(crate) struct Setup {
 /// Makes the work of a worker, on its thread.
 pub(crate) type NewWork = dyn Fn(Setup) -> Box<dyn Work> + Send + Sync;
 
-/// Searches, and returns the findings of each worker of this process.
-pub(crate) fn run(control: &Arc<Control>, new: Arc<NewWork>) -> Vec<Found> {
+/// Searches, and returns the findings of each worker of this process. If `is_dense`, a
+/// breadth-first search keeps its fingerprints in less memory, and looks them up more slowly.
+pub(crate) fn run(control: &Arc<Control>, new: Arc<NewWork>, is_dense: bool) -> Vec<Found> {
     match control.strategy.depth_first {
         true => depth_first::run(control, &*new),
-        false => dataflow::run(control, new),
+        false => dataflow::run(control, new, is_dense),
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! The search [records](recording) that graph as it goes. Where it has no recording (with
 //! Stateright's engines, with several processes, after `max_states`), one worker explores the model
-//! again. Both ways give the same graph, and so the same counterexamples.
+//! again. Both ways give the same graph, and so the same counterexamples. A [`shortcut`] needs
+//! no graph at all.
 //!
 //! A search that ends early leaves a part of the graph. Each state in it has all its enabled
 //! actions, so a lasso in that part is a counterexample.
@@ -16,6 +17,7 @@ mod linked;
 pub mod liveness;
 mod numbering;
 mod recording;
+mod shortcut;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -30,6 +32,7 @@ use builder::{Builder, Instance, PathAndCycle};
 use linked::Linked;
 use recording::Property;
 pub(crate) use recording::{OUTSIDE, Recorder, Recording};
+pub(crate) use shortcut::Shortcut;
 
 type Decided = PropertyOutcome<Untyped, UntypedAction>;
 
@@ -48,7 +51,7 @@ pub(crate) fn decide(
     // After `max_states`, the recording depends on the race between the workers.
     let recording = recording.filter(|_| outcome.cut != Some(Cut::States));
     let started = Instant::now();
-    let linked = recording.map(|it| Linked::new(it.take(), outcome.cut.is_none()));
+    let is_complete = outcome.cut.is_none();
     let mut options = options.clone();
     let is_at_goal = outcome.cut == Some(Cut::Depth) && options.max_depth.is_none();
     let has_stopped =
@@ -59,7 +62,13 @@ pub(crate) fn decide(
     }
     let first = outcome.properties.len() - properties.len();
     let outcomes = &mut outcome.properties[first..];
-    let decided = decide_in_groups(model, properties, &options, linked, outcomes);
+    let decided = match recording.and_then(|it| it.shortcut.as_ref()) {
+        Some(shortcut) => Ok(decide_by_shortcut(shortcut, properties, outcomes)),
+        None => {
+            let linked = recording.map(|it| Linked::new(it.take(), is_complete));
+            decide_in_groups(model, properties, &options, linked, outcomes)
+        }
+    };
     let Findings { figures, cut, lacks_cause } = match decided {
         // The outcome already says why the properties are undecided.
         Err(_) if has_stopped => return Ok(Vec::new()),
@@ -84,6 +93,20 @@ struct Findings {
     cut: Option<Cut>,
     /// For each property, true if it is a `leads_to` and no instance of its cause occurs.
     lacks_cause: Vec<bool>,
+}
+
+/// Overwrites each outcome, after a search whose shortcut has not failed.
+fn decide_by_shortcut(
+    shortcut: &Shortcut,
+    properties: &[Property],
+    outcomes: &mut [Decided],
+) -> Findings {
+    for (found, property) in outcomes.iter_mut().zip(properties) {
+        *found = outcome(property, None);
+    }
+    let edges = shortcut.edges();
+    let figures = GraphFigures { edges, elapsed: Duration::ZERO, left_boundary: false };
+    Findings { figures, cut: None, lacks_cause: Vec::new() }
 }
 
 /// Overwrites the outcome of each property that the graph decides.

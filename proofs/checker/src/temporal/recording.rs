@@ -6,6 +6,7 @@ use bisim_models::common::{Expectation, FairActions, Model as _, TemporalPropert
 
 use crate::liveness::{Conditions, Graph};
 use crate::search::memory;
+use crate::temporal::Shortcut;
 use crate::temporal::numbering::Numbering;
 use crate::{Untyped, UntypedAction, UntypedModel};
 
@@ -31,6 +32,8 @@ pub(crate) struct Recording {
     fairness: Vec<FairActions<UntypedModel>>,
     /// The log of each worker that has finished it.
     logs: Mutex<Vec<Log>>,
+    /// If set, each worker checks a state as soon as it has its steps, and the logs stay empty.
+    pub(crate) shortcut: Option<Shortcut>,
 }
 
 /// The states that one worker has explored.
@@ -68,6 +71,7 @@ impl Recording {
         model: &UntypedModel,
         all: &[Property],
         declared: usize,
+        shortcut: Option<Shortcut>,
     ) -> Option<Arc<Self>> {
         let instances: usize = all.iter().map(|property| property.instances).sum();
         let own = model.properties().into_iter();
@@ -82,6 +86,7 @@ impl Recording {
                 declared: declared.cloned().collect(),
                 goals,
                 logs: Mutex::default(),
+                shortcut,
             })
         })
     }
@@ -100,6 +105,8 @@ struct Active {
     block: Block<u64>,
     /// The size of the log.
     bytes: usize,
+    /// The edges that the shortcut has counted.
+    edges: u64,
     /// The state that is explored, if a declared property needs it.
     state: Option<Untyped>,
     label: Label,
@@ -109,7 +116,7 @@ impl Recorder {
     pub(crate) fn new(recording: Option<Arc<Recording>>) -> Self {
         Self(recording.map(|recording| {
             let (log, block, label) = Default::default();
-            Box::new(Active { recording, log, block, bytes: 0, state: None, label })
+            Box::new(Active { recording, log, block, bytes: 0, edges: 0, state: None, label })
         }))
     }
 
@@ -172,6 +179,18 @@ impl Recorder {
         }
     }
 
+    /// Ends the steps of that state.
+    pub(crate) fn end_state(&mut self) {
+        if let Some(Active { recording, log, block, edges, .. }) = self.0.as_deref_mut()
+            && let Some(shortcut) = &recording.shortcut
+            && let Some(node) = block.nodes.pop()
+        {
+            // The cause and the goal of each property are two facts.
+            let facts = log.facts.values[node.facts as usize].count_ones() as usize;
+            *edges += shortcut.check(facts == 2 * recording.goals.len(), &mut block.targets);
+        }
+    }
+
     /// Takes the last state out again: after a panic it may lack some of its steps.
     pub(crate) fn forget_last_state(&mut self) {
         if let Some(Active { block, .. }) = self.0.as_deref_mut()
@@ -185,7 +204,8 @@ impl Recorder {
     /// Hands the log to the recording.
     pub(crate) fn finish(&mut self) {
         let Some(active) = self.0.take() else { return };
-        let Active { recording, mut log, block, .. } = *active;
+        let Active { recording, mut log, block, edges, .. } = *active;
+        recording.shortcut.iter().for_each(|shortcut| shortcut.add_edges(edges));
         log.blocks.push(block);
         recording.logs.lock().unwrap_or_else(PoisonError::into_inner).push(log);
     }

@@ -1,4 +1,4 @@
-//! After the budget of its audit, the search formats only the states that it must.
+//! The search formats, stores and computes again only the states that it must.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -21,8 +21,8 @@ struct Counts {
 #[derive(Clone, Debug, Default, Hash)]
 struct Fields {
     at: [u8; 2],
-    time: u64,
     plain: [BTreeSet<u8>; 2],
+    time: u64,
     left: Set,
     right: Set,
     load: String,
@@ -60,7 +60,7 @@ fn counts(initial: Fields, side: u8) -> (u64, u64) {
 }
 
 #[test]
-fn only_adjacent_sets_make_the_search_format_after_every_step() {
+fn only_sets_that_can_be_confused_make_the_search_format_after_every_step() {
     // The square has 6,400 states and 12,640 steps. The budget lasts for 4,096 of them.
     let loaded = Fields { load: "x".repeat(16 << 10), ..Fields::default() };
     let set = || Set::from_iter([1]);
@@ -69,12 +69,48 @@ fn only_adjacent_sets_make_the_search_format_after_every_step() {
     assert!((4_000..4_600).contains(&formatted), "{formatted} with a timestamp");
     let (formatted, _) = counts(Fields { last: set(), ..loaded.clone() }, 80);
     assert!((10_400..11_000).contains(&formatted), "{formatted} with a set that stands apart");
+    let (left, right) = ((0..9).collect(), (0..9).collect());
+    let (formatted, _) = counts(Fields { left, right, ..loaded.clone() }, 80);
+    assert!((10_400..12_000).contains(&formatted), "{formatted} with a descent between two sets");
     let (formatted, _) = counts(Fields { left: set(), ..loaded }, 80);
-    assert!(formatted > 16_000, "{formatted} with adjacent sets");
+    assert!(formatted > 16_000, "{formatted} with a set beside an empty one");
 }
 
 #[test]
 fn the_audit_keeps_few_states_and_formats_little_beyond_its_budget() {
     let (formatted, alive) = counts(Fields { load: "x".repeat(64 << 10), ..Fields::default() }, 60);
     assert!(formatted < 1_024 + 150 && alive < 600, "{formatted} formatted, {alive} alive");
+}
+
+#[test]
+fn a_wide_level_is_not_stored() {
+    let counts = Arc::new(Counts::default());
+    let root = Counted(Fields { time: 1, ..Fields::default() }, Arc::clone(&counts));
+    let tree = Small::new(root, |state, side| {
+        let mut next = state.clone();
+        next.0.time = 2 * state.0.time + u64::from(side);
+        (next.0.time < 1 << 16).then_some(next)
+    });
+    let report = tree.always(|_, state| state.0.time != 60_000).report(&Options::default());
+    assert_eq!(report.violated().unwrap().trace.as_ref().unwrap().len(), 15);
+    let alive = counts.most_alive.load(Relaxed);
+    assert!(alive < 6_000, "{alive} states were alive; the last level has 32,768");
+}
+
+#[test]
+fn long_parallel_paths_do_not_take_quadratic_time() {
+    static STEPS: AtomicU64 = AtomicU64::new(0);
+    // A binary tree, and a path of 50 steps from each of its 8,192 leaves.
+    let model = Small::new(vec![1u32, 0], |state, side| {
+        let next = match state[..] {
+            [node @ ..8192, _] => vec![2 * node + u32::from(side), 0],
+            [leaf, length @ ..50] if side == 0 => vec![leaf, length + 1],
+            _ => return None,
+        };
+        STEPS.fetch_add(1, Relaxed);
+        Some(next)
+    });
+    let report = model.always(|_, state| state != &[9000, 50]).report(&Options::default());
+    assert_eq!(report.violated().unwrap().trace.as_ref().unwrap().len(), 63);
+    assert!(STEPS.load(Relaxed) < report.outcome.generated * 5 / 4, "{STEPS:?}: {report}");
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bisim_checker::report::CheckReport;
 use bisim_checker::walk::WalkVerdict;
-use bisim_checker::{Check, Cut, FaultKind, Options, PropertyVerdict, Verdict};
+use bisim_checker::{Check, Classes, Cut, FaultKind, Options, PropertyVerdict, Verdict};
 
 use super::{Small, counter, searches};
 
@@ -148,8 +148,14 @@ fn when_large_states_fill_the_memory() {
             (1, 0) => Some((0, load.clone())),
             _ => Some((2 * n + u32::from(action), load.clone())),
         });
-        let report = Check::of(model.clone().always(|_, _| true)).run();
+        // The search would compute a wide level of the smaller states again, and need little
+        // memory.
+        let check = |model| match bytes {
+            ..=8192 => Check::of(model).classes(Classes::comparing_states),
+            _ => Check::of(model),
+        };
+        let report = check(model.clone().always(|_, _| true)).run();
         assert_eq!((report.verdict, report.outcome.cut), (Verdict::Truncated, Some(Cut::Memory)));
-        assert_dead_end(&Check::of(model.eventually(|_, state| state.0 > 1)).run(), Cut::Memory);
+        assert_dead_end(&check(model.eventually(|_, state| state.0 > 1)).run(), Cut::Memory);
     }
 }

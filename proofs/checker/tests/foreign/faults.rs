@@ -86,6 +86,27 @@ fn a_step_that_depends_on_more_than_its_state_is_found() {
 }
 
 #[test]
+fn a_state_that_is_computed_again_must_come_out_the_same() {
+    let calls = AtomicU32::new(0);
+    let tree = Small::new(vec![1u32], move |state, side| {
+        let next = 2 * state[0] + u32::from(side);
+        let differs = next == 30_000 && calls.fetch_add(1, Relaxed) > 0;
+        (next < 1 << 15).then(|| vec![next + u32::from(differs)])
+    });
+    let report = tree.always(|_, _| true).report(&Options::default());
+    assert_eq!(fault(&report), (FaultKind::Nondeterminism, 13));
+}
+
+#[test]
+fn a_panic_in_a_wide_level_has_its_trace() {
+    for options in &searches()[..2] {
+        let tree = Small::new(vec![1u32], |state, side| Some(vec![2 * state[0] + u32::from(side)]));
+        let report = tree.always(|_, state| 1 / state[0].abs_diff(30_000) < 2).report(options);
+        assert_eq!(fault(&report), (FaultKind::Panic, 14));
+    }
+}
+
+#[test]
 fn a_property_that_depends_on_more_than_its_state_is_found() {
     static CALLS: AtomicU32 = AtomicU32::new(0);
     let model = counter(9).always(|_, _| CALLS.fetch_add(1, Relaxed) != 4);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-use bisim_checker::{Fairness, Options, TemporalProperty, check, fingerprint};
+use bisim_checker::{Fairness, Options, TemporalProperty, Verdict, check, fingerprint};
 
 use super::{Small, classes, searches};
 
@@ -44,4 +44,32 @@ fn a_recording_gives_the_graph_and_the_lassos_of_a_second_exploration() {
         });
         assert_eq!((&one, &three), (&second, &second), "seed {seed}");
     }
+}
+
+/// Most steps lead to the next layer, so some models need no graph, and others need one late.
+#[test]
+fn an_eventually_is_decided_alike_with_and_without_a_graph() {
+    let mut verdicts = Vec::new();
+    for seed in 0..150u64 {
+        let layers = Small::new((0u64, 0u64), move |&(layer, node), action| {
+            let random = fingerprint(&(seed, layer, node, action));
+            match random >> 58 {
+                0 => Some((random % (layer + 1), node)),
+                1..4 => None,
+                _ => (layer < 7).then_some((layer + 1, random % 4)),
+            }
+        });
+        let model = Small { within: |&state| state != (5, 3), ..layers.clone() };
+        let model = if seed % 4 == 0 { model } else { layers };
+        let model = Arc::new(model.eventually(|_, it| it.0 > 1).eventually(|_, it| it.0 > 5));
+        let [one, three, second] = searches().map(|options| {
+            let outcome = check(Arc::clone(&model), &classes(), &options);
+            let graph = outcome.graph.unwrap();
+            verdicts.push(outcome.verdict());
+            (graph.edges, graph.left_boundary, format!("{:?}", outcome.properties))
+        });
+        assert_eq!((&one, &three), (&second, &second), "seed {seed}");
+    }
+    let all = [Verdict::Holds, Verdict::Violated, Verdict::Truncated];
+    assert!(all.iter().all(|verdict| verdicts.contains(verdict)));
 }

@@ -1,6 +1,7 @@
 //! A model that has only what Stateright asks for: a `Representative`, and actions without `Hash`.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use bisim_checker::{Check, Classes, FaultKind, Options, Verdict, check};
 use stateright::{Checker, Model, Property, Representative};
@@ -84,4 +85,47 @@ fn a_counterexample_under_symmetry_is_a_path_of_the_model() {
 fn unequal_representatives_with_one_hash_are_a_fault() {
     let report = Check::of(Counters { forgets: true, ..SAFE }).symmetry().run();
     assert_eq!(report.fault().unwrap().kind, FaultKind::Collision);
+}
+
+#[test]
+fn a_state_that_is_computed_again_is_not_replaced_by_a_symmetric_one() {
+    /// Two numbers. Swapped pairs have one representative only if their lengths differ by one.
+    #[derive(Clone, Debug, Hash)]
+    struct Pair(Vec<u32>);
+
+    impl Representative for Pair {
+        fn representative(&self) -> Self {
+            let is_swapped = self.0[0].ilog2() == self.0[1].ilog2() + 1;
+            Self(if is_swapped { vec![self.0[1], self.0[0]] } else { self.0.clone() })
+        }
+    }
+
+    /// Appends a bit to one number, and lists these four actions in a new order each time.
+    struct Bits(AtomicU64);
+
+    impl Model for Bits {
+        type State = Pair;
+        type Action = (usize, u32);
+
+        fn init_states(&self) -> Vec<Pair> {
+            vec![Pair(vec![1, 1])]
+        }
+
+        fn actions(&self, _: &Pair, actions: &mut Vec<(usize, u32)>) {
+            actions.extend([(0, 0), (0, 1), (1, 0), (1, 1)]);
+            fastrand::Rng::with_seed(self.0.fetch_add(1, Relaxed)).shuffle(actions);
+        }
+
+        fn next_state(&self, state: &Pair, (index, bit): (usize, u32)) -> Option<Pair> {
+            let mut next = state.clone();
+            next.0[index] = 2 * next.0[index] + bit;
+            (next.0[index] < 256).then_some(next)
+        }
+
+        fn properties(&self) -> Vec<Property<Self>> {
+            vec![Property::always("positive", |_, state: &Pair| !state.0.contains(&0))]
+        }
+    }
+
+    Check::of(Bits(AtomicU64::new(0))).symmetry().run().assert_holds();
 }

@@ -59,6 +59,10 @@ impl Recent {
         Self { slots: vec![0; Self::SLOTS] }
     }
 
+    pub(crate) fn clear(&mut self) {
+        self.slots.fill(0);
+    }
+
     /// Remembers a fingerprint; whether it was not remembered yet.
     #[inline]
     pub(crate) fn insert(&mut self, fingerprint: u64) -> bool {

@@ -76,13 +76,6 @@ impl Table {
         self.get(self.find(word)) == word
     }
 
-    /// Loads the homes of the words. The loads do not wait for each other, as those of a series
-    /// of insertions would, and the insertions that follow find their slots in the cache.
-    #[inline]
-    pub(crate) fn touch(&self, words: impl Iterator<Item = u64>) {
-        black_box(words.fold(0, |sum, word| sum ^ self.get((word >> self.shift) as usize)));
-    }
-
     /// The slot that holds the word, or the free one where it belongs.
     #[inline]
     fn find(&self, word: u64) -> usize {
@@ -117,20 +110,62 @@ impl Table {
     }
 }
 
+/// A set of non-zero words in one or several tables. Their number is a power of two.
+pub(crate) struct Tables(Vec<Table>);
+
+impl Tables {
+    /// Creates an empty set. A dense one takes less memory and is slower. It has several tables,
+    /// because a table that grows is there twice.
+    pub(crate) fn new(is_dense: bool) -> Self {
+        Self(if is_dense { (0..8).map(|_| Table::dense()).collect() } else { vec![Table::new()] })
+    }
+
+    /// The index of a word's table. The low bits choose a shard, and the high ones a slot.
+    #[inline]
+    fn index(&self, word: u64) -> usize {
+        (word >> 16) as usize & (self.0.len() - 1)
+    }
+
+    #[inline]
+    pub(crate) fn insert(&mut self, word: u64) -> bool {
+        let index = self.index(word);
+        self.0[index].insert(word)
+    }
+
+    pub(crate) fn contains(&self, word: u64) -> bool {
+        self.0[self.index(word)].contains(word)
+    }
+
+    /// Loads the homes of the words. The loads do not wait for each other, as those of a series
+    /// of insertions would, and the insertions that follow find their slots in the cache.
+    #[inline]
+    pub(crate) fn touch(&self, words: impl Iterator<Item = u64>) {
+        black_box(words.fold(0, |sum, word| {
+            let table = &self.0[self.index(word)];
+            sum ^ table.get((word >> table.shift) as usize)
+        }));
+    }
+
+    /// As [`Table::growth`].
+    pub(crate) fn growth(&self, new: usize) -> u64 {
+        self.0.iter().map(|table| table.growth(new)).sum()
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeSet;
 
     use proptest::prelude::*;
 
-    use super::Table;
+    use super::{Table, Tables};
 
     proptest! {
         #[test]
         fn a_table_is_a_set(words in prop::collection::vec(
             prop_oneof![1..50u64, (1..50u64).prop_map(|n| n << 55), u64::MAX - 50..], 0..5000
-        )) {
-            let mut table = Table::new();
+        ), is_dense: bool) {
+            let mut table = Tables::new(is_dense);
             let mut set = BTreeSet::new();
             for word in words {
                 prop_assert_eq!(table.contains(word), set.contains(&word));
@@ -138,7 +173,7 @@ mod tests {
                 prop_assert_eq!(table.insert(word), set.insert(word));
             }
             prop_assert!(set.iter().all(|&word| table.contains(word)));
-            prop_assert_eq!(table.len, set.len());
+            prop_assert_eq!(table.0.iter().map(|it| it.len).sum::<usize>(), set.len());
         }
     }
 

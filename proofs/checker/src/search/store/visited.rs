@@ -2,10 +2,12 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use rustc_hash::FxHashSet;
+
 use crate::search::control::Control;
 use crate::search::hosts::codec::Frame;
 use crate::search::store::parents::Parents;
-use crate::search::store::table::Table;
+use crate::search::store::table::{Table, Tables};
 
 /// The visited states, in one shard for each worker, so that workers seldom need the same lock.
 /// Shards are numbered like workers, through all processes.
@@ -30,22 +32,17 @@ impl Dense {
 
     /// Returns whether a fingerprint is new; `None` if there is no memory for it.
     fn insert(&self, fingerprint: u64, control: &Control) -> Option<bool> {
-        with_room(&mut self.table_of(fingerprint), 1, control, |table| table.insert(fingerprint))
+        let mut table = self.table_of(fingerprint);
+        with_room(table.growth(1), control, || table.insert(fingerprint))
     }
 }
 
-/// Inserts up to so many words into a table, unless it would grow and the memory is full.
-fn with_room<T>(
-    table: &mut Table,
-    new: usize,
-    control: &Control,
-    insert: impl FnOnce(&mut Table) -> T,
-) -> Option<T> {
-    let growth = table.growth(new);
+/// Calls `insert`, unless that would take `growth` bytes and the memory is full.
+fn with_room<T>(growth: u64, control: &Control, insert: impl FnOnce() -> T) -> Option<T> {
     if growth > 0 && !control.promises(growth) {
         return None;
     }
-    let inserted = insert(table);
+    let inserted = insert();
     if growth > 0 {
         control.has_taken(growth);
     }
@@ -55,20 +52,38 @@ fn with_room<T>(
 /// The states whose fingerprints have one remainder. No two shards share a cache line.
 #[repr(align(128))]
 pub(crate) struct Shard {
-    pub(crate) table: Table,
+    table: Tables,
     pub(crate) parents: Parents,
+    /// The depth of the newest level, and its states. Only the
+    /// [shortcut](crate::temporal::Shortcut) for temporal properties needs them.
+    newest: (u32, FxHashSet<u64>),
 }
 
+/// The result of inserting a fingerprint.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Lookup {
+    New,
+    Known,
+    /// It is known from an earlier level. Only a search with a shortcut tells this from `Known`.
+    Earlier,
+}
+
+/// Stands for the parent of a state that the [tree](super::tree) has. No fingerprint is 0.
+pub(crate) const IN_TREE: u64 = 0;
+
 impl Visited {
-    /// No state, for a process with so many workers.
-    pub(crate) fn new(workers: usize) -> Self {
-        let shard = |_| Mutex::new(Shard { table: Table::new(), parents: Parents::default() });
+    /// No state, for a process with so many workers. `is_dense` is as for [`Tables::new`].
+    pub(crate) fn new(workers: usize, is_dense: bool) -> Self {
+        let shard = |_| {
+            let (parents, newest) = Default::default();
+            Mutex::new(Shard { table: Tables::new(is_dense), parents, newest })
+        };
         Self { shards: (0..workers).map(shard).collect(), dense: None }
     }
 
     /// The access of one worker to the tables of a depth-first search.
     pub(crate) fn sharing(dense: Arc<Dense>) -> Self {
-        Self { dense: Some(dense), ..Self::new(1) }
+        Self { dense: Some(dense), ..Self::new(1, false) }
     }
 
     /// Returns whether a state of a shard of this process has been visited.
@@ -98,26 +113,45 @@ impl Visited {
         frames
     }
 
-    /// Inserts the fingerprints of states, each with that of its parent. Returns for each whether
-    /// it is new; or `None` if there is no memory for them, which ends the search.
+    /// Inserts the fingerprints of states of one depth, each with that of its parent. Returns
+    /// `None` if there is no memory for them, which ends the search.
     pub(crate) fn insert(
         &self,
-        shard: usize,
+        (shard, depth): (usize, u32),
         states: &[(u64, u64)],
         control: &Control,
-    ) -> Option<Vec<bool>> {
-        let Shard { table, parents } = &mut *self.lock(shard);
-        let are_new: Vec<bool> = match &self.dense {
+    ) -> Option<Vec<Lookup>> {
+        let Shard { table, parents, newest } = &mut *self.lock(shard);
+        let lookup = |is_new| if is_new { Lookup::New } else { Lookup::Known };
+        let mut lookups = Vec::with_capacity(states.len());
+        match &self.dense {
             Some(dense) => {
-                states.iter().map(|&(state, _)| dense.insert(state, control)).collect::<Option<_>>()
+                for &(state, _) in states {
+                    lookups.push(lookup(dense.insert(state, control)?));
+                }
             }
-            None => with_room(table, states.len(), control, |table| {
+            None => with_room(table.growth(states.len()), control, || {
                 table.touch(states.iter().map(|&(state, _)| state));
-                states.iter().map(|&(state, _)| table.insert(state)).collect()
-            }),
-        }?;
-        let new = states.iter().zip(&are_new).filter(|(_, is_new)| **is_new);
-        new.for_each(|(&(state, parent), _)| parents.push(state, parent));
-        Some(are_new)
+                lookups.extend(states.iter().map(|&(state, _)| lookup(table.insert(state))));
+            })?,
+        }
+        for (&(state, parent), lookup) in states.iter().zip(&lookups) {
+            if *lookup == Lookup::New && parent != IN_TREE {
+                parents.push(state, parent);
+            }
+        }
+        if control.shortcut().is_some() {
+            if newest.0 != depth {
+                *newest = (depth, FxHashSet::default());
+            }
+            for (&(state, _), lookup) in states.iter().zip(&mut lookups) {
+                if *lookup == Lookup::New {
+                    newest.1.insert(state);
+                } else if !newest.1.contains(&state) {
+                    *lookup = Lookup::Earlier;
+                }
+            }
+        }
+        Some(lookups)
     }
 }

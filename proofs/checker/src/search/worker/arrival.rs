@@ -1,11 +1,14 @@
 //! The way of a state from the step that reaches it to the queue of its level.
 
 use bisim_models::common::Plain;
-use stateright::Model;
+use stateright::{Model, Property};
 
 use super::{Cursor, End, Worker};
 use crate::PlainAction;
 use crate::search::batch::{Batch, Contents};
+use crate::search::options::Trial;
+use crate::search::store::tree::Origin;
+use crate::search::store::visited::{IN_TREE, Lookup};
 
 /// The number of states that are looked up or sent together: enough to make a lock or a message
 /// cheap, few enough to stay in the cache.
@@ -29,6 +32,8 @@ pub(super) struct Arrival<S, A> {
     pub(super) parent: u64,
     /// The action that led to it; none for an initial state, and wherever no step may sleep.
     pub(super) last: Option<A>,
+    /// Set if the tree is to keep a link in place of the state.
+    pub(super) origin: Option<Origin>,
 }
 
 /// An arrival of the states of a model.
@@ -72,6 +77,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
                 self.deliver(shard, send);
             }
         }
+        self.queue_links();
         if self.found.depth > self.at {
             for to in (0..workers).filter(|&to| !self.control.is_elsewhere(to)) {
                 send(Batch { to, contents: Contents::Queued });
@@ -100,37 +106,46 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         if self.control.too_deep(depth) {
             self.leave_out_deeper(arrivals);
         }
-        let keys: Vec<_> = arrivals.iter().map(|it| (it.fingerprint, it.parent)).collect();
-        let Some(are_new) = self.visited.insert(shard, &keys, &self.control) else { return };
+        let Some(lookups) = self.look_up(shard, depth, arrivals) else { return };
         let one_by_one = self.control.options.max_states.is_some();
-        let mut block = Vec::with_capacity(are_new.iter().filter(|&&is_new| is_new).count());
-        let explored = self.cursor;
-        for (arrival, is_new) in arrivals.drain(..).zip(are_new) {
-            if !is_new {
+        let (mut block, mut admitted, explored) = (Vec::new(), 0, self.cursor);
+        if self.origin.is_none() {
+            block.reserve_exact(lookups.iter().filter(|&&lookup| lookup == Lookup::New).count());
+        }
+        for (arrival, lookup) in arrivals.drain(..).zip(lookups) {
+            if lookup != Lookup::New {
                 self.recycle(arrival.state);
                 continue;
             }
             let here = End { depth, fingerprint: arrival.fingerprint };
             self.cursor = Cursor::at(here);
+            if let Some(origin) = arrival.origin {
+                self.next_level.add(origin, self.link_key(&arrival));
+            }
             let within = self.search.model.within_boundary(&arrival.state);
             if within && one_by_one && !self.control.admit(1) {
                 break;
             }
             self.judge(&arrival.state, here);
-            if self.control.strategy.is_tentative {
+            if self.control.strategy.trial == Some(Trial::PlainHash) {
                 self.audit_sets(&arrival.state);
             }
-            if within {
+            admitted += u64::from(within);
+            if !within {
+                self.control.shortcut().inspect(|shortcut| shortcut.fail());
+            } else if arrival.origin.is_none() {
                 block.push(arrival);
+            } else {
+                self.recycle(arrival.state);
             }
         }
         self.cursor = explored;
-        if block.is_empty() {
+        if admitted == 0 {
             return;
         }
-        self.found.distinct += block.len() as u64;
+        self.found.distinct += admitted;
         self.found.depth = self.found.depth.max(depth);
-        if one_by_one || self.control.admit(block.len() as u64) {
+        if (one_by_one || self.control.admit(admitted)) && !block.is_empty() {
             // A backlog becomes several blocks, so that several workers can explore it.
             while block.len() > self.block {
                 let last = block.split_off(block.len() - self.block);
@@ -139,6 +154,28 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             block.shrink_to_fit();
             self.queues.push(self.index, depth, Box::new(block));
         }
+    }
+
+    /// Inserts states into a shard, as [`Visited::insert`](super::Visited::insert) does. Gives up
+    /// the shortcut for temporal properties if a step may close a cycle without a goal.
+    fn look_up(&self, shard: usize, depth: u32, arrivals: &[ArrivalOf<M>]) -> Option<Vec<Lookup>> {
+        // Under symmetry, the tree has other fingerprints than a path needs.
+        let tree_has_paths = !self.is_symmetric();
+        let keys = arrivals.iter().map(|it| match it.origin {
+            Some(_) if tree_has_paths => (it.fingerprint, IN_TREE),
+            _ => (it.fingerprint, it.parent),
+        });
+        let keys: Vec<_> = keys.collect();
+        let lookups = self.visited.insert((shard, depth), &keys, &self.control)?;
+        if let Some(shortcut) = self.control.shortcut() {
+            for (arrival, &lookup) in arrivals.iter().zip(&lookups) {
+                let holds = |it: &Property<M>| (it.condition)(&self.search.model, &arrival.state);
+                if lookup == Lookup::Earlier && !self.search.goals.iter().all(holds) {
+                    shortcut.fail();
+                }
+            }
+        }
+        Some(lookups)
     }
 
     /// Leaves out states beyond the bound on the depth, and notes whether one of them is new. Those

@@ -40,18 +40,22 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     pub(super) fn audited_key(&mut self, state: &M::State) -> u64 {
         let key = self.search.key(&self.control, state);
         let Some(audit) = &self.control.audit else { return key };
-        if !(self.control.options.symmetry && self.search.symmetry.is_some()) {
+        if !self.is_symmetric() {
             self.reached.push(key);
             if !self.search.is_packed && audit.to_compare.has(key) {
-                audit.compare(key, self.search.untyped(state));
+                self.compare(audit, key, state);
             }
         } else if let Some(represent) = self.search.representative
             && audit.to_compare.has(key)
         {
             // Unequal states share a key by design, but unequal representatives must not.
-            audit.compare(key, self.search.untyped(&represent(state)));
+            self.compare(audit, key, &represent(state));
         }
         key
+    }
+
+    fn compare(&self, audit: &Audit, key: u64, state: &M::State) {
+        audit.compare(key, (state, state), &|| self.search.untyped(state));
     }
 
     /// Ends a tentative search if the plain hash could confuse a new state with another one.
@@ -70,7 +74,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         let search = &self.search;
         if let Some(audit) = &self.control.audit
             && audit.loops.has(key)
-            && !(search.is_packed || self.control.options.symmetry && search.symmetry.is_some())
+            && !(search.is_packed || self.is_symmetric())
         {
             audit.compare_loop(&search.untyped(state), &search.untyped(next));
         }

@@ -20,11 +20,13 @@ mod faults;
 mod judge;
 mod names;
 mod remote;
+mod replay;
 mod sleep;
 
 use arrival::{Arrival, ArrivalOf};
 use faults::Cursor;
 use names::Names;
+use replay::Replay;
 
 use crate::identity::neighbours::Neighbours;
 use crate::identity::{Key, fingerprint_by};
@@ -36,8 +38,10 @@ use crate::search::batch::Batch;
 use crate::search::control::Control;
 use crate::search::found::{End, Found};
 use crate::search::hosts::codec::Codec;
+use crate::search::policy::{Policy, WIDE, WIDE_FOR_SPEC};
 use crate::search::store::parents::Recent;
-use crate::search::store::queues::Queues;
+use crate::search::store::queues::{Block, Queues};
+use crate::search::store::tree::{Branch, NextLevel, Origin};
 use crate::search::store::visited::Visited;
 use crate::search::work::{self, Setup, Work};
 use crate::temporal::{OUTSIDE, Recorder};
@@ -130,8 +134,14 @@ impl<M: Model<State: Plain>> Search<M> {
     pub(crate) fn key(&self, control: &Control, state: &M::State) -> u64 {
         match &self.symmetry {
             Some(orbit) if control.options.symmetry => orbit(state, self.key.as_deref()),
-            _ => fingerprint_by(self.key.as_deref(), state),
+            _ => self.own_key(state),
         }
+    }
+
+    /// The fingerprint of a state itself, whatever the symmetry.
+    #[inline]
+    fn own_key(&self, state: &M::State) -> u64 {
+        fingerprint_by(self.key.as_deref(), state)
     }
 
     fn untyped(&self, state: &M::State) -> Untyped {
@@ -145,13 +155,20 @@ impl<M: Model<State: Plain>> Search<M> {
 
 impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Explore for Search<M> {
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found> {
-        run(control, move || Arc::clone(&self))
+        // A small state without heap memory takes hardly more room than a link to it.
+        let is_small = !std::mem::needs_drop::<M::State>() && size_of::<M::State>() <= 32;
+        let wide = if self.codec.is_some() { WIDE_FOR_SPEC } else { WIDE };
+        let wide = control.strategy.wide.or((!is_small).then_some(wide));
+        let has_tree = !control.strategy.depth_first && control.options.hosts.is_none();
+        run(control, wide.filter(|_| has_tree), move || Arc::clone(&self))
     }
 }
 
 /// Searches, and returns the findings of each worker. Each worker calls `subject` on its thread.
+/// Levels of more than `wide` states may be computed again instead of being stored.
 pub(crate) fn run<M: Model<State: Plain, Action: PlainAction> + 'static>(
     control: &Arc<Control>,
+    wide: Option<u64>,
     subject: impl Fn() -> Arc<Search<M>> + Send + Sync + 'static,
 ) -> Vec<Found> {
     let shared = Arc::clone(control);
@@ -167,6 +184,10 @@ pub(crate) fn run<M: Model<State: Plain, Action: PlainAction> + 'static>(
             packed: 0,
             outgoing: (0..peers).map(|_| Vec::new()).collect(),
             at: 0,
+            policy: Policy::new(wide),
+            replay: Replay::default(),
+            next_level: NextLevel::default(),
+            origin: None,
             recent: Recent::new(),
             recorder: Recorder::new(shared.recording.clone()),
             actions: Vec::new(),
@@ -186,7 +207,7 @@ pub(crate) fn run<M: Model<State: Plain, Action: PlainAction> + 'static>(
             },
         })
     };
-    work::run(control, Arc::new(worker))
+    work::run(control, Arc::new(worker), wide.is_some_and(|wide| wide <= WIDE))
 }
 
 /// One worker, with its share of the counts.
@@ -205,6 +226,11 @@ struct Worker<M: Model> {
     outgoing: Vec<Vec<ArrivalOf<M>>>,
     /// The depth of the level that is being explored.
     at: u32,
+    policy: Policy,
+    replay: Replay<M>,
+    next_level: NextLevel,
+    /// The place in the tree of the step that is being taken, unless its next state is stored.
+    origin: Option<Origin>,
     recent: Recent,
     recorder: Recorder,
     actions: Vec<M::Action>,
@@ -224,9 +250,39 @@ struct Worker<M: Model> {
     found: Found,
 }
 
+/// A state whose steps a worker takes.
+struct Source<'s, M: Model> {
+    state: &'s M::State,
+    fingerprint: u64,
+    /// As [`Arrival::last`].
+    last: Option<&'s M::Action>,
+}
+
 impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
-    /// Takes every step from these states.
+    /// Takes every step from the states of a block. Returns the number of these states.
     fn expand(
+        &mut self,
+        block: Block,
+        actions: &mut Vec<M::Action>,
+        send: &mut dyn FnMut(Batch),
+    ) -> usize {
+        let branch: Branch = match block.downcast::<Vec<ArrivalOf<M>>>() {
+            Ok(block) if self.policy.drops_states(self.control.distinct()) => {
+                self.branch_of(*block)
+            }
+            Ok(block) => {
+                let states = block.len();
+                self.expand_stored(*block, actions, send);
+                return states;
+            }
+            Err(block) => *block.downcast().expect("all workers explore one model"),
+        };
+        self.expand_branch(&branch, actions, send);
+        branch.links().len()
+    }
+
+    /// Takes every step from these states, and stores the new states that they lead to.
+    fn expand_stored(
         &mut self,
         block: Vec<ArrivalOf<M>>,
         actions: &mut Vec<M::Action>,
@@ -240,45 +296,67 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             search.is_packed
                 || block.iter().all(|arrival| search.model.within_boundary(&arrival.state)),
         );
-        for Arrival { state: own, fingerprint: parent, last, .. } in block {
-            let (at, state) = (self.at, &own);
+        for Arrival { state, fingerprint, last, .. } in block {
             if self.control.ended() {
                 return;
             }
-            let from = End { depth: at, fingerprint: parent };
-            self.cursor = Cursor::at(from);
-            if self.recorder.is_on() {
-                let holds = |goal: usize| (search.goals[goal].condition)(&search.model, state);
-                self.recorder.state(parent, &holds, &|| search.untyped(state));
-            }
-            self.reached.clear();
-            actions.clear();
-            search.model.actions(state, actions);
-            let mut goes_on = false;
-            for (index, action) in actions.iter().enumerate() {
-                self.cursor.action = Some(index);
-                if !(search.step)(&search.model, (state, last.as_ref()), action, &mut next)
-                    || search.only_within && self.leaves_boundary(&mut next)
-                {
-                    continue;
-                }
-                goes_on = true;
-                let class = self.found.taken.get_mut((search.class_of)(action));
-                *class.expect("each action is in one of the classes that are named") += 1;
-                if next.sleeps() {
-                    self.note_sleeping_step(state, action);
-                    continue;
-                }
-                self.follow(from, (state, action), &mut next, send);
-            }
-            self.cursor.action = None;
-            if !goes_on {
-                self.judge_end(state, from);
-            }
-            self.audit_steps(state, from);
+            let source = Source { state: &state, fingerprint, last: last.as_ref() };
+            self.expand_state(&search, source, (actions, &mut next), send);
             // The next steps can use its memory while that is still in the cache.
-            self.recycle(own);
+            self.recycle(state);
         }
+    }
+
+    /// Takes every step from one state. `actions` and `next` are buffers.
+    fn expand_state(
+        &mut self,
+        search: &Search<M>,
+        Source { state, fingerprint, last }: Source<'_, M>,
+        (actions, next): (&mut Vec<M::Action>, &mut Draft<M::State>),
+        send: &mut dyn FnMut(Batch),
+    ) {
+        let from = End { depth: self.at, fingerprint };
+        self.cursor = Cursor::at(from);
+        if self.recorder.is_on() {
+            let holds = |goal: usize| (search.goals[goal].condition)(&search.model, state);
+            self.recorder.state(fingerprint, &holds, &|| search.untyped(state));
+        }
+        self.reached.clear();
+        actions.clear();
+        search.model.actions(state, actions);
+        let mut goes_on = false;
+        for (index, action) in actions.iter().enumerate() {
+            self.cursor.action = Some(index);
+            if !(search.step)(&search.model, (state, last), action, next)
+                || search.only_within && self.leaves_boundary(next)
+            {
+                continue;
+            }
+            goes_on = true;
+            let class = self.found.taken.get_mut((search.class_of)(action));
+            *class.expect("each action is in one of the classes that are named") += 1;
+            if next.sleeps() {
+                self.note_sleeping_step(state, action);
+                continue;
+            }
+            self.follow(from, (state, action), next, send);
+        }
+        self.cursor.action = None;
+        if self.recorder.is_on() {
+            self.recorder.end_state();
+        }
+        if !goes_on {
+            self.judge_end(state, from);
+        }
+        self.audit_steps(state, from);
+    }
+
+    fn is_symmetric(&self) -> bool {
+        self.control.options.symmetry && self.search.symmetry.is_some()
+    }
+
+    fn lets_steps_sleep(&self) -> bool {
+        self.search.same_action.is_some() && self.control.lets_steps_sleep()
     }
 
     /// Returns whether the step that was just taken leads outside the boundary.
@@ -314,9 +392,10 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         if fingerprint == parent {
             self.audit_loop(fingerprint, state, to);
         } else if self.recent.insert(fingerprint) {
-            let may_sleep = self.search.same_action.is_some() && self.control.lets_steps_sleep();
-            let last = may_sleep.then(|| action.clone());
-            self.pack(Arrival { state: next.take(), fingerprint, parent, last }, send);
+            let last = self.lets_steps_sleep().then(|| action.clone());
+            let action = self.cursor.action.unwrap_or_default() as u16;
+            let origin = self.origin.map(|origin| Origin { action, ..origin });
+            self.pack(Arrival { state: next.take(), fingerprint, parent, last, origin }, send);
             if let Some(old) = self.old.pop() {
                 next.put(old);
             }
@@ -345,7 +424,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
             self.found.initial += 1;
             let fingerprint = self.audited_key(&state);
             self.recorder.initial(fingerprint);
-            self.pack(Arrival { state, fingerprint, parent: fingerprint, last: None }, send);
+            let parent = fingerprint;
+            self.pack(Arrival { state, fingerprint, parent, last: None, origin: None }, send);
         }
         self.end_level(send);
     }
@@ -356,6 +436,11 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
 
     fn begin_level(&mut self, depth: u32) {
         self.at = depth;
+        self.policy.begin_level(self.control.distinct(), &self.found.taken);
+        if self.control.shortcut().is_some() {
+            // The shortcut must see each step that leads to an earlier level.
+            self.recent.clear();
+        }
         self.check_sleeping_steps(depth);
         self.find_undecided();
     }
@@ -373,15 +458,13 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
                 self.end_level(send);
                 return false;
             };
-            let block: Vec<_> = *block.downcast().expect("all workers explore one model");
-            explored += block.len();
             crate::heartbeat::beat();
             // After a panic the actions are still needed, to name the one at the cursor.
             let mut actions = std::mem::take(&mut self.actions);
             let expand = AssertUnwindSafe(|| self.expand(block, &mut actions, send));
             let expanded = catch_unwind(expand);
             self.actions = actions;
-            expanded.unwrap_or_else(|payload| resume_unwind(payload));
+            explored += expanded.unwrap_or_else(|payload| resume_unwind(payload));
         }
         true
     }
@@ -403,6 +486,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
     fn finish(mut self: Box<Self>) -> Found {
         let next = self.at + 1;
         self.check_sleeping_steps(next);
+        // After an early end, a counterexample may still need these links.
+        self.queue_links();
         self.recorder.finish();
         let parents = std::mem::take(&mut self.visited.lock(self.index).parents);
         Found { parents, ..self.found }

@@ -29,7 +29,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             let state = (self.codec().read)(&mut state);
             debug_assert_eq!(self.search.key(&self.control, &state), fingerprint, "it is the same");
             let last = self.names.index(last).map(|index| self.named[index].clone());
-            arrivals.push(Arrival { state, fingerprint, parent, last });
+            arrivals.push(Arrival { state, fingerprint, parent, last, origin: None });
         }
         arrivals
     }

@@ -1,0 +1,56 @@
+//! The choice between storing the states of a level and [computing them again](super::store::tree).
+//!
+//! Narrow levels are stored, because that is faster and takes little memory. Computing a wide level
+//! again takes a step for each of its states and of their ancestors. That number grows with the
+//! depth if the paths of the tree seldom share an ancestor, and the time of the search would then
+//! be quadratic. So a worker that has paid too much stores the next level, and every later one that
+//! is not twice as wide.
+
+/// The width from which a level is computed again, unless the model is a `Spec`.
+pub(crate) const WIDE: u64 = 1 << 11;
+
+/// The same for a `Spec`. Its states are compact, and its hints make a level so cheap to explore
+/// that computing it again would take most of the time.
+pub(crate) const WIDE_FOR_SPEC: u64 = 1 << 20;
+
+/// The most steps that a worker may repeat in a level, for each step that it takes there.
+const MOST_REPEATED: u64 = 2;
+
+/// The choice of one worker. It has no effect on the findings, so workers need not agree.
+#[derive(Default)]
+pub(crate) struct Policy {
+    /// The most states of a stored level, or `None` if all levels are stored.
+    wide: Option<u64>,
+    /// The number of states in the level that is explored.
+    width: u64,
+    /// The distinct states of all workers, and the steps of this one, when that level began.
+    distinct: u64,
+    taken: u64,
+    /// The steps that the worker has repeated since then.
+    pub(crate) repeated: u64,
+}
+
+impl Policy {
+    pub(crate) fn new(wide: Option<u64>) -> Self {
+        Self { wide, ..Self::default() }
+    }
+
+    /// Begins a level, given the distinct states so far and the worker's steps of each class.
+    pub(crate) fn begin_level(&mut self, distinct: u64, taken: &[u64]) {
+        let Some(wide) = self.wide else { return };
+        let (width, taken) = (distinct - self.distinct, taken.iter().sum());
+        // A worker with a small share of a level may have repeated little but the way from a root.
+        let has_paid = self.repeated <= MOST_REPEATED * (taken - self.taken) + wide;
+        let wide = Some(if has_paid { wide } else { wide.max(2 * width) });
+        *self = Self { wide, width, distinct, taken, repeated: 0 };
+    }
+
+    /// Returns whether the next level is to be computed again, given the distinct states so far.
+    /// The answer can change once within a level, from `false` to `true`.
+    pub(crate) fn drops_states(&self, distinct: u64) -> bool {
+        self.wide.is_some_and(|wide| self.width.max(distinct - self.distinct) > wide)
+    }
+}
+
+#[cfg(test)]
+mod tests;
