@@ -2,17 +2,18 @@
 //!
 //! Stateright is called as its users call it, on the model itself. In each model some property
 //! always holds, so that it explores everything. The subjects take turns, and each search has a
-//! process of its own, whose peak of resident memory is divided by the states (on Linux).
+//! process of its own, whose peak of resident memory is divided by the states (on Linux). A
+//! search that needs more than 4 GiB is ended, and its figures are printed as `inf`.
 //!
 //! `cargo bench -p bisim-benches --bench checker` prints medians, which takes long. The words
-//! `headline`, `plain` and `hints` select a group of models, and the name of a model selects that
-//! model.
+//! `headline`, `plain`, `large` and `hints` select a group of models, and the name of a model
+//! selects that model. If you also name one of the [`SUBJECTS`], only that search runs, once.
 
 mod checker_models;
 
 use std::process::Command;
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use bisim_checker::{Check, Classes, Options, PlainAction, check};
 use bisim_models::classics::two_phase_commit::TwoPhaseCommit;
@@ -20,16 +21,18 @@ use bisim_models::common::{Params, Plain, Preset, Spec};
 use bisim_models::paxos::paxos::Paxos;
 use bisim_models::raft::Raft;
 use checker_models::commit::Commit;
+use checker_models::dials::Dials;
 use checker_models::leases::Leases;
 use checker_models::replicas::Replicas;
 use checker_models::{election, philosophers, register};
+use rustix::time::{ClockId, clock_gettime};
 use stateright::{Checker, Model};
 
 /// Searches a model, and returns the number of distinct states.
 type Search = fn(Subject) -> u64;
 
 /// The group and the name of each model.
-const MODELS: [(&str, &str, Search); 11] = [
+const MODELS: [(&str, &str, Search); 15] = [
     ("headline", "election", |by| foreign(election::model(3, 3), Check::of_actors, by)),
     ("headline", "register", |by| foreign(register::model(3, 3), Check::of_actors, by)),
     ("headline", "philosophers", |by| foreign(philosophers::Table(9), Check::of, by)),
@@ -38,7 +41,15 @@ const MODELS: [(&str, &str, Search); 11] = [
         foreign(Replicas { replicas: 3, elements: 2, adds: 3 }, Check::of, by)
     }),
     ("plain", "commit", |by| foreign(Commit(7), Check::of, by)),
-    ("plain", "commit-large", |by| foreign(Commit(8), Check::of, by)),
+    ("plain", "dials", |by| foreign(Dials(6), Check::of, by)),
+    ("large", "philosophers-large", |by| foreign(philosophers::Table(10), Check::of, by)),
+    ("large", "leases-large", |by| {
+        foreign(Leases { clients: 3, keys: 2, seconds: 10 }, Check::of, by)
+    }),
+    ("large", "replicas-large", |by| {
+        foreign(Replicas { replicas: 3, elements: 2, adds: 4 }, Check::of, by)
+    }),
+    ("large", "commit-large", |by| foreign(Commit(8), Check::of, by)),
     ("hints", "register-history", |by| {
         foreign(register::model(3, 3), |it| Check::of_actors(it).history_only("linearizable"), by)
     }),
@@ -77,6 +88,10 @@ const PAIRS: [&str; 4] = ["bfs, 1", "bfs, 2", "dfs, 1", "dfs, 2"];
 
 const TURNS: usize = 3;
 
+/// The most resident bytes of a search. Stateright's depth-first search stores a path with each
+/// pending state, so it would fill any memory on the cyclic model.
+const MEMORY_CAP: f64 = (4u64 << 30) as f64;
+
 fn main() {
     let words: Vec<_> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
     let has = |name| words.iter().any(|word| word == name);
@@ -87,8 +102,8 @@ fn main() {
     } else if models.clone().next().is_none() {
         eprintln!("no model is selected: name a group such as `plain`, or a model");
     } else {
-        println!("{:>62} {:>26}", "seconds", "bytes a state");
-        println!("model                states threads{0}{0}", " stateright   bisim   ratio");
+        println!("{:>64} {:>26} {:>26}", "seconds", "CPU seconds", "bytes a state");
+        println!("model                  states threads{0}{0}{0}", " stateright   bisim   ratio");
         models.for_each(|(group, name, _)| compare(name, *group != "hints"));
     }
 }
@@ -137,18 +152,33 @@ fn of_suite<S: Spec>(preset: Preset, subject: Subject) -> u64 {
     }
 }
 
-/// Prints the states, the seconds and the bytes of one search.
-fn search_once(search: Search, subject: Subject) {
-    let began = Instant::now();
-    let (states, seconds) = (search(subject), began.elapsed().as_secs_f64());
+/// Returns the peak of the resident memory of this process, in bytes.
+fn peak_bytes() -> f64 {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let peak = status.split_whitespace().skip_while(|&word| word != "VmHWM:").nth(1);
-    let kibibytes = peak.and_then(|word| word.parse().ok()).unwrap_or(f64::NAN);
-    println!("{states} {seconds} {}", kibibytes * 1024.0);
+    peak.and_then(|word| word.parse().ok()).unwrap_or(f64::NAN) * 1024.0
 }
 
-/// Reads these three numbers from a new process.
-fn measure(model: &str, subject: &str) -> [f64; 3] {
+/// Prints the states, the seconds, the CPU seconds and the bytes of one search.
+fn search_once(search: Search, subject: Subject) {
+    std::thread::spawn(|| {
+        loop {
+            std::thread::sleep(Duration::from_millis(100));
+            if peak_bytes() > MEMORY_CAP {
+                println!("inf inf inf inf");
+                std::process::exit(0);
+            }
+        }
+    });
+    let began = Instant::now();
+    let (states, seconds) = (search(subject), began.elapsed().as_secs_f64());
+    let cpu = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime));
+    let cpu = cpu.expect("a CPU time is not negative").as_secs_f64();
+    println!("{states} {seconds:.3} {cpu:.3} {}", peak_bytes());
+}
+
+/// Reads these four numbers from a new process.
+fn measure(model: &str, subject: &str) -> [f64; 4] {
     let mut command = Command::new(std::env::current_exe().expect("the program has a file"));
     let output = command.args([model, subject]).output().expect("it runs");
     let text = String::from_utf8_lossy(&output.stdout);
@@ -160,9 +190,9 @@ fn compare(model: &str, with_depth_first: bool) {
     let subjects = &SUBJECTS[..if with_depth_first { 8 } else { 4 }];
     let turn = |()| subjects.iter().map(|(subject, _)| measure(model, subject)).collect::<Vec<_>>();
     let turns = [(); TURNS].map(turn);
-    let states = turns[0][0][0];
+    let states = turns[0][1][0];
     assert!(
-        turns.iter().flatten().all(|run| run[0] == states),
+        turns.iter().flatten().all(|run| run[0] == states || run[0].is_infinite()),
         "{model}: the counts differ: {turns:?}"
     );
     let median = |subject: usize, figure: usize| {
@@ -171,11 +201,10 @@ fn compare(model: &str, with_depth_first: bool) {
         values[TURNS / 2]
     };
     for (first, threads) in (0..subjects.len()).step_by(2).zip(PAIRS) {
-        let pair = [first, first + 1];
-        let [theirs, ours] = pair.map(|subject| median(subject, 1));
-        let seconds = format!("{theirs:>10.2} {ours:>7.2} {:>7.1}", theirs / ours);
-        let [theirs, ours] = pair.map(|subject| median(subject, 2) / states);
-        let bytes = format!("{theirs:>10.0} {ours:>7.0} {:>7.1}", theirs / ours);
-        println!("{model:<16} {states:>10} {threads:>7} {seconds} {bytes}");
+        let columns = [(1, 1.0, 2), (2, 1.0, 2), (3, states, 0)].map(|(figure, per, digits)| {
+            let [theirs, ours] = [first, first + 1].map(|subject| median(subject, figure) / per);
+            format!("{theirs:>10.digits$} {ours:>7.digits$} {:>7.1}", theirs / ours)
+        });
+        println!("{model:<18} {states:>10} {threads:>7} {}", columns.join(" "));
     }
 }

@@ -2,6 +2,7 @@
 //! hints for the search.
 
 pub(crate) mod commit;
+pub(crate) mod dials;
 pub(crate) mod election;
 pub(crate) mod leases;
 pub(crate) mod philosophers;
