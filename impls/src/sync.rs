@@ -30,6 +30,8 @@ mod step;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 pub(crate) mod pauses;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod stall_tests;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
 mod tests;
 mod waiting;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
@@ -82,7 +84,8 @@ pub enum Waited {
     /// The word did not have the expected value, so the thread did not sleep.
     Refused,
     /// The deadline passed before another thread woke this one, or before this one slept. A thread
-    /// that is reported as expired has not consumed a wake-up.
+    /// that is reported as expired has not consumed a wake-up. The word may have changed in time
+    /// nevertheless, so the caller should test its condition once more.
     Expired,
 }
 

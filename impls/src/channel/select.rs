@@ -1,6 +1,7 @@
 //! Several sends and receives of which exactly one takes place.
 
 use std::fmt;
+use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -136,9 +137,12 @@ impl<'a, R: 'a> Select<'a, R> {
         }
         let deadline = deadline?;
         loop {
-            let chosen = self.wait_in_queues(deadline);
-            if chosen.is_some() || deadline.has_passed() {
+            if let Break(chosen) = self.wait_in_queues(deadline) {
                 return chosen;
+            }
+            if deadline.has_passed() {
+                // The call has left the queues, so no other thread could serve it meanwhile.
+                return self.attempt();
             }
         }
     }
@@ -152,25 +156,28 @@ impl<'a, R: 'a> Select<'a, R> {
         self.cases.iter_mut().position(|case| case.attempt())
     }
 
-    /// Waits in all queues until a case completes. Returns `None` if the deadline passes, or if a
-    /// ready case's partner went away.
-    fn wait_in_queues(&mut self, deadline: Deadline) -> Option<usize> {
+    /// Waits in all queues until a case completes. Breaks with that case, or with `None` if the
+    /// deadline passes. Continues if a ready case's partner went away.
+    fn wait_in_queues(&mut self, deadline: Deadline) -> ControlFlow<Option<usize>> {
         let call = Arc::new(Waiter::new());
         let ended = match self.join(&call, !deadline.is_never()) {
             Some((case, true)) => {
                 self.leave(Some(case));
-                return Some(case);
+                return Break(Some(case));
             }
-            Some((_, false)) => None,
+            Some((_, false)) => {
+                self.leave(None);
+                return Continue(());
+            }
             None => {
                 let ended = call.sleep(deadline);
                 ended.or_else(|| (!call.give_up()).then(|| call.has_ended()))
             }
         };
         self.leave(ended.map(|(case, _)| case));
-        let (case, outcome) = ended?;
+        let Some((case, outcome)) = ended else { return Break(None) };
         self.cases[case].complete(outcome);
-        Some(case)
+        Break(Some(case))
     }
 
     /// Joins each channel's queue, but stops at a case that is ready. Returns that case, and
@@ -201,5 +208,50 @@ impl<'a, R: 'a> Default for Select<'a, R> {
 impl<R> fmt::Debug for Select<'_, R> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Select {{ {} cases }}", self.cases.len())
+    }
+}
+
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod tests {
+    use super::{Arc, Case, Duration, Joined, Select, Sender, Waiter};
+    use crate::channel::bounded;
+    use crate::channel::waiter::Outcome;
+
+    const TIMEOUT: Duration = Duration::from_millis(1);
+
+    /// A case that looks ready, but loses its partner. Meanwhile a value arrives on another channel
+    /// and the deadline passes.
+    struct LosesPartner(Sender<u8>);
+
+    impl Case<u8> for LosesPartner {
+        fn serial(&self) -> u64 {
+            0
+        }
+
+        fn attempt(&mut self) -> bool {
+            false
+        }
+
+        fn join(&mut self, call: &Arc<Waiter>, _: u32, _: bool) -> Joined {
+            assert!(call.give_up() && self.0.try_send(7).is_ok());
+            std::thread::sleep(TIMEOUT);
+            Joined::Ready { done: false }
+        }
+
+        fn leave(&mut self) {}
+
+        fn complete(&mut self, _: Outcome) {}
+
+        fn finish(self: Box<Self>) -> u8 {
+            0
+        }
+    }
+
+    #[test]
+    fn a_late_select_that_has_lost_a_partner_tries_its_other_cases() {
+        let (sender, receiver) = bounded(1);
+        let mut select = Select::new().recv(&receiver, Result::unwrap);
+        select.cases.push(Box::new(LosesPartner(sender)));
+        assert_eq!(select.wait_timeout(TIMEOUT), Some(7));
     }
 }

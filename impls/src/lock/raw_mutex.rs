@@ -110,7 +110,7 @@ impl RawMutex {
         self.word.swap(CONTENDED, Acquire) == UNLOCKED
     }
 
-    /// The slow path: spins briefly, then sleeps. Returns false if the deadline passes.
+    /// The slow path: spins briefly, then sleeps. Returns whether it took the lock.
     #[cold]
     fn lock_contended(&self, deadline: Deadline) -> bool {
         if self.spin() {
@@ -123,7 +123,9 @@ impl RawMutex {
             // The kernel puts the thread to sleep only if the word is still CONTENDED. Otherwise
             // the owner has unlocked since `mark`, and its wake-up may already be past.
             if sync::wait(&self.word, CONTENDED, deadline) == Waited::Expired {
-                return false;
+                // The last attempt may store LOCKED. This thread has consumed no wake-up since its
+                // last `mark`, so no other sleeper depends on it.
+                return self.acquire();
             }
         }
         true
@@ -145,5 +147,33 @@ impl RawMutex {
 impl Default for RawMutex {
     fn default() -> Self {
         Self::new()
+    }
+}
+
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod tests {
+    use std::thread;
+    use std::time::{Duration, Instant};
+
+    use super::{RawMutex, Relaxed, UNLOCKED};
+
+    /// The owner is stalled in `unlock`, between its swap and the wake-up.
+    #[test]
+    fn a_timed_wait_takes_a_lock_whose_wake_up_is_late() {
+        let mut timeout = Duration::from_millis(20);
+        loop {
+            let (mutex, start) = (RawMutex::new(), Instant::now());
+            mutex.lock();
+            let (is_in_time, is_taken) = thread::scope(|scope| {
+                let waiter = scope.spawn(|| mutex.try_lock_for(timeout));
+                thread::sleep(timeout / 2);
+                mutex.word.store(UNLOCKED, Relaxed);
+                (start.elapsed() < timeout, waiter.join().unwrap())
+            });
+            if is_in_time {
+                return assert!(is_taken);
+            }
+            timeout *= 2;
+        }
     }
 }

@@ -63,8 +63,8 @@ impl RawRwLock {
         self.read_from(self.state.load(Relaxed))
     }
 
-    /// Tries to acquire a read lock, and retries as long as the state admits readers. `seen` is the
-    /// state that this thread last loaded. Returns `true` on success.
+    /// Tries to acquire a read lock, and retries as long as the state admits readers. `seen` is a
+    /// guess of the current state. Returns `true` on success.
     #[inline]
     fn read_from(&self, mut seen: Wide) -> bool {
         while lets_readers_in(seen) {
@@ -214,7 +214,7 @@ impl RawRwLock {
         self.readers.wake_all();
     }
 
-    /// Acquires a read lock on the slow path. Returns `false` if the deadline passes.
+    /// Acquires a read lock on the slow path. Returns `false` on timeout.
     #[cold]
     fn read_contended(&self, deadline: Deadline) -> bool {
         loop {
@@ -223,7 +223,8 @@ impl RawRwLock {
                 return true;
             }
             if self.readers.wait(look, deadline) == Waited::Expired {
-                return false;
+                // Guess the state, so that the compare-and-swap reads it. A load may be stale.
+                return self.read_from(0);
             }
         }
     }
@@ -244,7 +245,7 @@ impl RawRwLock {
         }
     }
 
-    /// Acquires the write lock on the slow path. Returns `false` if the deadline passes.
+    /// Acquires the write lock on the slow path. Returns `false` on timeout.
     ///
     /// The writer announces itself before it spins or sleeps, so no reader enters meanwhile.
     #[cold]
@@ -257,8 +258,12 @@ impl RawRwLock {
             }
             announced = true;
             if self.writers.wait(look, deadline) == Waited::Expired {
-                self.withdraw();
-                return false;
+                // Try while this thread is still counted, or the readers behind it could overtake.
+                let has_entered = self.enter_or_announce(true);
+                if !has_entered {
+                    self.withdraw();
+                }
+                return has_entered;
             }
         }
     }

@@ -99,8 +99,8 @@ impl Semaphore {
         false
     }
 
-    /// Counts this thread as a waiter, and sleeps until it can take a permit. Returns false if the
-    /// deadline passes.
+    /// Counts this thread as a waiter, and sleeps until it can take a permit. Tries once more if
+    /// the deadline passes. Returns whether it took a permit.
     fn acquire_until(&self, deadline: Deadline) -> bool {
         self.count(0, |word| word + WAITING);
         loop {
@@ -113,7 +113,7 @@ impl Semaphore {
                 }
             } else if sync::spin_then_wait(&self.word, word, deadline) == Waited::Expired {
                 self.count(word, |word| word - WAITING);
-                return false;
+                return self.try_acquire();
             }
         }
     }

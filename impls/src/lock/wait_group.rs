@@ -143,19 +143,18 @@ impl WaitGroup {
         self.wait_until(Deadline::after(timeout))
     }
 
-    /// Sleeps until the count is 0. Returns false if the deadline passes.
+    /// Sleeps until the count is 0. Returns false if it is still not 0 after the deadline.
     fn wait_until(&self, deadline: Deadline) -> bool {
+        let mut has_expired = false;
         loop {
             // Acquire: pairs with the Release of each earlier `done`. Adding 0 reads the latest
             // count, whereas a load could miss added work.
             let working = self.working.fetch_add(0, Acquire);
-            if working == 0 {
-                return true;
+            if working == 0 || has_expired {
+                return working == 0;
             }
             // Only the last `done` wakes the sleepers.
-            if sync::spin_then_wait(&self.working, working, deadline) == Waited::Expired {
-                return false;
-            }
+            has_expired = sync::spin_then_wait(&self.working, working, deadline) == Waited::Expired;
         }
     }
 }

@@ -4,6 +4,9 @@ use std::any::Any;
 use std::error::Error;
 use std::fmt;
 
+use crate::lock::Mutex;
+use crate::sync::{ThreadId, thread_id};
+
 /// The payload of a panic.
 pub(super) type Payload = Box<dyn Any + Send>;
 
@@ -15,6 +18,19 @@ pub enum Shutdown {
     Drain,
     /// Drops the tasks that have not started. Their handles report the cancellation.
     Cancel,
+}
+
+/// Calls `body`, which must not unwind. Meanwhile the current thread is one of a pool's `runners`.
+/// A shutdown waits for these threads, so a shutdown that one of them calls must not wait.
+pub(super) fn as_runner(runners: &Mutex<Vec<ThreadId>>, body: impl FnOnce()) {
+    let current = thread_id();
+    runners.lock().push(current);
+    body();
+    // The thread may also be listed for another reason, so remove only one entry.
+    let mut runners = runners.lock();
+    if let Some(index) = runners.iter().rposition(|thread| *thread == current) {
+        runners.remove(index);
+    }
 }
 
 /// The error returned when a task is rejected. It holds the task.

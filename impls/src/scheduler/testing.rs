@@ -2,6 +2,9 @@
 
 use std::any::Any;
 use std::panic::resume_unwind;
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
 
 /// The text of a panic, if its payload is one.
 pub(super) fn told(payload: &(dyn Any + Send)) -> &'static str {
@@ -30,4 +33,17 @@ impl<F: FnOnce()> Drop for OnDrop<F> {
     fn drop(&mut self) {
         self.0.take().into_iter().for_each(|last| last());
     }
+}
+
+/// Returns a value whose destructor takes a while, a channel that reports the start of that
+/// destructor, and a flag that its end sets.
+pub(super) fn slow_to_drop() -> (impl Send, mpsc::Receiver<()>, Arc<AtomicBool>) {
+    let ((begins, begun), is_dropped) = (mpsc::channel(), Arc::new(AtomicBool::new(false)));
+    let flag = Arc::clone(&is_dropped);
+    let slow = on_drop(move || {
+        begins.send(()).expect("the test waits");
+        std::thread::sleep(Duration::from_millis(50));
+        flag.store(true, SeqCst);
+    });
+    (slow, begun, is_dropped)
 }

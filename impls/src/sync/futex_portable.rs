@@ -6,6 +6,7 @@
 
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use super::Deadline;
 use crate::sync::Waited;
@@ -32,17 +33,28 @@ impl Bucket {
 /// Sleeps if `word` equals `expected`, until woken or until `deadline`. Comparing and sleeping are
 /// one atomic step.
 pub(super) fn wait(word: &AtomicU32, expected: u32, deadline: Deadline) -> Waited {
+    wait_for(word, expected, deadline.remaining(), deadline)
+}
+
+/// Like [`wait`], but asks the system for a sleep of at most `timeout`.
+fn wait_for(
+    word: &AtomicU32,
+    expected: u32,
+    timeout: Option<Duration>,
+    deadline: Deadline,
+) -> Waited {
     let bucket = Bucket::of(word);
     let guard = bucket.lock();
     if word.load(Ordering::Relaxed) != expected {
         return Waited::Refused;
     }
-    let Some(remaining) = deadline.remaining() else {
+    let Some(timeout) = timeout else {
         drop(bucket.wakeup.wait(guard));
         return Waited::Woken;
     };
-    match bucket.wakeup.wait_timeout(guard, remaining) {
-        Ok((_, result)) if result.timed_out() => Waited::Expired,
+    match bucket.wakeup.wait_timeout(guard, timeout) {
+        // Windows may report a timeout before the time has passed.
+        Ok((_, result)) if result.timed_out() && deadline.has_passed() => Waited::Expired,
         Ok(_) | Err(_) => Waited::Woken,
     }
 }
@@ -66,7 +78,7 @@ mod tests {
     use std::sync::atomic::{AtomicU32, Ordering};
     use std::time::Duration;
 
-    use super::{wait, wake_one};
+    use super::{wait, wait_for, wake_one};
     use crate::sync::watchdog::watched;
     use crate::sync::{Deadline, Waited};
 
@@ -75,6 +87,12 @@ mod tests {
         let word = AtomicU32::new(1);
         assert_eq!(wait(&word, 0, Deadline::NEVER), Waited::Refused);
         assert_eq!(wait(&word, 1, Deadline::after(Duration::ZERO)), Waited::Expired);
+    }
+
+    #[test]
+    fn a_timeout_that_the_system_reports_early_is_a_spurious_wake_up() {
+        let (word, deadline) = (AtomicU32::new(0), Deadline::after(Duration::from_hours(1)));
+        assert_eq!(wait_for(&word, 0, Some(Duration::ZERO), deadline), Waited::Woken);
     }
 
     #[test]

@@ -11,6 +11,11 @@
 //!
 //! A primitive that promises an order records the waiter first, and spins afterwards. So a thread
 //! does not lose its turn while it spins.
+//!
+//! A timed wait makes exactly one more attempt after its deadline, because its thread may have been
+//! preempted while the event came in time. POSIX demands the same of `sem_timedwait`. If another
+//! thread serves the waiter, as in a channel, that attempt is a check of whether it has been
+//! served.
 
 use std::cell::Cell;
 

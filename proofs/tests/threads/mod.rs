@@ -3,8 +3,10 @@
 mod allowed;
 mod bounds;
 mod edges;
+mod last_attempts;
 mod real;
 mod replays;
+mod task_queue;
 mod wrong;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -63,6 +63,15 @@ impl<A: Algorithm, E: Mistake<A>> Mapping<A> for Wrong<A, E> {
         self.0.actions(at, step).map(mistaken::<A, E>)
     }
 
+    fn last_attempt(
+        &mut self,
+        at: &At<'_, A>,
+        previous: &ActionOf<A>,
+        actions: &[ActionOf<A>],
+    ) -> Option<(StateOf<A>, Vec<ActionOf<A>>)> {
+        self.0.last_attempt(at, previous, actions)
+    }
+
     fn agrees(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<(), String> {
         let mut state = at.state.clone();
         E::state(&mut state);

@@ -142,7 +142,9 @@ pub use sleep::Sleep;
 /// dropped. A `scope` resumes the panic of its body, or else that of the first task to panic.
 ///
 /// The executor drops unwanted values: unclaimed results, cancelled tasks and the payloads of
-/// further panics. A panic in such a drop is ignored, and leaves no thread hanging.
+/// further panics. A panic in such a drop is ignored, and leaves no thread hanging. A
+/// cancelled task is dropped by the thread that would have run it. An unclaimed result is dropped
+/// by that thread or with its handle.
 pub struct Executor {
     pool: Arc<Pool>,
     /// The workers, and the timer thread once it is started.
@@ -282,17 +284,21 @@ impl Executor {
     }
 
     /// Shuts the executor down, and waits until every task has finished or been cancelled and all
-    /// workers have exited. It cancels every [`Timer`](super::Timer).
+    /// workers have exited. It cancels every [`Timer`](super::Timer), and drops the timers'
+    /// closures in the current thread.
     ///
     /// A second call also waits, and can turn a drain into a cancellation. While any task is
     /// running, all workers remain available for its subtasks.
     ///
     /// The call does not wait if that would mean waiting for itself: on a worker of this executor,
-    /// or, without workers, in a task that a shutdown or the timer thread runs. The destructors of
-    /// a worker's thread-local values count as running on that worker.
+    /// in the destructor of a closure that the shutdown has cancelled, or, without workers, in a
+    /// task that a shutdown or the timer thread runs. The destructors of a worker's thread-local
+    /// values count as running on that worker. Such a call leaves the timers' closures to the timer
+    /// thread, so their destructors may wait for the caller.
     pub fn shutdown(&self, how: Shutdown) {
-        self.pool.shut_down(how);
-        if self.pool.is_runner() {
+        let is_runner = self.pool.is_runner();
+        self.pool.shut_down(how, is_runner);
+        if is_runner {
             return;
         }
         if self.workers() == 0 {

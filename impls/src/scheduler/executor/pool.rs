@@ -7,11 +7,10 @@ use super::job::JobRef;
 use super::latch::Latch;
 use super::queues::{Own, Queues};
 use super::sleepers::{Host, Sleepers};
-use crate::lock::Mutex;
-use crate::scheduler::task::Shutdown;
+use crate::scheduler::task::{Shutdown, as_runner};
 use crate::scheduler::timers::Timers;
 use crate::sync::Ordering::Relaxed;
-use crate::sync::{AtomicU64, ThreadId, thread_id};
+use crate::sync::{AtomicU64, thread_id};
 
 /// The state that an executor's workers share: the job queues, the sleeping workers and the timers.
 ///
@@ -30,9 +29,6 @@ pub(super) struct Pool {
     /// For each worker, the host (top-level task) of the job that it is running. Initially each
     /// worker is its own host.
     hosts: Box<[AtomicU64]>,
-    /// The threads in which a shutdown must not wait: the workers (even after their last job), the
-    /// timer thread, and, without workers, the threads that run the remaining tasks at shutdown.
-    runners: Mutex<Vec<ThreadId>>,
     /// The stack size of the pool's threads, in bytes.
     pub(super) stack: usize,
 }
@@ -50,7 +46,6 @@ impl Pool {
             sleepers: Sleepers::new(workers),
             timers,
             hosts: (1..=workers as u64).map(AtomicU64::new).collect(),
-            runners: Mutex::new(Vec::new()),
             stack,
         };
         (pool, own_tasks.into_iter().zip(own_subtasks))
@@ -68,14 +63,17 @@ impl Pool {
 
     /// Accepts no more tasks, cancels the timers, and begins the shutdown. Subtasks are still
     /// accepted, because the thread that waits for them runs them.
-    pub(super) fn shut_down(&self, how: Shutdown) {
-        let cancelled = self.timers.close();
+    ///
+    /// A runner leaves the closures of the timers to the timer thread, because their destructors
+    /// may wait for the task that the runner is in. Any other caller drops them.
+    pub(super) fn shut_down(&self, how: Shutdown, is_runner: bool) {
+        let cancelled = self.timers.close(is_runner);
         self.due.close();
         self.tasks.injector.close();
         self.sleepers.shut_down(how);
-        cancelled.iter().for_each(|key| self.timers.drop_cancelled(*key));
-        // Another thread may have taken over a closure. Its destructor may wait for a runner.
-        if !cancelled.is_empty() && !self.is_runner() {
+        if let Some(keys) = cancelled.filter(|_| !is_runner) {
+            keys.into_iter().for_each(|key| self.timers.drop_cancelled(key));
+            // Another thread may have taken over a closure.
             self.timers.dropping.wait();
         }
     }
@@ -134,22 +132,19 @@ impl Pool {
     /// Registers the current thread as one that runs the pool's jobs, so a shutdown does not wait
     /// in it.
     pub(super) fn add_runner(&self) {
-        self.runners.lock().push(thread_id());
+        self.timers.runners.lock().push(thread_id());
     }
 
-    /// Returns whether this thread is a worker or the timer thread, or is inside
-    /// [`run_all`](Self::run_all).
+    /// Returns whether this thread is a worker or the timer thread, is inside
+    /// [`run_all`](Self::run_all), or is dropping a closure that the shutdown has cancelled.
     pub(super) fn is_runner(&self) -> bool {
-        self.runners.lock().contains(&thread_id())
+        self.timers.runners.lock().contains(&thread_id())
     }
 
     /// Runs or cancels, in this thread, all tasks that no thread has started. These tasks must not
     /// call it again, because the nested call could run a task that waits for them.
     pub(super) fn run_all(&self) {
-        self.add_runner();
-        self.run_remaining();
-        let this = thread_id();
-        self.runners.lock().retain(|thread| *thread != this);
+        as_runner(&self.timers.runners, || self.run_remaining());
     }
 
     /// Like [`run_all`](Self::run_all), for a thread that is already registered as a runner.

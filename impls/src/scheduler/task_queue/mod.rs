@@ -8,8 +8,8 @@ use std::sync::Arc;
 use std::thread;
 
 use crate::channel::{self, Closed, Receiver, Sender, TrySendError};
-use crate::lock::Mutex;
-use crate::scheduler::task::{JoinError, Shutdown, SubmitError};
+use crate::lock::{Mutex, WaitGroup};
+use crate::scheduler::task::{JoinError, Shutdown, SubmitError, as_runner};
 use crate::sync::{self, Thread, ThreadId, discard};
 
 /// A queued task, without its type.
@@ -19,7 +19,20 @@ struct Job {
     run: Box<dyn FnOnce() + Send>,
     /// A second owner of the task's closure, so that dropping `run` calls no destructor of the
     /// user.
-    task: Arc<dyn Send + Sync>,
+    task: Arc<dyn Slot>,
+}
+
+/// The place of a task's closure, which its job and the call of `submit` share.
+trait Slot: Send + Sync {
+    /// Drops the closure in the current thread, even if `submit` has not returned yet.
+    fn cancel(&self);
+}
+
+impl<F: Send> Slot for Mutex<Option<F>> {
+    fn cancel(&self) {
+        let task = self.lock().take();
+        discard(task);
+    }
 }
 
 /// A handle for waiting for a task of a [`TaskQueue`] and taking its result.
@@ -74,16 +87,20 @@ impl<R> Drop for Submitted<R> {
 /// ```
 ///
 /// A panic ends its task, never its executor, and [`Submitted::join`] returns it. The queue drops
-/// unclaimed results and cancelled tasks, and ignores a panic in such a drop.
+/// unclaimed results and cancelled tasks, and ignores a panic in such a drop. An unclaimed result
+/// is dropped by its executor or with its handle, whichever comes later. A cancelled task is
+/// dropped by the call of [`shutdown`](Self::shutdown) that cancels it.
 #[derive(Debug)]
 pub struct TaskQueue {
     sender: Sender<Job>,
     /// The receiver through which a cancelling shutdown removes the queued tasks.
     receiver: Receiver<Job>,
     executors: Mutex<Vec<Thread>>,
-    /// The executors' thread IDs, which let `shutdown` detect a call from one of the queue's own
-    /// tasks.
+    /// The threads in which `shutdown` must not wait: the executors, and those that are dropping
+    /// cancelled tasks.
     names: Arc<Mutex<Vec<ThreadId>>>,
+    /// The calls of `shutdown` that may hold cancelled tasks.
+    cancelling: WaitGroup,
 }
 
 impl TaskQueue {
@@ -111,6 +128,7 @@ impl TaskQueue {
             receiver,
             executors: Mutex::new(threads),
             names: Arc::new(Mutex::new(Vec::new())),
+            cancelling: WaitGroup::new(),
         };
         for number in 0..executors {
             let (receiver, names) = (queue.receiver.clone(), Arc::clone(&queue.names));
@@ -172,8 +190,7 @@ impl TaskQueue {
             discard(unheard);
         };
         let Err(error) = send(Job { run: Box::new(run), task: place.clone() }) else {
-            // If the job was already cancelled, this drops the task, which may panic.
-            discard(place);
+            // The thread that runs or cancels the job empties `place`, so this call drops no task.
             return Ok(Submitted { outcome: Some(outcome) });
         };
         let task = place.lock().take().expect("a job that comes back has not run");
@@ -197,15 +214,18 @@ impl TaskQueue {
     /// all executors have exited.
     ///
     /// A cancellation reaches all handles before the first closure is dropped, so the destructor of
-    /// one task may join another.
+    /// one task may join another. The call drops these closures in the current thread, so their
+    /// destructors must not wait for the caller. A concurrent call waits until they are dropped.
     ///
-    /// A call from one of this queue's own tasks does not wait, because it would wait for itself.
+    /// A call from one of this queue's own tasks, or from the destructor of a cancelled one, does
+    /// not wait, because it would wait for itself.
     pub fn shutdown(&self, how: Shutdown) {
         self.sender.close();
         if how == Shutdown::Cancel {
+            let _cancelling = self.cancelling.enter();
             // Report all cancellations first: the destructor of one task may join a later one.
             let tasks: Vec<_> = self.receiver.try_iter().map(|job| job.task).collect();
-            tasks.into_iter().for_each(discard);
+            as_runner(&self.names, || tasks.iter().for_each(|task| task.cancel()));
         }
         if self.names.lock().contains(&sync::thread_id()) {
             return;
@@ -213,6 +233,8 @@ impl TaskQueue {
         // A concurrent shutdown holds this lock until the executors have ended.
         let mut executors = self.executors.lock();
         executors.drain(..).for_each(Thread::join);
+        // The executors have found the queue empty, so every call that has taken a task is counted.
+        self.cancelling.wait();
     }
 }
 

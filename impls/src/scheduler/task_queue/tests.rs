@@ -2,12 +2,14 @@
 
 use std::error::Error;
 use std::panic::resume_unwind;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::{Arc, mpsc};
+use std::thread;
 
 use crate::channel;
-use crate::scheduler::testing::{PanicsWhenDropped, on_drop};
+use crate::scheduler::testing::{PanicsWhenDropped, on_drop, slow_to_drop};
 use crate::scheduler::{JoinError, Shutdown, SubmitError, Submitted, TaskQueue};
+use crate::sync::pauses;
 use crate::sync::watchdog::watched;
 
 #[test]
@@ -57,7 +59,7 @@ fn no_task_overtakes_one_whose_submit_has_returned() {
             let tasks: Vec<_> = (0..500).map(submit).collect();
             tasks.into_iter().map(|task| usize::from(task.join().unwrap())).sum::<usize>()
         };
-        std::thread::scope(|threads| {
+        thread::scope(|threads| {
             let other = threads.spawn(|| overtakers(1));
             assert_eq!((overtakers(0), other.join().unwrap()), (0, 0));
         });
@@ -68,7 +70,7 @@ fn no_task_overtakes_one_whose_submit_has_returned() {
 fn dropping_a_queue_runs_its_tasks() {
     watched(|| {
         let queue = TaskQueue::new(1, 100);
-        drop(queue.submit(|| std::thread::sleep(std::time::Duration::from_millis(20))).unwrap());
+        drop(queue.submit(|| thread::sleep(std::time::Duration::from_millis(20))).unwrap());
         let tasks: Vec<_> = (0..100).map(|_| queue.submit(|| ()).unwrap()).collect();
         drop(queue);
         assert!(tasks.into_iter().all(|task| task.join().is_ok()));
@@ -90,6 +92,53 @@ fn the_destructor_of_a_cancelled_task_joins_a_later_one() {
         assert!(give.send(queue.submit(|| ()).unwrap()).is_ok());
         queue.shutdown(Shutdown::Cancel);
         assert_eq!(outcomes.recv(), Ok(true));
+    });
+}
+
+#[test]
+fn the_canceller_drops_a_task_whose_submit_has_not_returned() {
+    watched(|| {
+        let queue = Arc::new(TaskQueue::new(1, 1));
+        let (own, (go, goes)) = (Arc::clone(&queue), mpsc::channel());
+        let canceller = queue.submit(move || {
+            goes.recv().unwrap();
+            // This makes room for the task of the waiting call.
+            own.receiver.recv().map(|job| (job.run)()).unwrap();
+            own.shutdown(Shutdown::Cancel);
+            thread::current().id()
+        });
+        drop(queue.submit(|| ()).unwrap());
+        assert_eq!(queue.len(), 1);
+        // The next call waits for room, and is stalled until the queue has been cancelled.
+        let (report, reports) = mpsc::channel();
+        let (guard_report, canceller) = (report.clone(), canceller.unwrap());
+        pauses::before_next(move || {
+            go.send(()).unwrap();
+            report.send(canceller.join().unwrap()).unwrap();
+        });
+        let guard = on_drop(move || guard_report.send(thread::current().id()).unwrap());
+        let task = queue.submit(move || drop(guard)).unwrap();
+        assert!(matches!(task.join(), Err(JoinError::Cancelled)));
+        assert_eq!(reports.recv(), reports.recv());
+    });
+}
+
+#[test]
+fn a_second_shutdown_waits_until_the_cancelled_tasks_are_dropped() {
+    watched(|| {
+        let ((queue, go), (slow, begun, is_dropped)) = (busy(1), slow_to_drop());
+        let queue = Arc::new(queue);
+        let own = Arc::clone(&queue);
+        // The destructor's own call must not wait for the destructor.
+        let owned = (slow, on_drop(move || own.shutdown(Shutdown::Cancel)));
+        drop(queue.submit(move || drop(owned)).unwrap());
+        thread::scope(|scope| {
+            scope.spawn(|| queue.shutdown(Shutdown::Cancel));
+            begun.recv().unwrap();
+            go.send(()).unwrap();
+            queue.shutdown(Shutdown::Drain);
+            assert!(is_dropped.load(SeqCst));
+        });
     });
 }
 
@@ -130,7 +179,7 @@ fn a_cancellation_gives_up_what_has_not_begun() {
         let mut tasks: Vec<_> = (0..9).map(|_| queue.submit(|| ()).expect("it is open")).collect();
         let caught = PanicsWhenDropped;
         tasks.push(queue.submit(move || drop(caught)).expect("it is open"));
-        std::thread::scope(|scope| {
+        thread::scope(|scope| {
             scope.spawn(|| queue.shutdown(Shutdown::Cancel));
             for task in tasks {
                 assert!(matches!(task.join(), Err(JoinError::Cancelled)));

@@ -41,6 +41,11 @@ use crate::sync::discard;
 /// destructor of a closure may cancel and join other timers, even during the shutdown. It must not
 /// join its own timer, because a join waits until the closure has been dropped.
 ///
+/// The shutdown drops the closures in the calling thread. If a task calls it, the timer thread
+/// drops them instead, so a destructor may wait for that task. The destructor that
+/// [`cancel`](Self::cancel) runs is no task: if it shuts the executor down, the other destructors
+/// must not wait for its timer.
+///
 /// # Threads
 ///
 /// The first timer of an executor starts one more thread, which hands due tasks to the workers.
@@ -81,7 +86,7 @@ impl<R> Timer<R> {
     /// Blocks until the task has ended and its closure has been dropped, and returns its result.
     ///
     /// A task that calls this occupies its thread. If no other thread is left to run the timer, the
-    /// call blocks until the timer is cancelled.
+    /// call blocks until the timer is cancelled. During a shutdown, this call may drop the closure.
     ///
     /// # Errors
     /// Returns a [`JoinError`] if the task panicked or was cancelled. A periodic task always ends

@@ -15,12 +15,13 @@ mod table;
 mod wheel;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use crate::lock::{Mutex, WaitGroup};
-use crate::scheduler::task::SubmitError;
+use crate::scheduler::task::{SubmitError, as_runner};
 use crate::sync::Ordering::Relaxed;
-use crate::sync::{self, AtomicU32, discard};
+use crate::sync::{self, AtomicU32, ThreadId, discard};
 use handle::{Delayed, Periodic, Promise};
 use slab::Key;
 use table::{Finished, Polled, Schedule, Table, Task};
@@ -44,12 +45,20 @@ pub(super) struct Timers {
     pub(super) clock: Clock,
     /// The threads that are dropping the closure of a timer that the shutdown has cancelled.
     pub(super) dropping: WaitGroup,
+    /// The threads in which a shutdown must not wait: those in `dropping`, the workers (even after
+    /// their last job), the timer thread, and the threads that run the remaining tasks of an
+    /// executor without workers.
+    pub(super) runners: Mutex<Vec<ThreadId>>,
+    /// Whether a shutdown has left the cancelled closures to the timer thread. The table's lock
+    /// orders the accesses, so loom and shuttle need not see them.
+    is_abandoned: AtomicBool,
 }
 
 impl Timers {
     pub(super) fn new() -> Self {
         let (rung, table) = (AtomicU32::new(0), Mutex::new(Table::new()));
-        Self { rung, table, clock: Clock::new(), dropping: WaitGroup::new() }
+        let (clock, dropping, runners) = (Clock::new(), WaitGroup::new(), Mutex::new(Vec::new()));
+        Self { rung, table, clock, dropping, runners, is_abandoned: AtomicBool::new(false) }
     }
 
     /// Adds a timer that runs `task` once. The first timer calls `start_thread`.
@@ -97,15 +106,27 @@ impl Timers {
         Ok(Timer::new(Arc::clone(self), key, outcome))
     }
 
-    /// Cancels all timers, refuses new ones, and ends the timer thread. Returns the keys of the
-    /// waiting tasks, which the caller must pass to [`drop_cancelled`](Self::drop_cancelled).
-    pub(super) fn close(&self) -> Vec<Key> {
+    /// Cancels all timers, refuses new ones, and ends the timer thread. Returns the result of
+    /// [`Table::cancelled`]. The caller must pass those keys to
+    /// [`drop_cancelled`](Self::drop_cancelled), unless it `abandons` them to the timer thread.
+    pub(super) fn close(&self, abandons: bool) -> Option<Vec<Key>> {
         let mut table = self.table.lock();
-        let (keys, rings) = table.close();
+        if !table.is_closed() {
+            self.is_abandoned.store(abandons, Relaxed);
+        }
+        let (rings, keys) = (table.close(), table.cancelled());
         self.clock.note(TimerStep::Close);
         drop(table);
         self.ring_if(rings);
         keys
+    }
+
+    /// Drops the closures that the shutdown has left to the timer thread.
+    pub(super) fn drop_abandoned(&self) {
+        if self.is_abandoned.load(Relaxed) {
+            let keys = self.table.lock().cancelled();
+            keys.into_iter().flatten().for_each(|key| self.drop_cancelled(key));
+        }
     }
 
     /// Drops the closure of a timer that the shutdown has cancelled, unless another thread has
@@ -118,7 +139,7 @@ impl Timers {
         let Some(task) = table.take_cancelled(key) else { return };
         let _dropping = self.dropping.enter();
         drop(table);
-        discard(task);
+        as_runner(&self.runners, || discard(task));
     }
 
     fn cancel(&self, key: Key) -> bool {

@@ -51,6 +51,8 @@ pub(super) struct Table {
     /// The tick by which the timer thread will poll again. No timer in the wheel expires earlier.
     alarm: u64,
     has_thread: bool,
+    /// Whether `cancelled` has ever held a task.
+    has_cancelled: bool,
     closed: bool,
 }
 
@@ -89,7 +91,8 @@ impl Finished {
 impl Table {
     pub(super) fn new() -> Self {
         let (records, cancelled, wheel) = (Slab::new(), Slab::new(), TimingWheel::new());
-        Self { records, cancelled, wheel, alarm: AWAKE, has_thread: false, closed: false }
+        let (has_thread, has_cancelled, closed) = (false, false, false);
+        Self { records, cancelled, wheel, alarm: AWAKE, has_thread, has_cancelled, closed }
     }
 
     pub(super) fn is_closed(&self) -> bool {
@@ -187,19 +190,26 @@ impl Table {
         Finished::Again(self.arm(key))
     }
 
-    /// Cancels all timers, and wakes the threads that join them. Returns the keys of the tasks that
-    /// are not running, and whether the caller must wake the timer thread.
-    pub(super) fn close(&mut self) -> (Vec<Key>, bool) {
+    /// Cancels all timers, and wakes the threads that join them. Returns whether the caller must
+    /// wake the timer thread.
+    pub(super) fn close(&mut self) -> bool {
         if self.closed {
-            return (Vec::new(), false);
+            return false;
         }
         let open = mem::replace(self, Self { closed: true, ..Self::new() });
+        for task in open.records.iter().filter_map(|(_, record)| record.task.as_ref()) {
+            task.wake_joiner();
+            self.has_cancelled = true;
+        }
         self.cancelled = open.records;
-        let keys = self.cancelled.iter().filter_map(|(key, record)| {
-            record.task.as_ref()?.wake_joiner();
-            Some(key)
-        });
-        (keys.collect(), open.alarm != AWAKE)
+        open.alarm != AWAKE
+    }
+
+    /// Returns the keys of the cancelled tasks that no thread has taken yet. Returns `None` if the
+    /// shutdown has found no waiting task, so that no thread can be dropping one.
+    pub(super) fn cancelled(&self) -> Option<Vec<Key>> {
+        let waiting = self.cancelled.iter().filter(|(_, record)| record.task.is_some());
+        self.has_cancelled.then(|| waiting.map(|(key, _)| key).collect())
     }
 
     /// Takes the task of a timer that the shutdown has cancelled, unless another thread has it.

@@ -232,6 +232,22 @@ pub trait Mapping<A: Algorithm>: Default + Send + 'static {
     /// not have.
     fn actions(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<Vec<ActionOf<A>>, String>;
 
+    /// Maps the last attempt of a call whose deadline has passed, if the model lets such a call
+    /// give up without one. Returns `None` for any other step, as by default.
+    ///
+    /// `previous` is the thread's latest action in this call, and `actions` are those of the step.
+    /// The result is a state in which the thread may try again, and the actions to take there
+    /// instead. That state must differ only in this thread's bound on calls or its program counter.
+    /// A call gets at most one last attempt.
+    fn last_attempt(
+        &mut self,
+        _at: &At<'_, A>,
+        _previous: &ActionOf<A>,
+        _actions: &[ActionOf<A>],
+    ) -> Option<(StateOf<A>, Vec<ActionOf<A>>)> {
+        None
+    }
+
     /// Compares the state of the model after the step with the values that the step shows.
     ///
     /// # Errors

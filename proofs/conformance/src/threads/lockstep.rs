@@ -47,6 +47,8 @@ pub struct Lockstep<A: Algorithm, P = <A as Algorithm>::Mapping> {
     state: Option<StateOf<A>>,
     calls: Vec<Option<A::Call>>,
     last: Vec<Option<(StateOf<A>, ActionOf<A>)>>,
+    /// For each thread, whether its current call has made its last attempt.
+    has_retried: Vec<bool>,
     /// The execution so far, where it is taken as a whole.
     events: Vec<EventOf<A>>,
     tally: Tally,
@@ -65,6 +67,7 @@ impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
             state: None,
             calls: vec![None; threads],
             last: vec![None; threads],
+            has_retried: vec![false; threads],
             events: Vec::new(),
             tally: Tally::default(),
             taken: HashSet::new(),
@@ -128,6 +131,17 @@ impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
         Ok(())
     }
 
+    /// If `actions` are the last attempt of a timed call, lets the model's thread try again, and
+    /// returns the actions that it takes instead.
+    fn resume(&mut self, thread: usize, actions: &[ActionOf<A>]) -> Option<Vec<ActionOf<A>>> {
+        let (_, previous) = self.last[thread].as_ref().filter(|_| !self.has_retried[thread])?;
+        let (call, state) = (self.calls[thread], self.state.as_ref()?);
+        let at = At { scenario: &self.scenario, thread, call, state };
+        let (state, actions) = self.mapping.last_attempt(&at, previous, actions)?;
+        (self.state, self.has_retried[thread]) = (Some(state), true);
+        Some(actions)
+    }
+
     fn follow(&mut self, event: &EventOf<A>) -> Result<(), String> {
         let thread = event.thread;
         let result = match &event.what {
@@ -135,6 +149,7 @@ impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
             What::End(outcome) => self.end_call(thread, *outcome),
             What::Step(step) => {
                 self.ask(thread, |mapping, at| mapping.actions(at, step)).and_then(|actions| {
+                    let actions = self.resume(thread, &actions).unwrap_or(actions);
                     self.take(thread, actions)?;
                     self.ask(thread, |mapping, at| mapping.agrees(at, step))
                 })
@@ -169,7 +184,7 @@ impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
     }
 
     fn begin_call(&mut self, thread: usize, call: A::Call) -> Result<(), String> {
-        self.calls[thread] = Some(call);
+        (self.calls[thread], self.has_retried[thread]) = (Some(call), false);
         let actions = self.ask(thread, |mapping, at| Ok(mapping.begins(at, call)))?;
         self.take(thread, actions)
     }

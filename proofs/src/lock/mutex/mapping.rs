@@ -1,6 +1,6 @@
 //! The refinement mapping from the steps of the mutex's implementation to those of the model.
 
-use bisim_models::lock::mutex::{Action, Pc, State, Word};
+use bisim_models::lock::mutex::{Action, Call, Pc, State, Word};
 
 use super::MutexAlgorithm;
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
@@ -65,6 +65,25 @@ impl Mapping<MutexAlgorithm> for MutexMapping {
         };
         saw(at, step.operation)?;
         Ok(vec![action])
+    }
+
+    /// The model sees the last attempt as one more call, of `try_lock`.
+    fn last_attempt(
+        &mut self,
+        at: &At<'_, MutexAlgorithm>,
+        previous: &Action,
+        actions: &[Action],
+    ) -> Option<(State, Vec<Action>)> {
+        let action = match (previous, actions) {
+            (Action::Expire { .. }, &[acquire @ Action::Acquire { .. }]) => acquire,
+            (Action::Expire { .. }, &[Action::Fail { thread, .. }]) => {
+                Action::Fail { thread, call: Call::TryLock }
+            }
+            _ => return None,
+        };
+        let mut state = at.state.clone();
+        state.threads[at.thread].rounds += 1;
+        Some((state, vec![action]))
     }
 
     fn agrees(&mut self, at: &At<'_, MutexAlgorithm>, step: &Atomic) -> Result<(), String> {

@@ -124,6 +124,29 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
         Ok(vec![action.ok_or("the model has no such step")?])
     }
 
+    /// The model sees a reader's last attempt as one more call. A writer is still counted, so it
+    /// returns to its attempt as after a spurious wake-up. If that fails, it times out at once.
+    fn last_attempt(
+        &mut self,
+        at: &At<'_, RwLockAlgorithm>,
+        previous: &Action,
+        actions: &[Action],
+    ) -> Option<(State, Vec<Action>)> {
+        let &Action::Expire { thread } = previous else { return None };
+        let (mut state, mut actions) = (at.state.clone(), actions.to_vec());
+        let me = &mut state.threads[at.thread];
+        match (me.pc, &actions[..]) {
+            (Pc::Idle, [Action::TakeRead { .. }]) => me.rounds += 1,
+            (Pc::Leaving, [Action::TakeWrite { .. }]) => me.pc = Pc::WriterTries,
+            (Pc::Leaving, [Action::Stay { .. }]) => {
+                me.pc = Pc::WriterTries;
+                actions.extend([Action::Sleep { thread, timed: true }, Action::Expire { thread }]);
+            }
+            _ => return None,
+        }
+        Some((state, actions))
+    }
+
     fn agrees(&mut self, at: &At<'_, RwLockAlgorithm>, step: &Atomic) -> Result<(), String> {
         let queue = match step.object {
             STATE => return same("the state is", word_of(step.word), at.state.word),

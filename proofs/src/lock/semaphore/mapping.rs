@@ -1,5 +1,6 @@
 //! The map from the steps of the shipped semaphore to those of the model.
 
+use bisim_models::lock::mutex::Call;
 use bisim_models::lock::semaphore::{Action, Pc, State};
 
 use super::SemaphoreAlgorithm;
@@ -50,6 +51,25 @@ impl Mapping<SemaphoreAlgorithm> for SemaphoreMapping {
             Wake { woken } => Action::Wake { thread, woken: woken.map(|woken| woken as u8) },
             _ => return Err("the model has no such step".to_owned()),
         }])
+    }
+
+    /// The model sees the last attempt as one more call, of `try_acquire`.
+    fn last_attempt(
+        &mut self,
+        at: &At<'_, SemaphoreAlgorithm>,
+        previous: &Action,
+        actions: &[Action],
+    ) -> Option<(State, Vec<Action>)> {
+        let action = match (previous, actions) {
+            (Action::Withdraw { .. }, &[take @ Action::Take { .. }]) => take,
+            (Action::Withdraw { .. }, &[Action::Fail { thread, .. }]) => {
+                Action::Fail { thread, call: Call::TryLock }
+            }
+            _ => return None,
+        };
+        let mut state = at.state.clone();
+        state.threads[at.thread].rounds += 1;
+        Some((state, vec![action]))
     }
 
     fn agrees(&mut self, at: &At<'_, SemaphoreAlgorithm>, step: &Atomic) -> Result<(), String> {

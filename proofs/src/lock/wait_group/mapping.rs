@@ -43,6 +43,24 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
         Ok(vec![action])
     }
 
+    /// The model sees the last attempt as one more wait, whose deadline passes at once.
+    fn last_attempt(
+        &mut self,
+        at: &At<'_, WaitGroupAlgorithm>,
+        previous: &Action,
+        actions: &[Action],
+    ) -> Option<(State, Vec<Action>)> {
+        let (Action::Expire { .. }, &[look @ Action::Look { thread }]) = (previous, actions) else {
+            return None;
+        };
+        let (mut state, mut actions) = (at.state.clone(), vec![look]);
+        state.threads[at.thread].rounds += 1;
+        if state.working > 0 {
+            actions.extend([Action::Sleep { thread }, Action::Expire { thread }]);
+        }
+        Some((state, actions))
+    }
+
     fn agrees(&mut self, at: &At<'_, WaitGroupAlgorithm>, step: &Atomic) -> Result<(), String> {
         same("the count is", step.word, at.state.working.into())?;
         same_sleepers(step, at.state.sleepers())

@@ -1,11 +1,11 @@
 //! Closures whose destructors wait for other timers and tasks while the executor shuts down.
 
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::{Arc, mpsc};
 use std::thread;
 use std::time::Duration;
 
-use crate::scheduler::testing::on_drop;
+use crate::scheduler::testing::{on_drop, slow_to_drop};
 use crate::scheduler::{Executor, Handle, JoinError, Shutdown, Timer};
 use crate::sync::watchdog::watched;
 
@@ -79,13 +79,7 @@ fn a_destructor_waits_for_a_task_that_already_joins_another_timer() {
 #[test]
 fn a_shutdown_waits_for_a_closure_that_another_thread_is_dropping() {
     watched(|| {
-        let (executor, is_dropped) = (Executor::new(1), Arc::new(AtomicBool::new(false)));
-        let ((begins, begun), flag) = (mpsc::channel(), Arc::clone(&is_dropped));
-        let slow = on_drop(move || {
-            begins.send(()).unwrap();
-            thread::sleep(Duration::from_millis(20));
-            flag.store(true, SeqCst);
-        });
+        let (executor, (slow, begun, is_dropped)) = (Executor::new(1), slow_to_drop());
         drop(with_destructor(&executor, slow, move |other| {
             thread::spawn(|| other.join());
             begun.recv().unwrap();
@@ -109,5 +103,49 @@ fn the_destructor_of_a_cancelled_task_joins_a_later_task_and_a_timer() {
         give.send(executor.spawn(|| ()).unwrap()).unwrap();
         executor.shutdown(Shutdown::Cancel);
         assert_eq!(outcomes.try_recv(), Ok([true, true]));
+    });
+}
+
+#[test]
+fn a_second_shutdown_waits_until_the_closures_are_dropped() {
+    watched(|| {
+        for workers in 0..2 {
+            let executor = Arc::new(Executor::new(workers));
+            let ((slow, begun, is_dropped), own) = (slow_to_drop(), Arc::clone(&executor));
+            // The destructor's own call must not wait for the destructor.
+            drop(owning(&executor, (slow, on_drop(move || own.shutdown(Shutdown::Drain)))));
+            thread::scope(|scope| {
+                scope.spawn(|| executor.shutdown(Shutdown::Drain));
+                begun.recv().unwrap();
+                executor.shutdown(Shutdown::Drain);
+                assert!(is_dropped.load(SeqCst));
+            });
+        }
+    });
+}
+
+/// A session's destructor stops the session's heartbeat, and another timer owns the session.
+#[test]
+fn a_timer_ends_the_executor_although_a_destructor_joins_that_timer() {
+    watched(|| {
+        for (workers, is_last_owner) in [(0, false), (0, true), (1, false), (1, true), (2, true)] {
+            let executor = Arc::new(Executor::new(workers));
+            let ((give, given), (sender, outcomes)) = (mpsc::channel(), mpsc::channel());
+            let heartbeat = executor.spawn_every(Duration::ZERO, move || {
+                let executor: Arc<Executor> = given.recv().unwrap();
+                if !is_last_owner {
+                    executor.shutdown(Shutdown::Drain);
+                }
+            });
+            let heartbeat = heartbeat.unwrap();
+            let session = on_drop(move || {
+                heartbeat.cancel();
+                sender.send(is_cancelled(heartbeat.join())).unwrap();
+            });
+            drop(owning(&executor, session));
+            let _other_owner = (!is_last_owner).then(|| Arc::clone(&executor));
+            give.send(executor).unwrap();
+            assert_eq!(outcomes.recv(), Ok(true));
+        }
     });
 }
