@@ -3,6 +3,7 @@
 use bisim_models::scope::Scopes;
 
 use crate::checker::scope::ScopedModel;
+use crate::consensus::words::Words;
 use crate::evidence::Target;
 use crate::ties::Theorem;
 
@@ -15,15 +16,21 @@ pub(crate) struct Entry {
     pub(crate) theorem: Option<fn() -> Theorem>,
     /// Builds the named scopes of the target's model.
     pub(crate) scopes: Option<fn() -> ScopedModel>,
+    /// The vocabulary in which the target's counterexamples are printed.
+    pub(crate) words: Option<&'static Words>,
 }
 
 impl Entry {
     pub(crate) const fn new(target: fn() -> Target) -> Self {
-        Self { target, theorem: None, scopes: None }
+        Self { target, theorem: None, scopes: None, words: None }
     }
 
     pub(crate) const fn with_theorem(self, theorem: fn() -> Theorem) -> Self {
         Self { theorem: Some(theorem), ..self }
+    }
+
+    pub(crate) const fn with_words(self, words: &'static Words) -> Self {
+        Self { words: Some(words), ..self }
     }
 
     pub(crate) const fn with_scopes<S: Scopes>(self) -> Self {

@@ -12,13 +12,10 @@ use super::{Checked, Failure};
 
 const SEED: u64 = 7;
 const CASES: u32 = 300;
-/// The default of `bisim conform`. From here on a test samples as that command does: its schedules
-/// are longer, and must reach every named situation.
-const FULL: u32 = 1_000;
-
-/// The seeds of a simulation, and its nodes.
+/// From this number of cases on, a test samples as `bisim conform` does, with longer schedules.
+const FULL: u32 = ConformOptions::FULL_SAMPLE;
+/// The seeds of a simulation.
 const SEEDS: u32 = 20;
-const NODES: u32 = 5;
 
 /// The sampled systems that have a test of their own, each with the name of that test.
 pub(super) const APART: [(&str, &str); 2] = [("one-step", "one_step"), ("recovery", "recovers")];
@@ -84,8 +81,13 @@ pub(super) fn sampled(target: &Target, apart: Option<&str>, sampling: Sampling) 
     let any = |verdict| reports.iter().any(|report| report.verdict == verdict);
     // The default sample must reach everything. Another one may not, and that is no fault.
     if any(Verdict::Vacuous) && !any(Verdict::Violated) && (seed, cases) != (SEED, default) {
-        let why =
-            "no violation, but the sample misses an action or a situation: raise PROPTEST_CASES";
+        let vacuous = reports.iter().filter(|report| report.verdict == Verdict::Vacuous);
+        let mut missed: Vec<_> = vacuous.flat_map(|report| report.notes.clone()).collect();
+        // The check of single steps also lists the bugs that no sample could show.
+        missed.retain(|note| !note.starts_with("cannot show"));
+        missed.sort();
+        missed.dedup();
+        let why = format!("no violation, but {}: raise PROPTEST_CASES", missed.join("; "));
         return Ok(Completion::ignored_with(why));
     }
     holds(Evidence::Sampled, &reports)
@@ -122,7 +124,8 @@ pub(super) fn edges(target: &Target) -> Vec<ConformReport> {
 pub(super) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
     let (first, seeds) = sampling.or(0, SEEDS);
     let seeds = u64::from(seeds - 1).min(u64::MAX - first) + 1;
-    let simulation = Simulation { lines: usize::MAX, ..Simulation::of(first, seeds, NODES) };
+    let simulation =
+        Simulation { lines: usize::MAX, ..Simulation::of(first, seeds, Simulation::NODES) };
     let summary = simulate(&simulation, &AtomicBool::new(false));
     match summary.failed {
         Some(failed) => {

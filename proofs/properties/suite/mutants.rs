@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use bisim_models::common::Preset;
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{BugOptions, Mutant, Target};
-use bisim_proofs::report::TraceFile;
+use bisim_proofs::report::{TraceFile, render};
+use bisim_proofs::targets::in_words;
 use libtest_mimic::Completion;
 
 use super::Checked;
@@ -61,6 +62,11 @@ fn kill(target: &Target, slug: &'static str, mutant: &Mutant) -> Result<(), Stri
         ));
     }
     let Some((file, trace)) = fate.file.zip(fate.trace) else { return Ok(()) };
+    // A value without a wording keeps its raw form, in which fields are written as `name=value`.
+    let events = in_words(target.name(), &trace).map(|events| render(&events, "✗"));
+    if let Some(events) = events.filter(|events| events.contains('=')) {
+        return Err(format!("add the missing pattern to {}/words.rs:\n{events}", target.proofs()));
+    }
     let replayed =
         target.replay(&file).map_err(|why| format!("its trace does not replay: {why}"))?;
     if (replayed.verdict, &replayed.trace) != (Verdict::Violated, &trace) {

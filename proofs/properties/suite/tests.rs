@@ -39,7 +39,12 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 3] = [
         "paxos",
         "paxos/accept-ignores-promise",
         Evidence::Refined,
-        &["Phase2b", "paxos.md#phase-2b-vote-unless-a-promise-forbids-it\n", "network +", "✗\n"],
+        &[
+            "Phase2b",
+            "paxos.md#phase-2b-vote-unless-a-promise-forbids-it\n",
+            "sends a vote for",
+            "✗\n",
+        ],
     ),
 ];
 

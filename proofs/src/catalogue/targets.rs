@@ -3,6 +3,7 @@
 use super::ENTRIES;
 use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;
+use crate::report::Trace;
 
 /// The named scopes and situations of a target's model, if it has any.
 pub fn scoped(target: &Target) -> Option<ScopedModel> {
@@ -13,4 +14,12 @@ pub fn scoped(target: &Target) -> Option<ScopedModel> {
 /// All targets, in reading order.
 pub fn targets() -> Vec<Target> {
     ENTRIES.iter().map(|entry| (entry.target)()).collect()
+}
+
+/// Returns a trace of the named target as plain events, for printing only. Returns `None` if the
+/// target has no wording for it.
+#[doc(hidden)]
+pub fn in_words(target: &str, trace: &Trace) -> Option<Trace> {
+    let mut worded = ENTRIES.iter().filter(|entry| entry.words.is_some());
+    worded.find(|entry| (entry.target)().name() == target)?.words?.reword(trace)
 }

@@ -96,7 +96,7 @@ fn search(args: &CheckArgs, plan: &Plan<'_>, options: &Options) -> Result<Checke
         pictures.extend(findings.situations.pictures(report.target));
     }
     if !args.json {
-        print(&plan.subject, &report, &findings);
+        print(&plan.subject, &report, &findings, args.verbose);
     }
     let document = document(&report, &findings);
     Ok(Checked { exit: findings.exit, verdict: report.verdict.to_string(), document, pictures })

@@ -11,7 +11,7 @@ use super::args::ConformArgs;
 use super::exit::Exit;
 use super::select::{Folders, select};
 use super::side_by_side::side_by_side;
-use super::{pages, say, write};
+use super::{pages, say, shown, write};
 use crate::checker::Verdict;
 use crate::cluster::SITUATION;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, Target};
@@ -68,7 +68,8 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
                 result["file"] = json!(file);
                 results.push(result);
             } else {
-                print(&report, file.as_deref());
+                let trace = report.trace.as_ref().map(|trace| shown(name, trace, args.verbose));
+                print(&ConformReport { trace, ..report }, file.as_deref());
             }
         }
     }

@@ -33,7 +33,7 @@ pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Ex
     };
     println!("exercise {seed} · {} · the model has a bug", target.name());
     println!("  violated: {} · {}", file.property, trace.extent());
-    print!("{}", render(&trace, "✗"));
+    print!("{}", render(&super::shown(target.name(), &trace, args.verbose), "✗"));
     let others = bugs.iter().filter(|(of, _)| of.name() == target.name()).map(|(_, bug)| *bug);
     let mut answers: Vec<_> = others.filter(|other| other.slug != bug.slug).collect();
     answers.truncate(ANSWERS - 1);

@@ -4,11 +4,17 @@ use serde_json::{Value, json};
 
 use super::check::Findings;
 use super::select::Subject;
-use crate::checker::Verdict;
+use super::shown;
+use crate::checker::{PropertyVerdict, Verdict};
 use crate::evidence::CheckReport;
 use crate::report::{count, line};
 
-pub(super) fn print(subject: &Subject<'_>, report: &CheckReport, findings: &Findings) {
+pub(super) fn print(
+    subject: &Subject<'_>,
+    report: &CheckReport,
+    findings: &Findings,
+    verbose: bool,
+) {
     println!("{}\n{}", line(&subject.heading()), report.findings());
     findings.situations.print(report.violated().is_some());
     let stateright = findings.stateright.map(|distinct| match distinct {
@@ -19,7 +25,11 @@ pub(super) fn print(subject: &Subject<'_>, report: &CheckReport, findings: &Find
     if !compared.is_empty() {
         println!("  {}", compared.join(" · "));
     }
-    let traces = traces(subject, report, findings);
+    let mut printed = report.clone();
+    for trace in printed.properties.iter_mut().filter_map(|property| property.trace.as_mut()) {
+        *trace = shown(report.target, trace, verbose);
+    }
+    let traces = traces(subject, &printed, findings);
     traces.iter().for_each(|trace| print!("\n{trace}"));
     if !traces.is_empty() {
         println!();
@@ -45,6 +55,15 @@ fn conclusion(report: &CheckReport, findings: &Findings) -> String {
             "! {target}: vacuous: the bug {slug} does not show within these bounds; it does in \
              bisim check {target} --bug {slug}"
         );
+    }
+    let actions = report.outcome.actions.iter().filter(|action| action.taken == 0);
+    let goals = report.properties.iter().filter(|it| it.verdict == PropertyVerdict::Unreached);
+    let goals = goals.map(|goal| goal.info.name).chain(findings.situations.missed());
+    let missed = actions.map(|action| action.name.to_owned());
+    let missed: Vec<_> = missed.chain(goals.map(|name| format!("\"{name}\""))).collect();
+    if report.verdict == Verdict::Vacuous && report.fault().is_none() && !missed.is_empty() {
+        let (target, missed) = (report.target, missed.join(", "));
+        return format!("! {target}: vacuous: these bounds never reach {missed}; larger ones may");
     }
     report.conclusion()
 }

@@ -32,7 +32,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::Parser as _;
 
-use crate::report::TraceFile;
+use crate::report::{Trace, TraceFile};
+use crate::targets::in_words;
 use args::{Args, Command};
 pub use baseline::{Baseline, Known, change as baseline_change};
 pub use exit::Exit;
@@ -62,7 +63,8 @@ fn run(args: Args, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     match args.command {
         None => Ok(quick::run(args.verbose, interrupt)),
         Some(_) if args.verbose => {
-            Err("--verbose is for `bisim` without a command: leave it out".to_owned())
+            let cure = "leave it out, or put it after check, conform, replay or exercise";
+            Err(format!("--verbose is for `bisim` without a command: {cure}"))
         }
         Some(Command::List(list)) => list::run(&list),
         Some(Command::Check(check)) => check::run(&check, interrupt),
@@ -117,6 +119,11 @@ fn panicked(text: &str) -> Exit {
 /// Prints a line on stderr. If nobody can read it there, that is no reason to end.
 fn say(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
+}
+
+/// Returns a trace as it is printed: as plain events if its target has them, unless `verbose`.
+fn shown(target: &str, trace: &Trace, verbose: bool) -> Trace {
+    (!verbose).then(|| in_words(target, trace)).flatten().unwrap_or_else(|| trace.clone())
 }
 
 /// Writes a trace below `out` and returns its path. A trace that cannot be written is a warning:

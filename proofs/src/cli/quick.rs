@@ -11,6 +11,7 @@ use super::conform::{figures, mark};
 use super::exit::Exit;
 use super::overview::{self, Entry};
 use super::side_by_side::side_by_side;
+use super::simulate::NODES;
 use super::{Baseline, baseline, bugs, select};
 use crate::checker::Options;
 use crate::evidence::{
@@ -24,10 +25,8 @@ use crate::targets::targets;
 const SEED: u64 = 0;
 /// The number of sampled cases.
 const CASES: u32 = 200;
-/// The seeds that are simulated,
+/// The seeds that are simulated.
 const SEEDS: u64 = 25;
-/// and the nodes of the cluster.
-const NODES: u32 = 5;
 /// The start of a line of details that is printed even if its check holds.
 const CAVEAT: &str = "! ";
 /// The bug that is shown.

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::args::ReplayArgs;
 use super::exit::Exit;
 use super::interrupt::end_without_verdict;
-use super::{say, select};
+use super::{say, select, shown};
 use crate::report::{Replayed, TraceError, TraceFile, escaped, fold, render, shortened};
 
 /// Runs a trace again. The exit code is the recorded verdict's if the trace ends as recorded.
@@ -53,7 +53,7 @@ fn show(args: &ReplayArgs, file: &TraceFile, replayed: &Replayed) {
     }
     let bug = file.bug.as_ref().map(|slug| format!(" · bug {slug}")).unwrap_or_default();
     println!("{}{bug} · {}", file.target, trace.extent());
-    print!("{}", render(trace, "◀"));
+    print!("{}", render(&shown(&file.target, trace, args.verbose), "◀"));
     if let Some(why) = why {
         println!("{}", fold(&format!("  {}", escaped(why)), 4));
     }

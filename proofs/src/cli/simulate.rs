@@ -19,7 +19,7 @@ use crate::targets::{scoped, targets};
 
 /// The seeds and the nodes of a default run, which must reach every named situation.
 const SEEDS: u64 = 500;
-pub(super) const NODES: u32 = 5;
+pub(super) const NODES: u32 = Simulation::NODES;
 
 /// The seeds for each smaller cluster that precede a default run of a consensus algorithm.
 const SMALLER_SEEDS: u64 = 25;
@@ -148,7 +148,10 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
             );
         }
         None if is_vacuous(simulation, summary) => {
-            println!("! {}: vacuous: a situation is never reached; try more seeds", args.protocol);
+            let missed = summary.situations().filter(|(_, runs)| *runs == 0);
+            let missed =
+                missed.map(|(name, _)| format!("\"{name}\"")).collect::<Vec<_>>().join(", ");
+            println!("! {}: vacuous: no seed reaches {missed}; try more seeds", args.protocol);
         }
         None => println!("✓ {}: no violation in {} seeds", args.protocol, summary.runs),
     }

@@ -135,7 +135,10 @@ impl<M: LateErrors> AskingAgain<M> {
                 Verdict::Violated
             }
             None if outcome.interrupted => Verdict::Truncated,
-            None if outcome.done == 0 => Verdict::Vacuous,
+            None if outcome.done == 0 => {
+                report.notes.push(format!("there is no case in which {}", M::DONE));
+                Verdict::Vacuous
+            }
             None => Verdict::Holds,
         };
         report

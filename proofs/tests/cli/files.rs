@@ -137,7 +137,7 @@ fn control_characters_of_a_file_are_escaped() {
 fn a_printed_trace_leaves_out_extensions_that_are_off() {
     let replay =
         |json| stdout(&bisim(&fixture("traces"), &format!("replay 2-raft-model.json {json}")));
-    let (text, json) = (replay(""), replay("--json"));
+    let (text, json) = (replay("--verbose"), replay("--json"));
     assert!(text.contains("commit_index=0"), "{text}");
     for field in ["synced", "snapshot", "ghost", "mlog"] {
         assert!(!text.contains(field) && json.contains(field), "{field}: {text}");

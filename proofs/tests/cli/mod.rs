@@ -2,6 +2,7 @@
 
 mod bugs;
 mod engines;
+mod events;
 mod exercise;
 mod explorer;
 mod files;

@@ -10,7 +10,7 @@ use bisim_proofs::raft::etcd::validate;
 use bisim_proofs::report::read_text;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use proptest::test_runner::{Config, RngSeed, TestRunner};
+use proptest::test_runner::{Config, RngSeed, TestRunner, contextualize_config};
 
 use super::{RAFT_RS, model, target};
 
@@ -29,7 +29,8 @@ pub(super) fn survives(
     let mutation = (0..8, any::<Index>(), any::<u8>(), select(NUMBERS), select(TEXTS));
     let rng_seed = RngSeed::Fixed(1);
     let config = Config { cases, rng_seed, failure_persistence: None, ..Config::default() };
-    let errors = Cell::new(0);
+    let config = contextualize_config(config);
+    let (errors, chosen) = (Cell::new(0), config.cases);
     let run = TestRunner::new(config).run(&prop::collection::vec(mutation, 1..3), |mutations| {
         let mut bytes = text.as_bytes().to_vec();
         for (kind, at, byte, number, text) in mutations {
@@ -48,7 +49,9 @@ pub(super) fn survives(
         Ok(())
     });
     run.unwrap_or_else(|why| panic!("{name}: {why}"));
-    assert!((1..cases).contains(&errors.get()), "{name}: some copies are read, and some are not");
+    // A smaller sample, which `PROPTEST_CASES` may ask for, need not have both kinds.
+    let has_both = chosen < cases || (1..chosen).contains(&errors.get());
+    assert!(has_both, "{name}: some copies are read, and some are not");
 }
 
 #[test]

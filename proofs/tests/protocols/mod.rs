@@ -20,6 +20,7 @@ use bisim_proofs::refinement::{Failure, Refinement, refine};
 use bisim_proofs::report::{TraceError, TraceFile};
 use bisim_proofs::sampling::{Sampling, Scheduled};
 use bisim_proofs::targets::targets;
+use proptest::test_runner::{Config, contextualize_config};
 use wrong::Wrong;
 
 /// Schedules of up to 300 choices from one seed.
@@ -61,12 +62,17 @@ fn refines_and_covers<I: NodeRefinement>(scope: I::Scope) -> ([u64; 3], [u64; 2]
 
 /// Random schedules conform, everything happens on them, and the seed decides them.
 fn conforms_on_schedules<I: Scheduled>() {
-    let run = || schedules::<I>(&sampling(300), None);
+    const CASES: u32 = 300;
+    let cases = contextualize_config(Config::with_cases(CASES)).cases;
+    let run = || schedules::<I>(&sampling(cases), None);
     let (one, two) = (run(), run());
     assert!(one.failed.is_none());
-    let mut actions = one.actions.iter().zip(&one.has);
-    assert!(one.done > 0 && actions.all(|(action, has)| !has || action.taken > 0));
-    assert!(one.kinds.iter().all(|(_, count)| *count > 0), "{:?}", one.kinds);
+    // A smaller sample, which `PROPTEST_CASES` may ask for, need not reach everything.
+    if cases >= CASES {
+        let mut actions = one.actions.iter().zip(&one.has);
+        assert!(one.done > 0 && actions.all(|(action, has)| !has || action.taken > 0));
+        assert!(one.kinds.iter().all(|(_, count)| *count > 0), "{:?}", one.kinds);
+    }
     assert_eq!((one.edges, one.steps, one.kinds), (two.edges, two.steps, two.kinds));
 }
 

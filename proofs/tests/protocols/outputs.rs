@@ -242,18 +242,26 @@ fn the_simulator_reaches_the_overwrite_of_figure_8_often() {
 
 #[test]
 fn a_full_sample_that_misses_a_situation_is_vacuous() {
-    let verdict = |cases| {
+    let [small, full] = [300, ConformOptions::FULL_SAMPLE].map(|cases| {
         let options = ConformOptions { cases, ..ConformOptions::default() };
-        Schedules::<Wrong<Nodes<RpcNodes>>>::boxed().conform(&options).remove(0).verdict
-    };
-    assert_eq!([300, 1_000].map(verdict), [Verdict::Holds, Verdict::Vacuous]);
+        Schedules::<Wrong<Nodes<RpcNodes>>>::boxed().conform(&options).remove(0)
+    });
+    assert_eq!([small.verdict, full.verdict], [Verdict::Holds, Verdict::Vacuous]);
+    let missed = full.figures.iter().filter(|figure| figure.value == 0);
+    let missed = missed.filter_map(|figure| figure.name.strip_prefix(SITUATION));
+    let notes: Vec<_> = missed.map(|name| format!("\"{name}\" is never reached")).collect();
+    assert_eq!(full.notes, notes);
 }
 
 #[test]
 #[ignore = "deep: .ci/deep runs it"]
 fn deep_other_seeds_reach_every_situation() {
     for (name, seed) in CONSENSUS.into_iter().flat_map(|name| [(name, 1), (name, 2)]) {
-        let options = ConformOptions { cases: 1_000, seed, ..ConformOptions::default() };
+        let options = ConformOptions {
+            cases: ConformOptions::FULL_SAMPLE,
+            seed,
+            ..ConformOptions::default()
+        };
         let report = target(name).systems[0].conform(&options).remove(0);
         assert_eq!(report.verdict, Verdict::Holds, "{name}: {:?}", report.figures);
         assert!(report.figures.iter().any(|figure| figure.name.starts_with(SITUATION)));

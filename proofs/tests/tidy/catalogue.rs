@@ -115,8 +115,17 @@ fn every_target_is_whole() {
 
 /// The files of a target, each a file or a folder of that name. Without an implementation there is
 /// no scenario, and without a mapping the system has the model's own steps.
-const FILES: [&str; 8] =
-    ["mod", "mapping", "scenarios", "bugs", "one_step", "recovery", "tie", "specification.pyv"];
+const FILES: [&str; 9] = [
+    "mod",
+    "mapping",
+    "scenarios",
+    "bugs",
+    "one_step",
+    "recovery",
+    "tie",
+    "words",
+    "specification.pyv",
+];
 
 #[test]
 fn every_target_has_the_same_files() {

@@ -58,6 +58,12 @@ pub struct ConformOptions {
     pub interrupt: Arc<AtomicBool>,
 }
 
+impl ConformOptions {
+    /// The number of cases of a full sample, which must reach every named situation. It is the
+    /// default of `bisim conform`.
+    pub const FULL_SAMPLE: u32 = 1_000;
+}
+
 /// A number that a check reports, with its name.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figure {

@@ -20,7 +20,7 @@ const NAME: &str = "recovery";
 const CHECK: &str = "no dead state";
 
 /// The number of cases for which a target states its effort.
-const FULL: u64 = 1_000;
+const FULL: u64 = ConformOptions::FULL_SAMPLE as u64;
 /// A quick run does so many times less for each case.
 const QUICK: u64 = 8;
 /// The most explored states of one cluster, whatever the cases: the search keeps a level in memory.
@@ -170,6 +170,7 @@ impl<R: Recovers> Conformance for Recoveries<R> {
             report.verdict = Verdict::Truncated;
         } else if counts.recoveries == 0 || (cases >= FULL && !counts.missed().is_empty()) {
             (report.verdict, report.notes) = (Verdict::Vacuous, counts.missed());
+            report.notes.extend((counts.recoveries == 0).then(|| "no recovery is checked".into()));
         } else {
             report.notes.push("each checked state recovers under this schedule".to_owned());
         }

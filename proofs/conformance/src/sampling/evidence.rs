@@ -17,7 +17,7 @@ use crate::refinement::{Claim, Failure, replayed};
 use crate::report::{Replayed, TraceError, TraceFile};
 
 /// The number of schedules from which a sample must reach every situation.
-pub(super) const FULL: u64 = 1_000;
+pub(super) const FULL: u64 = ConformOptions::FULL_SAMPLE as u64;
 
 /// The number of schedules up to which such a sample goes on while it misses a situation.
 const PATIENCE: u32 = 10_000;
@@ -139,6 +139,9 @@ fn figures<I: Scheduled>(report: &mut ConformReport, outcome: &Sampled<I::Scope,
         (false, false) => Verdict::Vacuous,
     };
     report.notes.extend(dead.iter().map(|action| format!("{} is never taken", action.name)));
+    if report.verdict == Verdict::Vacuous && outcome.done == 0 {
+        report.notes.push(format!("there is no case in which {}", I::DONE));
+    }
 }
 
 /// Adds the number of cases that reach each situation. A full sample that misses one is vacuous.
@@ -156,6 +159,7 @@ fn situations<I: Scheduled>(report: &mut ConformReport, reached: &[u64], cases: 
     }
     if some < reached.len() && cases >= FULL && report.verdict == Verdict::Holds {
         report.verdict = Verdict::Vacuous;
-        report.notes.push("a situation is never reached: sample more cases".to_owned());
+        let missed = I::situations().into_iter().zip(reached).filter(|(_, count)| **count == 0);
+        report.notes.extend(missed.map(|(it, _)| format!("\"{}\" is never reached", it.name)));
     }
 }

@@ -238,7 +238,10 @@ impl<I: Scheduled> Conformance for Prepared<I> {
         report.exhaustive = ended.is_ok();
         report.verdict = match ended {
             Ok(()) if counts.goals > 0 => Verdict::Holds,
-            Ok(()) => Verdict::Vacuous,
+            Ok(()) => {
+                report.notes.push(format!("the goal of \"{}\" is never reached", self.title));
+                Verdict::Vacuous
+            }
             Err(Stop::Cut) => Verdict::Truncated,
             Err(Stop::Unprepared(why)) => {
                 report.notes.push(why);

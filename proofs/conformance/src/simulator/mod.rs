@@ -243,6 +243,9 @@ pub struct Simulation {
 }
 
 impl Simulation {
+    /// The number of nodes that the command and the tests simulate by default.
+    pub const NODES: u32 = 5;
+
     /// Some seeds, with the usual patience and transcript.
     pub const fn of(first: u64, seeds: u64, nodes: u32) -> Self {
         let healed = Healed::Majority;

@@ -8,7 +8,7 @@ use crate::evidence::{BugOptions, Evidence, Fate, Mutant, Seeded, stale};
 use crate::report::{Replayed, TraceError, TraceFile};
 
 /// The seeds within which a bug must show, and the nodes of each cluster.
-const SEEDS: Simulation = Simulation::of(0, 2_000, 5);
+const SEEDS: Simulation = Simulation::of(0, 2_000, Simulation::NODES);
 
 struct Broken<S: Simulated>(NodeMutation<S::Node>, &'static str, PhantomData<fn() -> S>);
 

@@ -249,6 +249,7 @@ fn tell(
     }
     if sums.steps == 0 {
         report.verdict = Verdict::Vacuous;
+        report.notes.push("no execution takes an action of the model".to_owned());
         return;
     }
     let unexplained = missing.iter().filter(|((_, reason), _)| reason.is_none());

@@ -6,6 +6,7 @@ mod text;
 use bisim_proofs::evidence::{CheckReport, ConformReport};
 use bisim_proofs::report::{Trace, brief, counted, fold, render};
 use bisim_proofs::simulation::Failed;
+use bisim_proofs::targets::in_words;
 use bisim_proofs::theorems::TieReport;
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +37,8 @@ pub(super) struct Failure {
     heading: String,
     /// The steps of the trace. The last one has the mark.
     steps: Vec<Step>,
+    /// The trace with its raw states, if `steps` are plain events. Only the file has it.
+    states: String,
     /// The variables of the environment that repeat the failure sooner than the user's.
     variables: Option<String>,
 }
@@ -81,7 +84,9 @@ impl Failure {
         if let Some(why) = failure.what.strip_prefix(&format!("{check}: ")) {
             failure.what = format!("the check \"{check}\" fails: {why}");
         }
-        failure.with_trace(report.trace.as_ref())
+        // A model that refines another is reported under the other's name, but its file is not.
+        let target = report.file.as_ref().map_or(report.target, |file| &file.target);
+        failure.with_events(target, report.trace.as_ref())
     }
 
     /// Describes the violation or the fault that a search of a model has found, if there is one.
@@ -104,7 +109,7 @@ impl Failure {
             property: property.info.name.to_owned(),
             ..Self::from(text)
         };
-        Some(failure.with_trace(property.trace.as_ref()))
+        Some(failure.with_events(report.target, property.trace.as_ref()))
     }
 
     /// Describes a simulation that went wrong.
@@ -146,6 +151,19 @@ impl Failure {
         self.steps =
             whole.into_iter().zip(short).map(|(whole, short)| Step { whole, short }).collect();
         self
+    }
+
+    /// Like [`with_trace`](Self::with_trace), but shows plain events if the target has them.
+    fn with_events(self, target: &str, trace: Option<&Trace>) -> Self {
+        let mut failure = self.with_trace(trace);
+        if let Some(events) = trace.and_then(|trace| in_words(target, trace)) {
+            let raw: String = failure.steps.iter().map(|step| step.whole.as_str()).collect();
+            failure.states = format!("\n  raw{}{raw}", &failure.heading[1..]);
+            failure.heading = format!("  trace: {}\n", events.extent());
+            let step = |whole: String| Step { short: whole.clone(), whole };
+            failure.steps = rendered(&events).1.into_iter().map(step).collect();
+        }
+        failure
     }
 
     /// Adds a trace whose steps are lines without states.

@@ -41,7 +41,7 @@ impl Failure {
         let variables = self.variables.as_ref().unwrap_or(&test.variables);
         let again = format!("  again: {variables}{}", test.command);
         let trace = paragraph(self.heading.clone() + &end_of(&self.steps, usize::MAX));
-        let whole = format!("{what}{}{rules}{trace}\n{again}", remarks.concat());
+        let whole = format!("{what}{}{rules}{trace}{}\n{again}", remarks.concat(), self.states);
 
         let remarks: String = remarks.iter().map(|lines| head(lines, REMARK_LINES.0)).collect();
         let above = head(&what, WHAT_LINES) + &head(&remarks, REMARK_LINES.1) + &rules;

@@ -75,6 +75,9 @@ pub(crate) struct CheckArgs {
     /// Write a page that shows the runs, to be opened in a browser.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
+    /// Print the raw states of a counterexample of Raft, Paxos or Zab, instead of plain events.
+    #[arg(long, short)]
+    pub(crate) verbose: bool,
     /// Print one JSON object.
     #[arg(long)]
     pub(crate) json: bool,

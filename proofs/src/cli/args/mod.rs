@@ -83,6 +83,9 @@ pub(super) struct BugsArgs {
 pub(super) struct ReplayArgs {
     /// A trace that `check`, `conform` or `bugs` wrote.
     pub(super) file: PathBuf,
+    /// Print the raw states of a counterexample of Raft, Paxos or Zab, instead of plain events.
+    #[arg(long, short)]
+    pub(super) verbose: bool,
     /// Print one JSON object.
     #[arg(long)]
     pub(super) json: bool,
@@ -113,6 +116,9 @@ pub(super) struct ExerciseArgs {
     /// The number of the exercise [default: any].
     #[arg(long, value_name = "S")]
     pub(super) seed: Option<u64>,
+    /// Print the raw states of a counterexample of Raft, Paxos or Zab, instead of plain events.
+    #[arg(long, short)]
+    pub(super) verbose: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -73,7 +73,7 @@ impl Situations {
     }
 
     /// A required situation that was not reached.
-    pub(super) fn missed(&self) -> Option<&'static str> {
+    pub(in crate::cli) fn missed(&self) -> Option<&'static str> {
         self.0.iter().find(|s| s.required && s.verdict != Reach::Reached).map(|s| s.name)
     }
 

@@ -8,7 +8,7 @@ use super::situations::{Situations, picture};
 use crate::checker::walk::{Finding, WalkOptions, WalkReport, WalkVerdict};
 use crate::cli::args::CheckArgs;
 use crate::cli::exit::Exit;
-use crate::cli::write;
+use crate::cli::{shown, write};
 use crate::report::{Picture, line};
 
 /// Takes the walks, and prints the result unless it is wanted as JSON.
@@ -30,7 +30,11 @@ pub(super) fn run(args: &CheckArgs, plan: &Plan<'_>, options: &WalkOptions) -> C
     if !args.json {
         println!("{}\n{}", line(&subject.heading()), report.findings());
         situations.print(report.violated().is_some());
-        if let Some(trace) = report.counterexample() {
+        let mut printed = report.clone();
+        for trace in printed.properties.iter_mut().filter_map(|property| property.trace.as_mut()) {
+            *trace = shown(target, trace, args.verbose);
+        }
+        if let Some(trace) = printed.counterexample() {
             let replay =
                 file.as_ref().map(|at| format!("  replay   bisim replay {}\n", at.display()));
             println!("\n{trace}{}", replay.unwrap_or_default());

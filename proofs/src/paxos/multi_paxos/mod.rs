@@ -6,6 +6,7 @@ mod one_step;
 mod recovery;
 mod scenarios;
 mod tie;
+mod words;
 
 use bisim_models::paxos::multi_paxos::MultiPaxos;
 
@@ -20,8 +21,10 @@ pub use mapping::{FaultyMultiPaxos, MultiPaxosNodes, SlotRefinesPaxos};
 pub use scenarios::SimulatedMultiPaxos;
 pub use scenarios::prepared::leader_changes;
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_scopes::<MultiPaxos>();
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(tie::theorem)
+    .with_words(&words::WORDS)
+    .with_scopes::<MultiPaxos>();
 
 /// The target.
 pub fn target() -> Target {

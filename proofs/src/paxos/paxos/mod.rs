@@ -6,6 +6,7 @@ mod mapping;
 mod one_step;
 mod scenarios;
 pub(super) mod tie;
+mod words;
 
 use bisim_models::paxos::paxos::Paxos;
 
@@ -19,7 +20,8 @@ pub use scenarios::{
     Faulty, PaxosCluster, PaxosScope, PaxosState, Proposal, Published, REFINED, SMALL, chosen,
 };
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS);
 
 /// The target.
 pub fn target() -> Target {

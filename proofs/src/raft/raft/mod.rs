@@ -6,6 +6,7 @@ mod one_step;
 mod recovery;
 mod scenarios;
 mod tie;
+mod words;
 
 use bisim_models::raft::Raft;
 
@@ -21,7 +22,8 @@ pub use scenarios::{
     SimulatedRaft, leader_changes, servers,
 };
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem).with_scopes::<Raft>();
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS).with_scopes::<Raft>();
 
 /// The target.
 pub fn target() -> Target {

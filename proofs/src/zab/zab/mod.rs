@@ -6,6 +6,7 @@ mod one_step;
 mod recovery;
 mod scenarios;
 mod tie;
+mod words;
 
 use bisim_models::zab::Zab;
 
@@ -19,7 +20,8 @@ pub use mapping::ZabNodes;
 pub use scenarios::SimulatedZab;
 pub use scenarios::prepared::leader_changes;
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem).with_scopes::<Zab>();
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS).with_scopes::<Zab>();
 
 /// The target.
 pub fn target() -> Target {

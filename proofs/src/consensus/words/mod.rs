@@ -1,0 +1,179 @@
+//! Counterexamples of Raft, Paxos, Multi-Paxos and Zab as plain events.
+//!
+//! A step becomes one sentence: the event, the changes of the nodes, and the messages that it
+//! sends. The wording reads the JSON of a trace, so one table serves a model, its wrappers and the
+//! code.
+
+mod network;
+mod phrases;
+
+use serde_json::Value;
+
+use crate::report::{Change, Trace, TraceStep, counted, fold};
+
+/// The vocabulary of one algorithm.
+///
+/// A *pattern* is the name of an enum variant, optionally followed by a condition on its fields, as
+/// in `Vote granted=true`. The first pattern that matches applies. In a *template*, `{a.b}` stands
+/// for the field at that path, `{}` for the whole value, and `{noun}` for [`noun`](Self::noun).
+pub(crate) struct Words {
+    /// The paper's word for a node.
+    pub(crate) noun: &'static str,
+    /// The notation that the sentences use, if it needs an explanation.
+    pub(crate) legend: Option<&'static str>,
+    /// The template for a node of the model, if a search may start from a prepared state.
+    pub(crate) prepared: Option<&'static str>,
+    /// The pattern of each action of the model, with the templates of its subject and predicate.
+    /// The predicate is empty if the step's changes and messages say enough.
+    pub(crate) actions: &'static [(&'static str, &'static str, &'static str)],
+    /// The pattern and template of each message and timer. An empty template hides a message that
+    /// only repeats its action.
+    pub(crate) values: &'static [(&'static str, &'static str)],
+    /// The fields of a node whose changes are reported, each with a template for the new value. The
+    /// path of a field may end with a condition on that value, as in `role=Leader`.
+    pub(crate) fields: &'static [(&'static str, &'static str)],
+}
+
+/// The actions of a cluster, and those of the wrappers that add snapshots.
+const COMMON_ACTIONS: &[(&str, &str, &str)] = &[
+    ("Deliver", "{noun} {to}", "receives {message} from {from}"),
+    ("Duplicate", "{noun} {to}", "receives a copy of {message} from {from}"),
+    ("Copy", "the network", "duplicates {message} from {from} to {to}"),
+    ("Drop", "the network", "loses {message} from {from} to {to}"),
+    ("Break", "the link between {0} and {1}", "breaks"),
+    ("Tell", "{noun} {node}", "notices that its link to {peer} is broken"),
+    ("Durable", "{noun} {node}", "finishes a write"),
+    ("Fire", "{noun} {node}", "{timer}"),
+    ("Request", "{noun} {node}", "is asked to propose {request}"),
+    ("Crash", "{noun} {node}", "crashes"),
+    ("Restart", "{noun} {node}", "restarts"),
+    ("Compact", "{noun} {node}", "takes a snapshot up to index {last}"),
+    ("Snapshot", "{noun} {node}", "takes a snapshot of length {length}"),
+];
+
+impl Words {
+    /// Returns a trace that prints as sentences, with the same steps as `trace` but without states.
+    ///
+    /// Returns `None` for the step of a single node from an arbitrary state, which only that state
+    /// explains.
+    pub(crate) fn reword(&self, trace: &Trace) -> Option<Trace> {
+        if trace.initial.get("node").is_some() {
+            return None;
+        }
+        let mut before = &trace.initial;
+        let steps = trace.stem.iter().chain(&trace.cycle).map(|step| {
+            printable(&self.sentence(std::mem::replace(&mut before, &step.state), step))
+        });
+        let mut stem: Vec<_> = steps.collect();
+        let cycle = stem.split_off(trace.stem.len());
+        let initial = self.start(trace).map_or_else(|| trace.initial.clone(), Value::String);
+        Some(Trace { lanes: Vec::new(), initial, stem, cycle, stays: trace.stays })
+    }
+
+    /// Describes the initial state. It stays raw if it is prepared and the template does not fit.
+    fn start(&self, trace: &Trace) -> Option<String> {
+        let nodes = nodes(&trace.initial);
+        let first = nodes.first()?;
+        let mut parts = vec![format!("a cluster of {}", counted(nodes.len(), self.noun))];
+        parts.extend(self.legend.map(str::to_owned));
+        if nodes.iter().any(|node| !self.changes(first, node).is_empty()) {
+            for (id, node) in nodes.iter().enumerate() {
+                parts.push(format!("{} {id} {}", self.noun, self.fill(self.prepared?, node)?));
+            }
+        }
+        let in_flight = self.sent(&Value::Null, &trace.initial);
+        parts.extend(in_flight.iter().map(|message| format!("the network holds {message}")));
+        Some(parts.join("; "))
+    }
+
+    /// Describes a step. An action without a pattern keeps its raw title.
+    fn sentence(&self, before: &Value, step: &TraceStep) -> String {
+        let Some((subject, predicate)) = self.event(&step.action) else { return step.title() };
+        let mut own: Vec<_> = Some(predicate).into_iter().filter(|it| !it.is_empty()).collect();
+        let mut others = String::new();
+        for (id, (old, new)) in nodes(before).into_iter().zip(nodes(&step.state)).enumerate() {
+            let (name, changes) = (format!("{} {id}", self.noun), self.changes(old, new));
+            if name == subject {
+                own.extend(changes);
+            } else if !changes.is_empty() {
+                others += &format!("; {name} {}", joined(&changes));
+            }
+        }
+        if subject != "the network" {
+            let sent = self.sent(before, &step.state);
+            own.extend(sent.iter().map(|message| format!("sends {message}")));
+        }
+        if own.is_empty() {
+            own.push("repeats a message".to_owned());
+        }
+        format!("{subject} {}{others}", joined(&own))
+    }
+
+    /// Returns the subject and the predicate of an action.
+    fn event(&self, action: &Value) -> Option<(String, String)> {
+        let action = action.get("Network").unwrap_or(action);
+        self.actions.iter().chain(COMMON_ACTIONS).find_map(|(pattern, subject, predicate)| {
+            let fields = phrases::matching(pattern, action)?;
+            Some((self.fill(subject, fields)?, self.fill(predicate, fields)?))
+        })
+    }
+
+    /// Returns a clause for each reported field that differs. A crashed node has no fields.
+    fn changes(&self, old: &Value, new: &Value) -> Vec<String> {
+        let mut seen = Vec::new();
+        let clauses = self.fields.iter().filter_map(|(pattern, template)| {
+            let (path, value) = phrases::select(pattern, new)?;
+            let (_, earlier) = phrases::select(path, old)?;
+            let is_new = !seen.contains(&path) && self.show(earlier) != self.show(value);
+            seen.push(path);
+            self.fill(template, value).filter(|clause| is_new && !clause.is_empty())
+        });
+        clauses.collect()
+    }
+
+    /// Describes each different message that a step has put into the network, with its receivers.
+    fn sent(&self, before: &Value, after: &Value) -> Vec<String> {
+        let mut sent: Vec<(String, Vec<String>)> = Vec::new();
+        for (to, message) in network::added(before, after) {
+            let (message, to) = (self.show(message), to.map(|to| to.to_string()));
+            match sent.iter_mut().find(|(same, _)| *same == message) {
+                Some((_, receivers)) => receivers.extend(to),
+                None => sent.push((message, to.into_iter().collect())),
+            }
+        }
+        let describe = |(message, receivers): (String, Vec<String>)| match &receivers[..] {
+            [] => message,
+            [only] => format!("{message} to {only}"),
+            [others @ .., last] => format!("{message} to {} and {last}", others.join(", ")),
+        };
+        sent.into_iter().filter(|(message, _)| !message.is_empty()).map(describe).collect()
+    }
+}
+
+/// Returns the nodes of a state of a cluster or a model.
+fn nodes(state: &Value) -> Vec<&Value> {
+    let state = state.get("base").unwrap_or(state);
+    let list = ["sites", "servers", "acceptors"].iter().find_map(|key| state.get(key)?.as_array());
+    list.into_iter().flatten().map(|site| site.get("node").unwrap_or(site)).collect()
+}
+
+/// Joins clauses as in "a, b, and c".
+fn joined(clauses: &[String]) -> String {
+    match clauses {
+        [earlier @ .., last] if !earlier.is_empty() => {
+            format!("{}, and {last}", earlier.join(", "))
+        }
+        _ => clauses.concat(),
+    }
+}
+
+/// Returns a step that prints as `sentence`. The part that exceeds a line takes the place of the
+/// step's changes, which are printed below its title.
+fn printable(sentence: &str) -> TraceStep {
+    // The number of the step takes six columns.
+    let folded = fold(&format!("      {sentence}"), 0);
+    let (title, rest) = folded.trim_start().split_once('\n').unwrap_or((sentence, ""));
+    let rest = Change { path: rest.replace('\n', " "), before: None, after: None };
+    let changed = Some(rest).into_iter().filter(|rest| !rest.path.is_empty()).collect();
+    TraceStep { action: title.into(), lane: None, state: Value::Null, changed }
+}

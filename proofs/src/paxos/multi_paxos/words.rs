@@ -1,0 +1,37 @@
+//! The steps, messages and state of Multi-Paxos's model and code, in plain words.
+
+use crate::consensus::words::Words;
+
+pub(super) const WORDS: Words = Words {
+    noun: "node",
+    legend: Some("a vote is written as value@ballot, or as [ballot value]"),
+    prepared: None,
+    actions: &[
+        ("Phase1a", "the leader of ballot {bal}", "asks for promises"),
+        ("Phase1b", "node {acc}", "promises ballot {bal}"),
+        ("Phase2a", "the leader of ballot {bal}", "proposes value {val} for slot {slot}"),
+        ("Phase2b", "node {acc}", "votes for value {val} in slot {slot} and ballot {bal}"),
+        ("Forget", "node {acc}", "forgets its vote in slot {slot}"),
+    ],
+    values: &[
+        ("OneA", ""),
+        ("OneB", "its votes {votes}"),
+        ("TwoA", ""),
+        ("TwoB", ""),
+        ("Prepare", "a request to promise ballot {0}"),
+        ("Promise", "a promise for ballot {0} (the votes {1} after slot {1.after})"),
+        ("Accept", "the proposals {} after slot {after} in ballot {ballot}"),
+        ("Accepted", "votes up to slot {1} in ballot {0}"),
+        ("Behind", "a request for the slots after {1} in ballot {0}"),
+        ("Decided", "the decisions up to slot {1} in ballot {0}"),
+        ("Refused", "a refusal that names ballot {}"),
+        ("Election", "times out"),
+        ("Heartbeat", "is due for a heartbeat"),
+    ],
+    fields: &[
+        ("server.durable.hard", "promises ballot {}"),
+        ("server.role=Leader", "becomes the leader"),
+        ("server.durable.log", "now has the votes {}"),
+        ("server.decided", "learns the decisions up to slot {}"),
+    ],
+};
