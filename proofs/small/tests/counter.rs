@@ -1,17 +1,18 @@
-//! Checks `impls/small/src/counter.rs`: under loom against its model, and on real threads.
+//! Checks `impls/small/src/counter.rs`: its properties and steps under loom, and real threads.
 
 use std::sync::Barrier;
 use std::thread;
 
 use bisim_small::counter::Counter;
-use bisim_small_harness::{Programs, check_counter};
+use bisim_small_harness::{Programs, Report, Sampling, check_counter};
 use proptest::prelude::Strategy;
 
 bisim_small_proofs::counter_on_stand_in!(explored);
 
 #[test]
-fn the_counter_follows_its_model() {
-    check_counter!(explored).assert_holds();
+fn the_counter_keeps_its_properties_and_follows_its_model() {
+    let ask = |question| check_counter!(explored, question, Sampling::from_environment());
+    Report::of_threads("counter", ask).assert_holds();
 }
 
 const THREADS: usize = 4;
@@ -24,10 +25,10 @@ fn the_counter_counts_each_call_of_real_threads_once() {
         setups: vec![5, 1_000, u64::MAX],
         calls: (-3..=3_i64).boxed(),
         max_calls: 6,
-        rule: "Take effect in one step",
-        actions: &[],
+        rule: None,
+        goals: &[],
     };
-    let verdict = programs.check(|&limit, amounts| {
+    let answer = programs.check(Sampling::from_environment(), |&limit, amounts| {
         let (counter, start) = (Counter::new(limit), Barrier::new(THREADS));
         let succeeds = |amount: &&i64| {
             let size = amount.unsigned_abs();
@@ -46,5 +47,5 @@ fn the_counter_counts_each_call_of_real_threads_once() {
         });
         assert_eq!(i128::from(counter.get()), sum.into(), "the count is not the sum of the calls");
     });
-    verdict.assert_holds();
+    answer.assert_holds();
 }

@@ -1,4 +1,4 @@
-//! Checks `impls/small/src/hash_ring.rs`: against its model, and with its own hash function.
+//! Checks `impls/small/src/hash_ring.rs`: its properties, its steps, and its own hash function.
 
 mod ring;
 
@@ -6,18 +6,29 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use bisim_small::hash_ring::{self, Ring, hash};
+use bisim_small_harness::{Answer, Question, Report, Sampling, beat, check_hash_ring, watched};
 use bisim_small_proofs::hash_ring::{Event, Hash, Mapping};
 use bisim_small_proofs::new_ring;
 
 #[test]
-fn the_ring_follows_its_model() {
-    ring::check(new_ring!(hash_ring)).assert_holds();
+fn the_ring_keeps_its_properties_and_follows_its_model() {
+    let sampling = Sampling::from_environment();
+    let report = Report::new("hash_ring", |question| match question {
+        Question::Properties => check_hash_ring!(hash_ring, sampling),
+        Question::Steps => ring::check(new_ring!(hash_ring), sampling),
+    });
+    report.assert_holds();
 }
 
 /// The sampled circle is tiny. This test has 64-bit positions, both ends of the circle, many points
 /// and an empty name.
 #[test]
 fn the_ring_follows_its_model_on_the_whole_circle() {
+    let properties = || check_hash_ring!(hash_ring, Sampling::from_environment());
+    watched(follow_on_the_whole_circle).assert_steps_hold("hash_ring", properties);
+}
+
+fn follow_on_the_whole_circle() -> Answer {
     let only_the_ends = |bytes: &[u8]| [0, 1, u64::MAX - 1, u64::MAX][(hash(bytes) >> 62) as usize];
     let hashes: [Hash; 2] = [Rc::new(hash), Rc::new(only_the_ends)];
     for (hash, points) in hashes.iter().flat_map(|hash| [(hash, 1), (hash, 2), (hash, 60)]) {
@@ -28,11 +39,17 @@ fn the_ring_follows_its_model_on_the_whole_circle() {
         for change in insertions.into_iter().chain(removals) {
             let look_ups = (0..100).map(|number| Event::LookUp { key: format!("user:{number}") });
             for event in [change].into_iter().chain(look_ups) {
-                let step = ring.step(&event, &model, &state);
-                (_, state) = step.unwrap_or_else(|why| panic!("{}\n{why}", ring.describe(&event)));
+                beat("a call of the ring");
+                match ring.step(&event, &model, &state) {
+                    Ok((_, next)) => state = next,
+                    Err(why) => {
+                        return Answer::Violated(format!("{}\n{why}", ring.describe(&event)));
+                    }
+                }
             }
         }
     }
+    Answer::Holds("4 nodes with up to 60 points".to_owned())
 }
 
 #[test]

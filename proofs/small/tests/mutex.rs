@@ -1,19 +1,18 @@
-//! Checks `impls/small/src/mutex.rs`: under loom against its model, and on real threads.
+//! Checks `impls/small/src/mutex.rs`: its properties and steps under loom, and real threads.
 
 use std::cell::Cell;
-use std::marker::PhantomData;
-use std::rc::Rc;
 use std::{panic, thread};
 
 use bisim_small::mutex::{Guard, Mutex};
-use bisim_small_harness::{Programs, check_mutex};
+use bisim_small_harness::{Programs, Report, Sampling, check_mutex};
 use proptest::prelude::{Strategy, any};
 
 bisim_small_proofs::mutex_on_stand_in!(explored);
 
 #[test]
-fn the_mutex_follows_its_model() {
-    check_mutex!(explored).assert_holds();
+fn the_mutex_keeps_its_properties_and_follows_its_model() {
+    let ask = |question| check_mutex!(explored, question, Sampling::from_environment());
+    Report::of_threads("mutex", ask).assert_holds();
 }
 
 /// The calls are `lock` for true, and `try_lock` for false. Each thread repeats all of them.
@@ -24,10 +23,10 @@ fn the_mutex_excludes_real_threads() {
         setups: vec![2, 3, 8],
         calls: any::<bool>().boxed(),
         max_calls: 4,
-        rule: "Lose no wake-up",
-        actions: &[],
+        rule: None,
+        goals: &[],
     };
-    let verdict = programs.check(|&threads, calls| {
+    let answer = programs.check(Sampling::from_environment(), |&threads, calls| {
         let mutex = Mutex::new(0);
         let count_entries = || {
             let calls = calls.iter().cycle().take(20);
@@ -43,7 +42,7 @@ fn the_mutex_excludes_real_threads() {
         });
         assert_eq!(*mutex.lock(), entries, "two threads held the lock at once");
     });
-    verdict.assert_holds();
+    answer.assert_holds();
 }
 
 /// Sleeps between its read and its write, so that other threads find the lock held.
@@ -65,23 +64,10 @@ fn a_panic_unlocks_the_mutex() {
     assert_eq!(MUTEX.try_lock().as_deref(), Some(&1));
 }
 
-/// `Probe::<T>::IS_SYNC` is the inherent constant if `T` is `Sync`, and the trait's otherwise.
-struct Probe<T>(PhantomData<T>);
-
-impl<T: Sync> Probe<T> {
-    const IS_SYNC: bool = true;
-}
-
-trait Otherwise {
-    const IS_SYNC: bool = false;
-}
-
-impl<T> Otherwise for Probe<T> {}
-
+/// The test of properties has the converse: the traits that these types must not implement.
 #[test]
-fn threads_can_share_only_what_is_safe_to_share() {
-    let mutexes = [Probe::<Mutex<Cell<u8>>>::IS_SYNC, Probe::<Mutex<Rc<u8>>>::IS_SYNC];
-    assert_eq!(mutexes, [true, false], "a mutex is Sync if its value is Send");
-    let guards = [Probe::<Guard<'_, u8>>::IS_SYNC, Probe::<Guard<'_, Cell<u8>>>::IS_SYNC];
-    assert_eq!(guards, [true, false], "a guard is Sync if the value is Sync");
+fn threads_can_share_all_that_is_safe_to_share() {
+    fn share<T: Send + Sync>() {}
+    share::<Mutex<Cell<u8>>>();
+    share::<Guard<'_, u8>>();
 }

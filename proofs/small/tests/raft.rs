@@ -1,42 +1,50 @@
-//! The small Raft, exactly as it is written, against its model.
+//! The small Raft, exactly as it is written: its properties, and its steps against the model's.
 
 mod consensus;
 
+use std::num::NonZeroU32;
+use std::sync::LazyLock;
+
+use bisim_small::raft;
+use bisim_small_harness::{Answer, Question, Report, Sampling, check_raft};
 use bisim_small_proofs::cluster::Algorithm;
 use bisim_small_proofs::raft::Raft;
-use consensus::{Bounds, explore, sample};
+use consensus::{Bounds, Checked, explore, sample};
+
+static PROPERTIES: LazyLock<Answer> =
+    LazyLock::new(|| check_raft!(raft, Sampling::from_environment()));
 
 #[test]
 fn sampled() {
-    holds(sample(&Raft::CODE, 1));
+    let report = Report::new("raft", |question| match question {
+        Question::Properties => PROPERTIES.clone(),
+        Question::Steps => sample(Raft::CODE, Sampling::from_environment()),
+    });
+    report.assert_holds();
 }
 
 #[test]
 fn explored() {
-    search(Bounds { attempts: 2, commands: 0, in_flight: 1, is_lost: |_| false });
-    search(Bounds { attempts: 1, commands: 1, in_flight: 1, is_lost: |_| false });
+    search(2, 0, 1_000_000);
+    search(1, 1, 1_000_000);
 }
 
 #[test]
 #[ignore = "ten times as many runs"]
 fn deep_sampled() {
-    holds(sample(&Raft::CODE, 10));
+    let sampling = Sampling::from_environment();
+    let cases = sampling.cases.or(NonZeroU32::new(10 * Raft::CASES));
+    sample(Raft::CODE, Sampling { cases, ..sampling }).assert_holds();
 }
 
 #[test]
 #[ignore = "wider bounds"]
 fn deep_explored() {
-    search(Bounds { attempts: 2, commands: 1, in_flight: 1, is_lost: |_| false });
-    search(Bounds { attempts: 1, commands: 2, in_flight: 1, is_lost: |_| false });
+    search(2, 1, usize::MAX);
+    search(1, 2, usize::MAX);
 }
 
-fn search(bounds: Bounds) {
-    holds(explore(&Raft::CODE, &bounds));
-}
-
-#[track_caller]
-fn holds(verdict: Result<(), String>) {
-    if let Err(report) = verdict {
-        panic!("{report}");
-    }
+fn search(attempts: usize, commands: usize, most_states: usize) {
+    let bounds = Bounds { attempts, commands, in_flight: 1, most_states, is_lost: |_| false };
+    explore(Raft::CODE, bounds).assert_steps_hold("raft", || PROPERTIES.clone());
 }

@@ -4,7 +4,9 @@
 //! name sorts after theirs, so `cargo test` first gives the verdict on an edit of your own.
 
 mod consensus;
+mod killed;
 
+use bisim_small_harness::{Answer, Sampling};
 use bisim_small_proofs::cluster::{Algorithm, Code, Run};
 use bisim_small_proofs::paxos::Paxos;
 use bisim_small_proofs::raft::Raft;
@@ -14,47 +16,56 @@ use consensus::{Bounds, Checked, explore, sample};
 paxos_copies!(paxos_mutants);
 raft_copies!(raft_mutants);
 
-/// Defines a module with one test for each edited copy.
+/// Defines a module with one test for each seeded bug of a file.
 macro_rules! tests {
-    ($file:ident, $copies:ident, $source:literal, $mutant:ident) => {
+    ($file:ident, $copies:ident, $mutant:ident) => {
         mod $file {
-            const SOURCE: &str = include_str!($source);
-            use crate::$mutant as mutant;
-            bisim_small_proofs::$copies!(test_each);
+            macro_rules! test {
+                ($copy:ident, $slug:literal) => {
+                    #[test]
+                    fn is_killed() {
+                        crate::is_killed($slug, crate::$mutant($slug));
+                    }
+                };
+            }
+            bisim_small_proofs::$copies!(test each with test);
         }
     };
 }
 
-macro_rules! test_each {
-    ($(($name:ident, $slug:literal, $path:literal))*) => {$(
-        #[test]
-        fn $name() {
-            crate::is_killed($slug, SOURCE, mutant($slug));
-        }
-    )*};
+tests!(paxos, paxos_copies, paxos_mutant);
+tests!(raft, raft_copies, raft_mutant);
+
+fn is_killed<A: Checked>(slug: &str, mutant: Option<Code<A>>) {
+    let mutant = mutant.expect("an edit that applies has a copy");
+    killed::by(&sample(mutant, Sampling::default()), A::FILE, slug);
 }
 
-tests!(paxos, paxos_copies, "../../../impls/small/src/paxos.rs", paxos_mutant);
-tests!(raft, raft_copies, "../../../impls/small/src/raft.rs", raft_mutant);
-
-fn is_killed<A: Checked>(slug: &str, source: &str, mutant: Option<Code<A>>) {
-    let (edit, mutant) = A::FILE.edit(slug).zip(mutant).expect("each copy comes from an edit");
-    edit.apply(source).unwrap_or_else(|why| panic!("{why}"));
-
-    let Err(report) = sample(&mutant, 1) else { panic!("the mutant has survived: {}", edit.says) };
-    println!("{}\n{report}", edit.says);
-    let rule = format!("broken rule: {}", edit.rule);
-    assert!(report.ends_with(&rule), "the counterexample must end with \"{rule}\"");
+fn bounds(most_states: usize) -> Bounds {
+    Bounds { attempts: 1, commands: 0, in_flight: 1, most_states, is_lost: |_| false }
 }
 
 #[test]
 fn the_search_finds_a_shortest_counterexample() {
-    let bounds = Bounds { attempts: 1, commands: 0, in_flight: 1, is_lost: |_| false };
-    let report = explore(&raft_mutant("votes-twice").unwrap(), &bounds).unwrap_err();
+    let answer = explore(raft_mutant("votes-twice").unwrap(), bounds(usize::MAX));
+    let Answer::Violated(report) = answer else { panic!("{answer}") };
     let lines: Vec<_> = report.lines().map(str::trim).collect();
     assert_eq!(lines[1], "1  server 1 times out, and asks for votes in term 2");
     assert!(lines[3].contains("grants its vote"), "{report}");
     assert_eq!(lines[5..], ["broken rule: Vote once in a term"]);
+}
+
+#[test]
+fn a_search_that_grows_too_large_ends_with_a_message() {
+    let answer = explore(Raft::CODE, Bounds { attempts: usize::MAX - 1, ..bounds(2_000) });
+    assert!(matches!(&answer, Answer::Undecided(why) if why.contains("too large")), "{answer}");
+}
+
+#[test]
+fn a_vacuous_sample_names_the_messages_that_it_has_missed() {
+    let single_run = |seed| sample(Raft::CODE, Sampling { seed, cases: 1.try_into().ok() });
+    let names_it = |answer| matches!(answer, Answer::Undecided(why) if why.contains("appended"));
+    assert!((0..500).map(single_run).any(names_it));
 }
 
 /// Plays events by their names. Returns the rule of the first difference from the model, and the

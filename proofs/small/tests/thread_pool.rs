@@ -1,18 +1,19 @@
-//! Checks `impls/small/src/thread_pool.rs`: under loom against its model, and on real threads.
+//! Checks `impls/small/src/thread_pool.rs`: its properties and steps under loom, and real threads.
 
 use std::mem::ManuallyDrop;
 use std::sync::{Arc, Barrier, mpsc};
 use std::{panic, thread};
 
 use bisim_small::thread_pool::ThreadPool;
-use bisim_small_harness::{Programs, check_thread_pool};
+use bisim_small_harness::{Programs, Report, Sampling, check_thread_pool};
 use proptest::prelude::{Strategy, any};
 
 bisim_small_proofs::thread_pool_on_stand_in!(explored);
 
 #[test]
-fn the_pool_follows_its_model() {
-    check_thread_pool!(explored).assert_holds();
+fn the_pool_keeps_its_properties_and_follows_its_model() {
+    let ask = |question| check_thread_pool!(explored, question, Sampling::from_environment());
+    Report::of_threads("thread_pool", ask).assert_holds();
 }
 
 const CLIENTS: usize = 3;
@@ -26,10 +27,10 @@ fn the_pool_runs_each_task_once_on_real_threads() {
         setups: vec![1, 2, 3, 8, 33],
         calls: any::<bool>().boxed(),
         max_calls: 100,
-        rule: "Hand each task to one thread",
-        actions: &[],
+        rule: None,
+        goals: &[],
     };
-    let verdict = programs.check(|&workers, tasks| {
+    let answer = programs.check(Sampling::from_environment(), |&workers, tasks| {
         // A failure must not drop the pool, because a second panic would abort the process.
         let pool = ManuallyDrop::new(ThreadPool::new(workers));
         let (ran, results) = mpsc::channel();
@@ -58,7 +59,7 @@ fn the_pool_runs_each_task_once_on_real_threads() {
         results.sort_unstable();
         assert!(results.into_iter().eq(0..CLIENTS * tasks.len()), "a task did not run once");
     });
-    verdict.assert_holds();
+    answer.assert_holds();
 }
 
 #[test]

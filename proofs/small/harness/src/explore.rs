@@ -1,19 +1,21 @@
 //! The schedules of one program under loom, and the steps that the stand-in reports in each.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::rc::Rc;
+use std::sync::Arc;
 
 use loom::thread::ThreadId;
 
 use crate::run;
+use crate::stand_in::{atomic, spin};
 
 /// The most times that a schedule interrupts a thread that could continue.
 const PREEMPTIONS: usize = 2;
 /// The most steps of a schedule. A longer one counts as an endless loop.
 const MAX_STEPS: usize = 1_000;
-/// The most schedules of a program. The unedited files need far fewer.
-const MAX_SCHEDULES: u32 = 200_000;
+/// The most events in all schedules of a program. The unedited files need far fewer.
+const MAX_EVENTS: u64 = 400_000;
 /// The size of a thread's stack, in words. loom's default is too small for a panic.
 const STACK: usize = 1 << 14;
 
@@ -74,13 +76,17 @@ struct Schedule {
     threads: Vec<ThreadId>,
     /// The threads that have had their one spurious event. `None` if there are no such events.
     had_spurious: Option<Vec<u8>>,
-    observer: Option<Rc<dyn Fn(u8, Step)>>,
-    /// The number of this schedule, from 1.
-    number: u32,
+    observers: Vec<Observer>,
+    /// True if a load may still return a stale value.
+    allows_stale_load: bool,
 }
+
+type Observer = Rc<dyn Fn(u8, Step)>;
 
 thread_local! {
     static SCHEDULE: RefCell<Schedule> = RefCell::default();
+    /// True once the program of this thread has made a load that is not `SeqCst`.
+    static HAS_WEAK_LOAD: Cell<bool> = const { Cell::new(false) };
 }
 
 /// Runs `body` as thread 0, once for each schedule.
@@ -88,37 +94,74 @@ thread_local! {
 /// If `spurious` is set, each thread's first weak compare-and-swap or wait on a condition variable
 /// returns without cause.
 pub(crate) fn explore(spurious: bool, body: impl Fn() + Send + Sync + 'static) {
+    let (body, preemptions) = (Arc::new(body), PREEMPTIONS - usize::from(run::is_narrow()));
+    search(preemptions, false, spurious, body.clone());
+    // Each load could return many stale values, so a stale value counts as one of the preemptions.
+    if HAS_WEAK_LOAD.take() {
+        search(preemptions - 1, true, spurious, body);
+    }
+}
+
+fn search(
+    preemptions: usize,
+    allows_stale_load: bool,
+    spurious: bool,
+    body: Arc<dyn Fn() + Send + Sync>,
+) {
     // loom's environment variables must not shorten the search.
     let mut builder = loom::model::Builder::new();
-    builder.preemption_bound = Some(PREEMPTIONS);
+    builder.preemption_bound = Some(preemptions);
     builder.max_branches = MAX_STEPS;
     builder.max_permutations = None;
     builder.max_duration = None;
     builder.checkpoint_file = None;
     builder.check(move || {
-        run::next_schedule();
-        let number = SCHEDULE.with_borrow(|previous| previous.number + 1);
-        assert!(number <= MAX_SCHEDULES, "the program has too many schedules: does a thread spin?");
+        if run::next_schedule() > MAX_EVENTS {
+            let why = "the search is too large, even with one preemption in each schedule. Let \
+                       each call take fewer steps on shared memory while you test.";
+            run::give_up(why.to_owned());
+        }
         let (threads, had_spurious) = (vec![loom::thread::current().id()], spurious.then(Vec::new));
-        SCHEDULE.set(Schedule { threads, had_spurious, observer: None, number });
+        SCHEDULE.set(Schedule { threads, had_spurious, observers: Vec::new(), allows_stale_load });
+        spin::reset();
+        atomic::reserve();
         body();
     });
 }
 
-/// Sets the function that receives each step of this schedule, with the number of its thread.
+/// Adds a function that receives each step of this schedule, with the number of its thread.
 ///
 /// loom switches threads only before an operation. So the operation, its report, and the code up to
 /// the next operation are one atomic step.
 pub(crate) fn observe(observer: impl Fn(u8, Step) + 'static) {
-    SCHEDULE.with_borrow_mut(|schedule| schedule.observer = Some(Rc::new(observer)));
+    SCHEDULE.with_borrow_mut(|schedule| schedule.observers.push(Rc::new(observer)));
 }
 
 /// Reports a step of the current thread.
 pub(crate) fn report(step: Step) {
-    run::stop_if_failed();
-    if let Some(observer) = SCHEDULE.with_borrow(|schedule| schedule.observer.clone()) {
-        observer(current(), step);
+    let thread = current();
+    spin::note_step(thread);
+    for observer in SCHEDULE.with_borrow(|schedule| schedule.observers.clone()) {
+        observer(thread, step);
     }
+}
+
+/// Records that the current thread begins a call or a task. So its next steps are no spin loop,
+/// even if they repeat earlier ones.
+pub(crate) fn begin_work(event: String) {
+    run::record(event);
+    spin::forget(current());
+}
+
+/// Returns whether a load that is not `SeqCst` may return a stale value now.
+pub(crate) fn allows_stale_load() -> bool {
+    HAS_WEAK_LOAD.set(true);
+    SCHEDULE.with_borrow(|schedule| schedule.allows_stale_load)
+}
+
+/// Notes that a load has returned a stale value. No later one of this schedule will.
+pub(crate) fn note_stale_load() {
+    SCHEDULE.with_borrow_mut(|schedule| schedule.allows_stale_load = false);
 }
 
 /// Starts a thread, and gives it the next number.
@@ -126,6 +169,9 @@ pub(crate) fn spawn<T: Send + 'static>(
     body: impl FnOnce() -> T + Send + 'static,
 ) -> loom::thread::JoinHandle<T> {
     run::stop_if_failed();
+    if SCHEDULE.with_borrow(|schedule| schedule.threads.len()) == loom::MAX_THREADS {
+        run::give_up(format!("loom runs at most {} threads: start fewer", loom::MAX_THREADS));
+    }
     let handle = loom::thread::Builder::new().stack_size(STACK).spawn(body);
     let handle = handle.expect("loom always starts a thread");
     SCHEDULE.with_borrow_mut(|schedule| schedule.threads.push(handle.thread().id()));

@@ -4,7 +4,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use bisim_models::common::{Disabled, Expectation, Property, Spec};
 
-use crate::run;
+use crate::explore::{self, Step};
+use crate::{Question, run};
 
 /// A model and its current state.
 pub(crate) struct Lockstep<M: Spec> {
@@ -28,7 +29,7 @@ impl<M: Spec> Lockstep<M> {
         rule: &'static str,
     ) -> Result<(), Disabled> {
         self.state = self.model.step(&self.state, action)?;
-        run::took(M::ACTIONS[M::class_of(action)].name);
+        run::reach(M::ACTIONS[M::class_of(action)].name);
         for Property { name, condition, .. } in &self.invariants {
             if !condition(&self.model, &self.state) {
                 run::fail(rule, format!("the invariant \"{name}\" is violated"));
@@ -42,6 +43,39 @@ impl<M: Spec> Lockstep<M> {
         if let Err(why) = self.try_take(action, rule) {
             run::fail(rule, format!("the model does not allow {action:?}, because {why}"));
         }
+    }
+}
+
+/// A mapping to the model. It is absent if only the properties are checked.
+pub(crate) struct Follower<T>(Option<Unseen<T>>);
+
+impl<T: 'static> Follower<T> {
+    /// Passes each step of this schedule to a new mapping. Without one, it only records them.
+    pub(crate) fn new(
+        question: Question,
+        new: impl FnOnce() -> T,
+        follow: fn(&mut T, u8, Step),
+    ) -> Self {
+        let mapping = (question == Question::Steps).then(|| Unseen::new(new()));
+        let observer = mapping.clone();
+        explore::observe(move |thread, step| match &observer {
+            Some(mapping) => follow(&mut mapping.get(), thread, step),
+            None => run::record(format!("thread {thread} {step}")),
+        });
+        Self(mapping)
+    }
+
+    /// Calls the mapping, if there is one.
+    pub(crate) fn with(&self, call: impl FnOnce(&mut T)) {
+        if let Some(mapping) = &self.0 {
+            call(&mut mapping.get());
+        }
+    }
+}
+
+impl<T> Clone for Follower<T> {
+    fn clone(&self) -> Self {
+        Self(self.0.clone())
     }
 }
 

@@ -1,21 +1,27 @@
 //! Random programs, drawn and shrunk by the sampler of `bisim-conformance`.
 
 use std::cell::RefCell;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::HashSet;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use bisim_conformance::{Operations, Test};
+use bisim_conformance::{Operations, Report, Verdict};
 use bisim_models::common::Model;
 use proptest::strategy::BoxedStrategy;
 
-use crate::run::{self, Counterexample};
+use crate::run::{self, Counterexample, Coverage, Ending, Outcome};
+use crate::stand_in::spin::LONG_SPIN;
+use crate::{Answer, Sampling};
+
+/// The average number of events for each case at which the search narrows. The unedited files need
+/// less than half.
+const EVENTS_PER_CASE: u64 = 25_000;
 
 /// The programs of a check. A program is a setup of type `S`, and a list of calls of type `C`.
 pub struct Programs<S, C> {
-    /// The number of programs to draw.
+    /// The number of programs to draw by default.
     pub cases: u32,
     /// The setups, simplest first.
     pub setups: Vec<S>,
@@ -23,32 +29,11 @@ pub struct Programs<S, C> {
     pub calls: BoxedStrategy<C>,
     /// The most calls in a program.
     pub max_calls: usize,
-    /// The rule that a panic or a hang breaks, unless the run knows better.
-    pub rule: &'static str,
-    /// The actions that the model must take in some run. Otherwise the check is vacuous.
-    pub actions: &'static [&'static str],
-}
-
-/// The result of a check.
-#[must_use = "call `assert_holds`, or the test passes whatever the check has found"]
-pub struct Verdict {
-    /// The counterexample of the smallest program that failed, with the seed of its case.
-    failure: Option<(Counterexample, u64)>,
-}
-
-impl Verdict {
-    /// Fails the test if there is a counterexample.
-    #[track_caller]
-    pub fn assert_holds(&self) {
-        if let Some((counterexample, seed)) = &self.failure {
-            panic!("violated, in the case with BISIM_SEED={seed}\n{counterexample}");
-        }
-    }
-
-    /// Returns the counterexample, if there is one.
-    pub fn counterexample(&self) -> Option<&Counterexample> {
-        self.failure.as_ref().map(|(counterexample, _)| counterexample)
-    }
+    /// The rule that a panic or a hang breaks, unless the run knows better. A check of properties
+    /// has `None`, and its counterexamples name no rule.
+    pub rule: Option<&'static str>,
+    /// The actions or situations that some run must reach. Otherwise the check is vacuous.
+    pub goals: &'static [&'static str],
 }
 
 impl<S, C> Programs<S, C>
@@ -57,68 +42,109 @@ where
     C: Clone + Debug + Eq + Hash + Send + Sync + 'static,
 {
     /// Runs each program on a thread of its own. A panic, a deadlock or a hang fails the check.
-    ///
-    /// # Panics
-    /// If the check is vacuous.
-    pub fn check(&self, body: impl Fn(&S, &[C]) + Send + Sync + 'static) -> Verdict {
-        let body = Arc::new(body);
-        let findings = RefCell::new(Findings::default());
+    pub fn check(
+        &self,
+        sampling: Sampling,
+        body: impl Fn(&S, &[C]) + Send + Sync + 'static,
+    ) -> Answer {
+        let (body, passed, coverage) = (Arc::new(body), HashSet::new(), Coverage::default());
+        let findings =
+            RefCell::new(Findings { passed, coverage, is_narrow: false, smallest: None });
+        let most_events = EVENTS_PER_CASE * u64::from(sampling.cases(self.cases).max(self.cases));
         let run = |(), program: &(S, Vec<C>)| {
-            let findings = &mut *findings.borrow_mut();
-            // Each further hang would take as long as the first, so a hang is not shrunk.
-            let has_hung = findings.smallest.as_ref().is_some_and(|failure| failure.hangs);
-            if has_hung || findings.passed.contains(program) {
-                return;
-            }
-            let (body, (setup, calls)) = (Arc::clone(&body), program.clone());
-            match run::isolated(self.rule, move || body(&setup, &calls)) {
-                Ok(actions) => {
-                    findings.actions.extend(actions);
-                    findings.passed.insert(program.clone());
-                }
-                Err(mut counterexample) => {
-                    // Real threads report no steps.
-                    if counterexample.events.is_empty() {
-                        let (setup, calls) = program;
-                        let event = format!("the setup is {setup:?}, and the calls {calls:?}");
-                        counterexample.events.push(event);
-                    }
-                    findings.smallest = Some(counterexample);
-                    panic!("the program fails");
-                }
-            }
+            let attempt = |is_narrow| {
+                let (body, (setup, calls)) = (Arc::clone(&body), program.clone());
+                run::isolated(self.rule.unwrap_or_default(), is_narrow, move || {
+                    body(&setup, &calls)
+                })
+            };
+            let passes = findings.borrow_mut().try_program(program, most_events, attempt);
+            assert!(passes, "the program fails");
         };
 
         let writer = Writer { setups: self.setups.clone(), calls: PhantomData };
         let operations =
             Operations::new(&writer, |_| (), |(), _| ()).strategy(|_| self.calls.clone());
-        let test = Test::new().cases(self.cases).max_steps(self.max_calls);
+        let test = sampling.test(self.cases).max_steps(self.max_calls);
         let report = test.run(&operations.check_last(run));
+        self.answer(findings.into_inner(), &report)
+    }
 
-        let Findings { smallest, actions, .. } = findings.into_inner();
-        let failure = smallest.zip(report.seed());
-        if failure.is_none() {
-            report.assert_holds();
-            for action in self.actions {
-                assert!(actions.contains(action), "vacuous: no run has taken the action {action}");
-            }
+    fn answer(&self, findings: Findings<S, C>, report: &Report) -> Answer {
+        let Findings { passed, coverage, is_narrow, smallest } = findings;
+        if let Some((failure, seed)) = smallest.zip(report.seed()) {
+            let rule = self.rule.map(|_| format!("\nbroken rule: {}", failure.rule));
+            let text = format!("replay: BISIM_SEED={seed} cargo test\n{failure}");
+            return match failure.ending {
+                Ending::Limit => Answer::Undecided(failure.why),
+                _ => Answer::Violated(text + &rule.unwrap_or_default()),
+            };
         }
-        Verdict { failure }
+        let mut missed = self.goals.to_vec();
+        missed.retain(|goal| !coverage.reached.contains(goal));
+        if report.verdict() != Verdict::Holds {
+            missed.push("a program with a call");
+        }
+        let summary = match (passed.len(), coverage.schedules) {
+            (programs, 0) => format!("{programs} programs"),
+            (programs, schedules) => format!("{programs} programs, {schedules} schedules"),
+        };
+        let narrowed = if is_narrow { "; to save time, some had only one preemption" } else { "" };
+        Answer::unless_vacuous(summary + narrowed, &missed)
     }
 }
 
 /// The results of the programs so far.
-struct Findings<P> {
-    passed: HashSet<P>,
-    /// The actions that the model has taken in the programs that passed.
-    actions: BTreeSet<&'static str>,
+struct Findings<S, C> {
+    passed: HashSet<(S, Vec<C>)>,
+    coverage: Coverage,
+    /// True once the schedules have become too many. From then on, each search is narrower.
+    is_narrow: bool,
     /// The latest failure. The shrinker tries only smaller programs after a failure.
     smallest: Option<Counterexample>,
 }
 
-impl<P> Default for Findings<P> {
-    fn default() -> Self {
-        Self { passed: HashSet::new(), actions: BTreeSet::new(), smallest: None }
+impl<S: Clone + Debug + Eq + Hash, C: Clone + Debug + Eq + Hash> Findings<S, C> {
+    /// Runs a program, unless that is needless. Returns whether the sampler can count it as passed.
+    fn try_program(
+        &mut self,
+        program: &(S, Vec<C>),
+        most_events: u64,
+        attempt: impl Fn(bool) -> Outcome,
+    ) -> bool {
+        // Each further hang or oversized search would take as long as the first.
+        let is_over = self.smallest.as_ref().is_some_and(|it| it.ending != Ending::Violation);
+        if is_over || self.passed.contains(program) {
+            return true;
+        }
+        let mut outcome = attempt(self.is_narrow);
+        if !self.is_narrow && outcome.as_ref().is_err_and(|it| it.ending == Ending::Limit) {
+            self.is_narrow = true;
+            outcome = attempt(true);
+        }
+        match outcome {
+            Ok(Coverage { reached, schedules, events }) => {
+                self.is_narrow |= reached.contains(LONG_SPIN);
+                self.coverage.reached.extend(reached);
+                self.coverage.schedules += schedules;
+                self.coverage.events += events;
+                self.is_narrow |= self.coverage.events > most_events;
+                self.passed.insert(program.clone());
+                true
+            }
+            // A program without a verdict is of no use for shrinking a violation.
+            Err(it) if it.ending == Ending::Limit && self.smallest.is_some() => true,
+            Err(mut counterexample) => {
+                // Real threads report no steps.
+                if counterexample.events.is_empty() {
+                    let (setup, calls) = program;
+                    let event = format!("the setup is {setup:?}, and the calls {calls:?}");
+                    counterexample.events.push(event);
+                }
+                self.smallest = Some(counterexample);
+                false
+            }
+        }
     }
 }
 

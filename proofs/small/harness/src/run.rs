@@ -3,31 +3,37 @@
 //! A failed run sends its counterexample, and then sleeps until the process ends. If it unwound
 //! instead, the destructors of the code under test could block, or panic again and abort.
 
-use std::cell::OnceCell;
+use std::cell::{Cell, OnceCell};
 use std::collections::BTreeSet;
-use std::panic::{self, PanicHookInfo};
-use std::sync::mpsc::{self, Sender};
+use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
+use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
-use std::time::Duration;
 use std::{fmt, mem, thread};
 
-/// A run hangs if it records nothing during `POLLS` waits of this length. Counting short waits
-/// keeps a suspended machine from looking like a hang.
-const POLL: Duration = Duration::from_millis(100);
-const POLLS: u32 = 100;
+use crate::stand_in::spin;
+use crate::watchdog::{self, beat};
 
 /// The most events that a counterexample prints.
 const SHOWN: usize = 60;
 
-/// The events of a failed run, and the rule that it broke.
+/// The events of a failed run.
 #[derive(Clone, Debug)]
-pub struct Counterexample {
+pub(crate) struct Counterexample {
     pub(crate) events: Vec<String>,
-    why: String,
-    /// The title of the broken rule in the book.
-    pub rule: &'static str,
-    /// True if the run stopped making progress. Its thread may still be running.
-    pub(crate) hangs: bool,
+    pub(crate) why: String,
+    /// The title of the rule in the book that applies to the last event.
+    pub(crate) rule: &'static str,
+    pub(crate) ending: Ending,
+}
+
+/// The way in which a run has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Ending {
+    Violation,
+    /// The run stopped making progress. Its thread may still be running.
+    Hang,
+    /// The run exceeded a limit of the check. That says nothing about the code.
+    Limit,
 }
 
 impl fmt::Display for Counterexample {
@@ -39,24 +45,39 @@ impl fmt::Display for Counterexample {
         if self.events.len() > SHOWN {
             writeln!(f, "      and {} more events", self.events.len() - SHOWN)?;
         }
-        write!(f, "{}\nbroken rule: {}", self.why, self.rule)
+        write!(f, "{}", self.why)
     }
 }
 
-/// The actions that the model has taken in a run that passed, or the counterexample.
-pub(crate) type Outcome = Result<BTreeSet<&'static str>, Counterexample>;
+/// The extent of runs that passed.
+#[derive(Default)]
+pub(crate) struct Coverage {
+    /// The actions that the model has taken, and the situations that have occurred.
+    pub(crate) reached: BTreeSet<&'static str>,
+    /// The number of schedules that loom has explored.
+    pub(crate) schedules: u64,
+    /// The number of events in those schedules.
+    pub(crate) events: u64,
+}
+
+pub(crate) type Outcome = Result<Coverage, Counterexample>;
 
 /// The part of a run that the waiting test can also see.
 #[derive(Default)]
 struct Log {
     /// The events of the current schedule.
     events: Vec<String>,
-    /// The number of events in all schedules so far.
-    progress: u64,
     /// The rule that a panic, a deadlock or a hang would break now.
     suspect: &'static str,
-    actions: BTreeSet<&'static str>,
+    coverage: Coverage,
+    is_narrow: bool,
     has_failed: bool,
+}
+
+impl Log {
+    fn counterexample(&self, ending: Ending, why: String) -> Counterexample {
+        Counterexample { events: self.events.clone(), why, rule: self.suspect, ending }
+    }
 }
 
 #[derive(Clone)]
@@ -68,6 +89,8 @@ struct Run {
 thread_local! {
     /// The run of this thread. loom runs all its threads as coroutines of one real thread.
     static RUN: OnceCell<Run> = const { OnceCell::new() };
+    /// While [`caught`] runs on this thread, the description of the latest panic.
+    static CAUGHT: Cell<Option<String>> = const { Cell::new(None) };
 }
 
 impl Run {
@@ -79,61 +102,69 @@ impl Run {
         self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn counterexample(&self, rule: Option<&'static str>, why: String) -> Counterexample {
-        let log = self.log();
-        let (events, rule) = (log.events.clone(), rule.unwrap_or(log.suspect));
-        Counterexample { events, why, rule, hangs: false }
-    }
-
     /// Sends a counterexample. The test reads only the first outcome of a run.
-    fn fail(&self, rule: Option<&'static str>, why: String) {
-        _ = self.outcome.send(Err(self.counterexample(rule, why)));
-        self.log().has_failed = true;
+    fn fail(&self, ending: Ending, why: String) {
+        let mut log = self.log();
+        _ = self.outcome.send(Err(log.counterexample(ending, why)));
+        log.has_failed = true;
     }
 }
 
 /// Runs `body` on a new thread. A panic or a hang breaks `rule`, until `body` calls [`suspect`].
-pub(crate) fn isolated(rule: &'static str, body: impl FnOnce() + Send + 'static) -> Outcome {
+/// In a run that `is_narrow`, a schedule has one preemption fewer.
+pub(crate) fn isolated(
+    rule: &'static str,
+    is_narrow: bool,
+    body: impl FnOnce() + Send + 'static,
+) -> Outcome {
     install_panic_hook();
-    let (sender, receiver) = mpsc::channel();
-    let log = Arc::new(Mutex::new(Log { suspect: rule, ..Log::default() }));
-    let run = Run { log, outcome: sender };
-    let own = run.clone();
-    thread::spawn(move || {
-        RUN.with(|slot| _ = slot.set(own.clone()));
+    let log = Arc::new(Mutex::new(Log { suspect: rule, is_narrow, ..Log::default() }));
+    let shared = Arc::clone(&log);
+    let outcome = watchdog::first_result(move |outcome| {
+        let run = Run { log: shared, outcome };
+        RUN.with(|slot| _ = slot.set(run.clone()));
         body();
-        let actions = mem::take(&mut own.log().actions);
-        _ = own.outcome.send(Ok(actions));
+        let coverage = mem::take(&mut run.log().coverage);
+        _ = run.outcome.send(Ok(coverage));
     });
+    outcome.unwrap_or_else(|why| {
+        Err(log.lock().unwrap_or_else(PoisonError::into_inner).counterexample(Ending::Hang, why))
+    })
+}
 
-    let (mut progress, mut idle_polls) = (0, 0);
-    while idle_polls < POLLS {
-        if let Ok(outcome) = receiver.recv_timeout(POLL) {
-            return outcome;
-        }
-        let before = mem::replace(&mut progress, run.log().progress);
-        idle_polls = if progress == before { idle_polls + 1 } else { 0 };
-    }
-    let why = format!("the code hangs: nothing happened for {:?}", POLL * POLLS);
-    Err(Counterexample { hangs: true, ..run.counterexample(None, why) })
+/// Calls `body` outside any run. A panic prints nothing, and its description is the error.
+pub(crate) fn caught<T>(body: impl FnOnce() -> T) -> Result<T, String> {
+    install_panic_hook();
+    CAUGHT.set(Some("panic".to_owned()));
+    let result = panic::catch_unwind(AssertUnwindSafe(body));
+    let description = CAUGHT.take();
+    result.map_err(|_| description.unwrap_or_default())
 }
 
 /// Adds an event to the counterexample of the current run, and shows that the run makes progress.
 pub(crate) fn record(event: String) {
+    Run::current().log().events.push(event);
+    beat("the code");
+}
+
+/// Forgets the events of the previous schedule, and returns the number of all events so far.
+pub(crate) fn next_schedule() -> u64 {
     let run = Run::current();
     let mut log = run.log();
-    log.events.push(event);
-    log.progress += 1;
+    log.coverage.events += log.events.len() as u64;
+    log.events.clear();
+    log.coverage.schedules += 1;
+    log.coverage.events
 }
 
-/// Forgets the events of the previous schedule.
-pub(crate) fn next_schedule() {
-    Run::current().log().events.clear();
+/// Returns whether the current run must search with one preemption fewer.
+pub(crate) fn is_narrow() -> bool {
+    Run::current().log().is_narrow
 }
 
-/// Notes that the model has taken an action with this name.
-pub(crate) fn took(action: &'static str) {
-    Run::current().log().actions.insert(action);
+/// Notes that the model has taken an action with this name, or that a situation has occurred.
+pub(crate) fn reach(goal: &'static str) {
+    Run::current().log().coverage.reached.insert(goal);
 }
 
 /// Sets the rule that a panic, a deadlock or a hang breaks from now on.
@@ -141,15 +172,28 @@ pub(crate) fn suspect(rule: &'static str) {
     Run::current().log().suspect = rule;
 }
 
-/// Ends the current run with a counterexample.
+/// Ends the current run, because a step differs from the model's and breaks `rule`.
 pub(crate) fn fail(rule: &'static str, why: String) -> ! {
-    Run::current().fail(Some(rule), why);
+    suspect(rule);
+    violate(why)
+}
+
+/// Ends the current run with a counterexample.
+pub(crate) fn violate(why: String) -> ! {
+    Run::current().fail(Ending::Violation, why);
+    sleep_for_ever()
+}
+
+/// Ends the current run without a verdict, because it exceeds a limit of the check.
+pub(crate) fn give_up(why: String) -> ! {
+    Run::current().fail(Ending::Limit, why);
     sleep_for_ever()
 }
 
 /// Stops a run that has panicked. Each operation of the stand-in begins with this, because the
 /// panic hook cannot stop the thread: it would keep the lock of the hook.
 pub(crate) fn stop_if_failed() {
+    spin::leave_loop();
     if Run::current().log().has_failed {
         sleep_for_ever();
     }
@@ -168,7 +212,10 @@ fn install_panic_hook() {
         let previous = panic::take_hook();
         panic::set_hook(Box::new(move |panic| {
             match RUN.try_with(|run| run.get().cloned()).ok().flatten() {
-                Some(run) => run.fail(None, explain(panic)),
+                Some(run) => run.fail(Ending::Violation, explain(panic)),
+                None if CAUGHT.try_with(Cell::take).is_ok_and(|it| it.is_some()) => {
+                    CAUGHT.set(Some(explain(panic)));
+                }
                 None => previous(panic),
             }
         }));

@@ -10,8 +10,12 @@
 //! The callback compiles a copy with `#[path = $path] mod $name;`. So only the programs that need
 //! the copies compile them.
 //!
-//! An edit no longer applies if you change its line. Its copy is then the unedited file, and
-//! [`Edit::apply`] returns the reason.
+//! An edit no longer applies if you change its line. It then has no copy, and is not in that list.
+//! So tests use a second form, `raft_copies!(test each with callback)`. It defines a module for
+//! each edit, with the module `copy` and the items of `callback!(copy, "votes-twice")`. If the edit
+//! does not apply, its module has a test that fails with the reason instead.
+//!
+//! Macros such as `raft_changes!` list the copies for `harness/tests/changes` in the same way.
 
 mod counter;
 mod hash_ring;

@@ -5,6 +5,7 @@
 
 use std::ops::Range;
 
+use bisim_small_harness::beat;
 use bisim_small_proofs::cluster::{Cluster, Difference, Event, Id, MessageName, ModelRun, Step};
 
 use super::Checked;
@@ -60,6 +61,7 @@ impl<A: Checked> Calm<'_, A> {
     }
 
     fn apply(&mut self, event: Event) -> Result<(), Difference> {
+        beat("a call of a node");
         let step = self.cluster.apply(event).expect("the node or the message exists");
         let result = A::follow(self.model, self.run, &step, self.cluster);
         if !matches!(event, Event::Drop(_)) {

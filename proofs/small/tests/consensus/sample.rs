@@ -1,6 +1,9 @@
 //! Random runs with loss, duplication and restarts, in which the model follows every event.
 
-use bisim_conformance::{Calls, Lockstep, PlainModel, Test, Verdict};
+use std::cell::RefCell;
+
+use bisim_conformance::{Calls, Lockstep, PlainModel, Report, Test, Verdict};
+use bisim_small_harness::{Answer, Sampling, beat, watched};
 use bisim_small_proofs::cluster::{Cluster, Code, Event, MessageName, ModelRun};
 
 use super::schedule::{Call, Conditions, any_call};
@@ -8,49 +11,67 @@ use super::{Checked, calm};
 
 /// The sizes of the clusters, each with its runs as a percentage of those with three nodes. Some
 /// wrong majorities show only with an even size.
-const SIZES: [(usize, u32); 5] = [(3, 100), (5, 15), (4, 4), (2, 4), (1, 4)];
+const SIZES: [(usize, u64); 5] = [(3, 100), (5, 15), (4, 4), (2, 4), (1, 4)];
 
-/// Samples clusters of each size. `effort` multiplies the number of runs.
-///
-/// # Errors
-/// With the report of the first size that fails.
-pub(crate) fn sample<A: Checked>(code: &Code<A>, effort: u32) -> Result<(), String> {
-    for (nodes, percent) in SIZES {
-        let cases = A::CASES * percent / 100;
-        let model = A::model(nodes);
-        let test = Test::new().cases(effort * cases).max_steps(A::EVENTS_PER_NODE * nodes);
-        let mut report = test.calls(&calls(&model, code, nodes).check_last(|world, lockstep| {
-            calm::run(&model, &mut world.cluster, &mut Beside(lockstep))
-        }));
-        // The fault-free rounds do not shrink, so prefer a counterexample without them.
-        if report.to_string().contains("after the last step") {
-            let without = test.calls(&calls(&model, code, nodes));
-            if without.verdict() == Verdict::Violated {
-                report = without;
+/// Samples clusters of each size, and stops at the first that fails. The number of cases is that of
+/// the runs with three nodes.
+pub(crate) fn sample<A: Checked>(code: Code<A>, sampling: Sampling) -> Answer {
+    watched(move || {
+        let (mut summary, missed) = (Vec::new(), RefCell::new(A::KINDS.to_vec()));
+        for (nodes, percent) in SIZES {
+            let cases = (u64::from(sampling.cases(A::CASES)) * percent).div_ceil(100) as u32;
+            let test = sampling.test(A::CASES).cases(cases).max_steps(A::EVENTS_PER_NODE * nodes);
+            let report = sample_size(&test, &code, nodes, &missed);
+            let text = format!("{}, cluster of {nodes}, {report}", A::FILE.name);
+            match report.verdict() {
+                Verdict::Holds => summary.extend(text.lines().next().map(str::to_owned)),
+                Verdict::Violated if text.contains("broken rule") => return Answer::Violated(text),
+                Verdict::Violated => {
+                    let rule = format!("broken rule: No event makes a {} panic", A::NODE);
+                    return Answer::Violated(format!("{text}\n{rule}"));
+                }
+                Verdict::Vacuous => missed.borrow_mut().push("a step in each size of cluster"),
+                _ => return Answer::Undecided(text),
             }
         }
-        let text = format!("{}, cluster of {nodes}, {report}", A::FILE.name);
-        match report.verdict() {
-            Verdict::Holds => println!("{text}"),
-            Verdict::Violated if !text.contains("broken rule") => {
-                return Err(format!("{text}\nbroken rule: No event makes a {} panic", A::NODE));
-            }
-            _ => return Err(text),
+        Answer::unless_vacuous(summary.join("\n"), &missed.into_inner())
+    })
+}
+
+/// The situations that no run has reached before its faults ended, such as a kind of message.
+type Missed = RefCell<Vec<&'static str>>;
+
+fn sample_size<A: Checked>(test: &Test, code: &Code<A>, nodes: usize, missed: &Missed) -> Report {
+    let model = A::model(nodes);
+    let report = test.calls(&calls(&model, code, nodes, missed).check_last(|world, lockstep| {
+        calm::run(&model, &mut world.cluster, &mut Beside(lockstep))
+    }));
+    // The fault-free rounds do not shrink, so prefer a counterexample without them.
+    if report.to_string().contains("after the last step") {
+        let without = test.calls(&calls(&model, code, nodes, missed));
+        if without.verdict() == Verdict::Violated {
+            return without;
         }
     }
-    Ok(())
+    report
 }
 
 fn calls<'a, A: Checked>(
     model: &'a A::Model,
     code: &'a Code<A>,
     nodes: usize,
+    missed: &'a Missed,
 ) -> Calls<'a, A::Model, World<A>, Call> {
     Calls::new(
         model,
         move |_| World { cluster: Cluster::new(code.clone(), nodes), conditions: None },
         |world| any_call(&world.cluster, world.conditions),
-        |world, call, lockstep| world.call(model, *call, lockstep),
+        |world, call, lockstep| {
+            if let Call::Event(Event::Deliver(name)) = call {
+                missed.borrow_mut().retain(|kind| *kind != name.route.kind);
+            }
+            world.call(model, *call, lockstep)
+        },
     )
     .only_if(|world, call| !matches!(call, Call::Event(event) if world.resolve(*event).is_none()))
     .guards_in_next_state()
@@ -78,6 +99,7 @@ impl<A: Checked> World<A> {
         };
         // If the node panics, the first sentence stays.
         lockstep.describe(|| self.cluster.announce(event).unwrap_or_default());
+        beat("a call of a node");
         let step = self.cluster.apply(event).expect("the event is resolved");
         lockstep.describe(|| A::describe(&step));
         A::follow(model, &mut Beside(lockstep), &step, &self.cluster).map_err(|it| it.to_string())

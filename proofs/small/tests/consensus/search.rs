@@ -4,6 +4,7 @@ use std::collections::{HashSet, VecDeque};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 
 use bisim_models::common::Spec;
+use bisim_small_harness::{Answer, beat, watched};
 use bisim_small_proofs::cluster::{Cluster, Code, Event, Follower, Route, Run};
 
 use super::{Checked, StateOf};
@@ -19,25 +20,30 @@ pub(crate) struct Bounds {
     pub(crate) commands: usize,
     /// The most messages in flight. If a call sends more, the network loses any of them.
     pub(crate) in_flight: usize,
+    /// The number of states at which the search gives up. The unedited file has far fewer.
+    pub(crate) most_states: usize,
     /// Returns whether the messages of a route never arrive.
     pub(crate) is_lost: fn(Route) -> bool,
 }
 
-/// Lets the model follow every step of every schedule.
-///
-/// # Errors
-/// With a shortest counterexample, or if the search has too few states to mean anything.
-pub(crate) fn explore<A: Checked>(code: &Code<A>, bounds: &Bounds) -> Result<(), String> {
+/// Lets the model follow every step of every schedule. A counterexample is a shortest one.
+pub(crate) fn explore<A: Checked>(code: Code<A>, bounds: Bounds) -> Answer {
+    watched(move || search(&code, &bounds))
+}
+
+fn search<A: Checked>(code: &Code<A>, bounds: &Bounds) -> Answer {
     let model = A::model(NODES);
     let first = (Cluster::new(code.clone(), NODES), model.initial().remove(0), Vec::new());
+    let most = bounds.most_states;
     let (mut seen, mut queue) = (HashSet::new(), VecDeque::from([first]));
-    while let Some((cluster, state, path)) = queue.pop_front() {
+    while let Some((cluster, state, path)) = queue.pop_front().filter(|_| seen.len() <= most) {
         for event in events(&cluster, path.is_empty(), bounds) {
             let (mut next, path) = (cluster.clone(), [&path[..], &[event]].concat());
+            beat("a call of a node");
             let step = next.apply(event).expect("the node or the message exists");
             let mut run = Follower { model: &model, state: state.clone(), actions: Vec::new() };
             if A::follow(&model, &mut run, &step, &next).is_err() {
-                return Err(counterexample(code, &path));
+                return Answer::Violated(counterexample(code, &path));
             }
             if A::is_within(&next, &path, bounds) && seen.insert(fingerprint(&next, &run.state)) {
                 queue.push_back((next, run.state, path));
@@ -45,11 +51,12 @@ pub(crate) fn explore<A: Checked>(code: &Code<A>, bounds: &Bounds) -> Result<(),
         }
     }
     let summary = format!("{}, cluster of {NODES}, explored: {} states", A::FILE.name, seen.len());
-    if seen.len() < FEWEST_STATES {
-        return Err(format!("{summary}: the nodes are stuck, or the bounds are too narrow"));
-    }
-    println!("{summary}");
-    Ok(())
+    let why = match seen.len() {
+        ..FEWEST_STATES => "the nodes are stuck, or the bounds are too narrow",
+        states if states > most => "the search is too large: does a value grow without a bound?",
+        _ => return Answer::Holds(summary),
+    };
+    Answer::Undecided(format!("{summary}: {why}"))
 }
 
 fn events<A: Checked>(cluster: &Cluster<A>, is_first: bool, bounds: &Bounds) -> Vec<Event> {

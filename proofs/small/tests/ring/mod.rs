@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use bisim_conformance::{Calls, Lockstep, Report, Test};
+use bisim_conformance::{Calls, Lockstep};
 use bisim_models::hash_ring::ring::{HashRing, State};
+use bisim_small_harness::{Answer, Sampling, beat, watched};
 use bisim_small_proofs::hash_ring::{Event, Hash, Mapping, New, label};
 use proptest::prelude::{Strategy, prop_oneof};
 
+const CASES: u32 = 256;
 const POSITIONS: u8 = 4;
 const MAX_POINTS: u8 = 2;
 /// One name is a prefix of another.
@@ -15,16 +17,22 @@ const NAMES: &[&str] = &["A", "AB", "B"];
 
 /// Checks a ring against the model. Each case has one of the model's initial states, which are all
 /// the ways in which a hash function can place the points.
-pub(crate) fn check(new: New) -> Report {
+pub(crate) fn check(new: New, sampling: Sampling) -> Answer {
+    watched(move || sample(new, sampling))
+}
+
+fn sample(new: New, sampling: Sampling) -> Answer {
     let model = HashRing::of(POSITIONS.into(), 1, vec![MAX_POINTS; NAMES.len()]);
     let new = |state: &State| Mapping::new(new, hash_of(state), NAMES);
     let call = |ring: &mut Mapping, event: &Event, lockstep: &mut Lockstep<'_, HashRing>| {
+        beat("a call of the ring");
         let result = ring.step(event, &model, lockstep.state());
         lockstep.describe(|| ring.describe(event));
         let (action, _) = result.map_err(|divergence| divergence.to_string())?;
         action.map_or(Ok(()), |action| lockstep.take(action))
     };
-    Test::new().max_steps(30).calls(&Calls::new(&model, new, |_| events(), call))
+    let test = sampling.test(CASES).max_steps(30);
+    Answer::from(&test.calls(&Calls::new(&model, new, |_| events(), call)))
 }
 
 fn events() -> impl Strategy<Value = Event> {

@@ -1,17 +1,17 @@
-//! Mutexes, condition variables and threads, which report their steps.
+//! Mutexes and condition variables, which report their steps.
 
 use std::collections::VecDeque;
 use std::ops::{Deref, DerefMut};
-use std::panic::{self, AssertUnwindSafe};
-use std::sync::atomic::Ordering::Relaxed;
-use std::sync::{LockResult, PoisonError};
-use std::thread;
+use std::sync::{LockResult, OnceLock, PoisonError, TryLockError, TryLockResult};
+use std::time::Duration;
 
+use super::atomic::Word;
+use super::spin;
 use crate::explore::{self, Step, is_spurious, report};
 use crate::run::stop_if_failed;
 
 /// The threads that sleep on a futex or a condition variable, with their numbers, oldest first.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub(crate) struct Sleepers(std::sync::Mutex<VecDeque<(u8, loom::thread::Thread)>>);
 
 impl Sleepers {
@@ -46,27 +46,46 @@ impl Sleepers {
 }
 
 /// The stand-in for `Mutex`. Locking it after a panic has poisoned it fails the run.
-#[derive(Default)]
-pub struct Mutex<T>(loom::sync::Mutex<T>);
+#[derive(Debug, Default)]
+pub struct Mutex<T> {
+    /// The lock that loom sees. loom cannot create one in a `const fn`, so the first call does.
+    lock: OnceLock<loom::sync::Mutex<()>>,
+    /// Only the holder of `lock` locks this, so it never blocks.
+    value: std::sync::Mutex<T>,
+}
 
 impl<T> Mutex<T> {
     /// The stand-in for `new`.
-    pub fn new(value: T) -> Self {
-        Self(loom::sync::Mutex::new(value))
+    pub const fn new(value: T) -> Self {
+        Self { lock: OnceLock::new(), value: std::sync::Mutex::new(value) }
     }
 
     /// The stand-in for `lock`.
     pub fn lock(&self) -> LockResult<MutexGuard<'_, T>> {
         stop_if_failed();
-        let inner = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        Ok(MutexGuard { mutex: self, inner })
+        let lock = self.lock.get_or_init(Default::default).lock();
+        Ok(self.guard(lock.unwrap_or_else(PoisonError::into_inner)))
+    }
+
+    /// The stand-in for `try_lock`.
+    pub fn try_lock(&self) -> TryLockResult<MutexGuard<'_, T>> {
+        spin::note_step(explore::current());
+        let lock = self.lock.get_or_init(Default::default).try_lock();
+        lock.map(|lock| self.guard(lock)).map_err(|_| TryLockError::WouldBlock)
+    }
+
+    fn guard<'a>(&'a self, lock: loom::sync::MutexGuard<'a, ()>) -> MutexGuard<'a, T> {
+        let inner = self.value.lock().unwrap_or_else(PoisonError::into_inner);
+        MutexGuard { mutex: self, inner, _lock: lock }
     }
 }
 
 /// The stand-in for `MutexGuard`.
+#[derive(Debug)]
 pub struct MutexGuard<'a, T> {
     mutex: &'a Mutex<T>,
-    inner: loom::sync::MutexGuard<'a, T>,
+    inner: std::sync::MutexGuard<'a, T>,
+    _lock: loom::sync::MutexGuard<'a, ()>,
 }
 
 impl<T> Deref for MutexGuard<'_, T> {
@@ -90,22 +109,22 @@ impl<T> Drop for MutexGuard<'_, T> {
 }
 
 /// The stand-in for `Condvar`.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct Condvar {
-    /// Each operation changes this number, so that loom tries the operations in every order.
-    operations: loom::sync::atomic::AtomicU32,
+    /// Each operation accesses this word, so that loom tries the operations in every order.
+    operations: Word,
     sleepers: Sleepers,
 }
 
 impl Condvar {
     /// The stand-in for `new`.
-    pub fn new() -> Self {
-        Self::default()
+    pub const fn new() -> Self {
+        Self { operations: Word::new(0), sleepers: Sleepers::new() }
     }
 
     /// The stand-in for `wait`, which can return spuriously.
     pub fn wait<'a, T>(&self, guard: MutexGuard<'a, T>) -> LockResult<MutexGuard<'a, T>> {
-        self.begin_operation();
+        self.operations.touch();
         let mutex = guard.mutex;
         drop(guard);
         if is_spurious() {
@@ -129,40 +148,38 @@ impl Condvar {
         Ok(guard)
     }
 
+    /// The stand-in for `wait_timeout`. It always times out, as it may on a slow machine.
+    pub fn wait_timeout<'a, T>(
+        &self,
+        guard: MutexGuard<'a, T>,
+        _: Duration,
+    ) -> LockResult<(MutexGuard<'a, T>, WaitTimeoutResult)> {
+        let mutex = guard.mutex;
+        drop(guard);
+        spin::pause();
+        Ok((mutex.lock().unwrap_or_else(PoisonError::into_inner), WaitTimeoutResult))
+    }
+
     /// The stand-in for `notify_one`. It wakes the thread that has slept longest.
     pub fn notify_one(&self) {
-        self.begin_operation();
+        self.operations.touch();
         self.sleepers.wake(1);
     }
 
     /// The stand-in for `notify_all`.
     pub fn notify_all(&self) {
-        self.begin_operation();
+        self.operations.touch();
         self.sleepers.wake(usize::MAX);
     }
-
-    fn begin_operation(&self) {
-        stop_if_failed();
-        self.operations.fetch_add(1, Relaxed);
-    }
 }
 
-/// The stand-in for `JoinHandle`.
-pub struct JoinHandle<T>(loom::thread::JoinHandle<thread::Result<T>>);
+/// The stand-in for `WaitTimeoutResult`.
+#[derive(Clone, Copy, Debug)]
+pub struct WaitTimeoutResult;
 
-impl<T> JoinHandle<T> {
-    /// The stand-in for `join`.
-    pub fn join(self) -> thread::Result<T> {
-        stop_if_failed();
-        self.0.join()?
+impl WaitTimeoutResult {
+    /// The stand-in for `timed_out`.
+    pub fn timed_out(&self) -> bool {
+        true
     }
-}
-
-/// The stand-in for `spawn`.
-pub fn spawn<T: Send + 'static>(body: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
-    JoinHandle(explore::spawn(move || {
-        let result = panic::catch_unwind(AssertUnwindSafe(body));
-        report(Step::Exit { has_panicked: result.is_err() });
-        result
-    }))
 }
