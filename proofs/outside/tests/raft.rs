@@ -1,104 +1,73 @@
-//! raft-rs with pre-vote, in the check for dead states.
+//! raft-rs with pre-vote, in the black-box tests. Its ids count from 1.
 
-use ::raft::eraftpb::{Entry, Message, MessageType};
-use ::raft::storage::MemStorage;
-use ::raft::{Config, Raft, StateRole};
-use bisim::consensus::Timeout;
-use bisim::protocol::NodeId;
-use bisim_conformance::cluster::Bag;
-use bisim_conformance::recovery::{Calm, Recovery};
-use bisim_conformance::{Report, Test};
+use bisim_blackbox::{Outbox, Property, Server, Test, View};
+use raft::eraftpb::{Entry, Message, MessageType};
+use raft::{Config, Raft, StateRole, storage::MemStorage};
 
-use crate::foreign::{self, Engine, NODES, Node, cluster};
+struct Adapter<const CHECK_QUORUM: bool>(Raft<MemStorage>);
 
-/// The command of the calm rounds.
-const NEW: u8 = 99;
-
-struct Server(Raft<MemStorage>);
-
-fn create<const CHECK_QUORUM: bool>(id: NodeId) -> Box<dyn Engine> {
-    let config = Config {
-        id: u64::from(id.0) + 1,
-        peers: (1..=NODES.into()).collect(),
-        election_tick: 10,
-        heartbeat_tick: 1,
-        max_size_per_msg: 1 << 20,
-        max_inflight_msgs: 256,
-        pre_vote: true,
-        check_quorum: CHECK_QUORUM,
-        ..Config::default()
-    };
-    Box::new(Server(Raft::new(&config, MemStorage::new())))
+impl<const CHECK_QUORUM: bool> Adapter<CHECK_QUORUM> {
+    fn flush(&mut self, out: &mut Outbox<Message>) {
+        self.0.msgs.drain(..).for_each(|message| out.send(message.get_to() as usize - 1, message));
+    }
 }
 
-impl Engine for Server {
-    fn timers(&self) -> &'static [Timeout] {
-        &[Timeout::Heartbeat, Timeout::Election]
-    }
+impl<const CHECK_QUORUM: bool> Server for Adapter<CHECK_QUORUM> {
+    type Message = Message;
 
-    fn receive(&mut self, message: &foreign::Message) {
-        self.0.step(message.content()).expect("a message of a peer is handled");
-    }
-
-    /// Ticks until the timeout. Its random length has no other effect.
-    fn fire(&mut self, timer: Timeout) {
-        if self.leads() == (timer == Timeout::Heartbeat) {
-            while !self.0.tick() {}
-        }
-    }
-
-    fn propose(&mut self, command: u8) {
-        let (mut message, mut entry) = (Message::new(), Entry::new());
-        entry.set_data(vec![command]);
-        message.set_msg_type(MessageType::MsgPropose);
-        message.set_from(self.0.id);
-        message.mut_entries().push(entry);
-        self.0.step(message).expect("a leader takes a proposal");
-    }
-
-    fn sent(&mut self) -> Vec<(NodeId, foreign::Message)> {
-        let named = |message: Message| {
-            let verdict = if message.get_reject() { "-rejects" } else { "" };
-            let kind = format!("{:?}{verdict}", message.get_msg_type());
-            (NodeId(message.get_to() as u32 - 1), foreign::Message::new(&kind, message))
+    fn new(id: usize, servers: usize, _: u64) -> Self {
+        let config = Config {
+            id: id as u64 + 1,
+            peers: (1..=servers as u64).collect(),
+            // Every election timeout lasts 10 ticks, which is as long as a leader's lease.
+            election_tick: 10,
+            max_election_tick: 11,
+            heartbeat_tick: 3,
+            max_size_per_msg: 1 << 20,
+            max_inflight_msgs: 256,
+            pre_vote: true,
+            check_quorum: CHECK_QUORUM,
+            ..Config::default()
         };
-        self.0.msgs.drain(..).map(named).collect()
+        Self(Raft::new(&config, MemStorage::new()))
     }
 
-    fn leads(&self) -> bool {
-        self.0.state == StateRole::Leader
+    fn tick(&mut self, out: &mut Outbox<Message>) {
+        self.0.tick();
+        self.flush(out);
     }
 
-    fn decided(&self) -> Vec<u8> {
-        let log = &self.0.raft_log;
-        let committed = log.all_entries().into_iter().take(log.committed as usize);
-        committed.map(|entry| entry.get_data().first().copied().unwrap_or_default()).collect()
+    fn receive(&mut self, _: usize, message: Message, out: &mut Outbox<Message>) {
+        self.0.step(message).expect("a message of a peer is handled");
+        self.flush(out);
     }
-}
 
-/// Runs a calm round. The timeouts of successive rounds are less than a lease apart.
-fn round(calm: &mut Calm<'_, Node>) -> bool {
-    calm.fire_all(&Timeout::Heartbeat);
-    if !calm.nodes().any(|node| node.leads) {
-        calm.fire(calm.in_turn(), &Timeout::Election);
+    fn propose(&mut self, command: u64, out: &mut Outbox<Message>) {
+        let (mut message, mut entry) = (Message::new(), Entry::new());
+        entry.set_data(command.to_le_bytes().to_vec());
+        message.set_msg_type(MessageType::MsgPropose);
+        message.mut_entries().push(entry);
+        self.receive(0, message, out);
     }
-    for id in calm.group() {
-        calm.request(id, NEW);
-    }
-    calm.nodes().all(|node| node.decided.contains(&NEW))
-}
 
-fn check<const CHECK_QUORUM: bool>() -> Report {
-    let claim = Recovery::new(cluster::<Bag<_>>(create::<CHECK_QUORUM>), 10, round);
-    Test::new().cases(300).max_steps(100).recovers(&claim.with_explored_states(2_000))
+    fn restart(&mut self, _: &mut Outbox<Message>) {
+        unreachable!("the tests have no restarts");
+    }
+
+    fn view(&self) -> View {
+        let Raft { term, state, raft_log, .. } = &self.0;
+        let command = |entry: &Entry| entry.get_data().try_into().map_or(0, u64::from_le_bytes);
+        let log = raft_log.all_entries().into_iter().map(|it| (it.get_term(), command(&it)));
+        View::raft(*term, *state == StateRole::Leader, log, raft_log.committed)
+    }
 }
 
 #[test]
 fn recovers_with_pre_vote() {
-    crate::finds(&check::<false>(), "nor within 100");
+    crate::breaks::<Adapter<false>>(&Test::new().no_disk(), Property::Progress);
 }
 
 #[test]
 fn recovers_with_pre_vote_and_check_quorum() {
-    crate::finds(&check::<true>(), "nor within 100");
+    crate::breaks::<Adapter<true>>(&Test::new().no_disk(), Property::Progress);
 }

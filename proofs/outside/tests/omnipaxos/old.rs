@@ -1,30 +1,29 @@
 //! The interface of omnipaxos 0.2.0.
 
-use ::omnipaxos::OmniPaxos;
 use ::omnipaxos::ballot_leader_election::Ballot;
 use ::omnipaxos::messages::Message;
 use ::omnipaxos::storage::{NoSnapshot, StopSign, Storage, StorageResult};
 
-use super::Command;
+use super::adapter::{Command, Node};
 
-pub fn take_outgoing(paxos: &mut OmniPaxos<Command, Memory>) -> Vec<Message<Command>> {
+pub fn take_outgoing(paxos: &mut Node) -> Vec<Message<Command>> {
     paxos.outgoing_messages()
 }
 
-pub fn leader(paxos: &OmniPaxos<Command, Memory>) -> Option<u64> {
+pub fn leader(paxos: &Node) -> Option<u64> {
     paxos.get_current_leader()
 }
 
-/// A storage for a log that is never compacted or stopped.
-#[derive(Default)]
-pub struct Memory {
+/// A storage for a log that is never compacted or stopped. It does not outlive its node.
+#[derive(Clone, Default)]
+pub struct Disk {
     log: Vec<Command>,
     promise: Option<Ballot>,
     accepted: Option<Ballot>,
     decided: u64,
 }
 
-impl Storage<Command> for Memory {
+impl Storage<Command> for Disk {
     fn append_entry(&mut self, entry: Command) -> StorageResult<u64> {
         self.append_entries(vec![entry])
     }
