@@ -1,5 +1,6 @@
 //! The tests of the machinery and of every target: one program, because linking it takes long.
 
+mod blackbox;
 mod checker;
 mod cli;
 mod logs;
