@@ -2,7 +2,7 @@
 //!
 //! The seeded edits of the file itself are tested in `proofs/small`.
 
-#[path = "../examples/small_raft/adapter.rs"]
+#[path = "../examples/test_raft/adapter.rs"]
 mod adapter;
 
 use std::collections::BTreeSet;
