@@ -13,7 +13,9 @@ use crate::transcript::shorten;
 /// The most bytes in a line of a child.
 pub(super) const LONGEST_LINE: usize = 16 << 20;
 /// The number of last bytes of a child's standard error that are kept.
-const TAIL: usize = 4_000;
+const TAIL: usize = 8_000;
+/// The number of their last lines that are shown. Some languages print a stack after the message.
+const SHOWN: usize = 40;
 
 /// [`Server::new`](crate::Server::new) has no argument for this state, so it is global.
 static POOL: Mutex<Pool> =
@@ -87,7 +89,7 @@ impl Shared {
         let bytes: Vec<u8> = self.tail.iter().copied().collect();
         let text = String::from_utf8_lossy(&bytes);
         let lines: Vec<_> = text.trim_end().lines().map(|line| shorten(line, 200)).collect();
-        match &lines[lines.len().saturating_sub(12)..] {
+        match &lines[lines.len().saturating_sub(SHOWN)..] {
             [] => String::new(),
             last => format!("\nThe end of its standard error:\n    {}", last.join("\n    ")),
         }

@@ -51,7 +51,7 @@ struct Arguments {
     #[arg(value_parser = value_parser!(u64).range(1..))]
     patience: u64,
     /// The program that runs one server, with its arguments.
-    #[arg(required = true, trailing_var_arg = true)]
+    #[arg(required = true, last = true)]
     program: Vec<OsString>,
 }
 
@@ -118,7 +118,8 @@ pub fn main() -> ExitCode {
     }
     if let Err(error) = child::begin(&arguments.program) {
         let program = quote(&arguments.program[0]);
-        _ = writeln!(io::stderr(), "error: cannot start {program}: {error}; check its path");
+        let cure = "give its path or its interpreter, and each argument as a word of its own";
+        _ = writeln!(io::stderr(), "error: cannot start {program}: {error}; {cure}");
         return 69.into();
     }
     let execute = run::execute::<protocol::Process>;
@@ -136,10 +137,15 @@ pub fn main() -> ExitCode {
             };
             if failure.property() == Some(Property::NoHang) {
                 failure = failure.with(&format!(
-                    "The server has not replied for {} s. End each reply with a line break and \
-                     flush it, or raise --patience.{hung}",
+                    "The server has not replied for {} s. Reply to every request, at least with \
+                     {{}}, end the line and flush it; or raise --patience.{hung}",
                     arguments.patience
                 ));
+            } else if code == 2 && !arguments.no_disk && !protocol::HAS_SAVED.load(Relaxed) {
+                failure = failure.with(
+                    "No reply has had a `disk`, so a restart forgets everything. Save the \
+                     server's state there, or pass --no-disk.",
+                );
             }
             (failure.replayed_by(|seed| arguments.with_seed(seed)).to_string(), code)
         }

@@ -1,5 +1,6 @@
 //! A child process as a [`Server`]. `docs/blackbox-protocol.md` specifies the lines.
 
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::{fmt, panic};
@@ -14,6 +15,8 @@ use crate::{Outbox, Property, Server, View};
 
 /// Whether any child has replied. Until then, a crash means that the program cannot start.
 static HAS_REPLIED: AtomicBool = AtomicBool::new(false);
+/// Whether any child has saved a state.
+pub(super) static HAS_SAVED: AtomicBool = AtomicBool::new(false);
 
 /// Any JSON value, as its sender wrote it.
 #[derive(Clone)]
@@ -100,6 +103,7 @@ impl Process {
             }
             out.items.push((to, item));
         }
+        HAS_SAVED.fetch_or(reply.disk.is_some(), Relaxed);
         let state = &mut self.state;
         state.disk = reply.disk.or(state.disk.take());
         state.leads = reply.leads.or(state.leads);
@@ -120,8 +124,9 @@ impl Process {
 
 /// Parses a line, or returns the end of the sentence "The server has replied with".
 fn read(line: &[u8], surplus: &[u8]) -> Result<Reply, String> {
-    let shown = |line| shorten(&String::from_utf8_lossy(line), 100);
-    let cure = "Write one line of JSON for each request, and all other text to standard error.";
+    let shown = |line: &[u8]| shorten(&String::from_utf8_lossy(line), 100);
+    let cure = "Write one reply for each request, as docs/blackbox-protocol.md specifies it, and \
+                all other text to standard error.";
     if line.len() > LONGEST_LINE {
         return Err(format!("a line of over {} MiB. {cure}", LONGEST_LINE >> 20));
     }
@@ -129,12 +134,22 @@ fn read(line: &[u8], surplus: &[u8]) -> Result<Reply, String> {
     if !line.trim_ascii_start().starts_with(b"{") {
         return Err(format!("the text `{}`. {cure}", shown(line)));
     }
-    let reply = serde_json::from_slice(line)
-        .map_err(|why| format!("`{}`: {}.", shown(line), shorten(&why.to_string(), 250)))?;
+    let reply = serde_json::from_slice(line).map_err(|why| {
+        let why = shorten(&why.to_string(), 250);
+        let part = bad_field(line).map_or_else(|| shown(line), |field| shown(field.as_bytes()));
+        format!("`{part}`: {why}. {cure}")
+    })?;
     if !surplus.is_empty() {
         return Err(format!("a second line, `{}`. {cure}", shown(surplus)));
     }
     Ok(reply)
+}
+
+/// Returns a field of a line that no reply can have, as an object of its own.
+fn bad_field(line: &[u8]) -> Option<String> {
+    let fields: BTreeMap<String, &RawValue> = serde_json::from_slice(line).ok()?;
+    let mut objects = fields.iter().map(|(name, value)| format!("{{{name:?}: {value}}}"));
+    objects.find(|object| serde_json::from_str::<Reply>(object).is_err())
 }
 
 /// Ends the run. Unlike a panic, this carries a reason that is not about Rust code.
