@@ -125,7 +125,7 @@ pub(crate) fn refuse_other_shapes(
     let Some((request, value)) = suspects
         .find_map(|it| Some((it, seen(key.object, it).into_iter().find(|value| is_odd(value))?)))
     else {
-        return Ok(());
+        return refuse_map_of_registers(plan, key, conflict);
     };
     let mut all = plan.subhistories.iter().flat_map(|key| &key.requests);
     let cure = if has_writes {
@@ -138,4 +138,25 @@ pub(crate) fn refuse_other_shapes(
     let is_answer = request.answer.as_ref() == Some(value);
     let value = if is_answer { "this answer".to_owned() } else { value.to_string() };
     Err(request.wrong_answer(&format!("no write has the shape of {value}: {cure}")))
+}
+
+/// Refuses a conflict if the initial value seems to map registers to their values, as in Knossos:
+/// it is a map, but no operation writes or reads a value of that shape.
+fn refuse_map_of_registers(
+    plan: &Plan,
+    key: &Subhistory,
+    conflict: &[usize],
+) -> Result<(), ReadError> {
+    let (initial @ Datum::Map(_), Object::Registers) = (&key.initial.0, key.object) else {
+        return Ok(());
+    };
+    let is_seen = key.requests.iter().any(|it| seen(key.object, it).contains(&initial));
+    match conflict.first() {
+        Some(&id) if !is_seen && !plan.written.has_shape_of(initial) => Err(key.requests[id]
+            .wrong_answer(&format!(
+                "--initial gives every register the whole value {initial}: pass one value for \
+                 all, or begin the history with a transaction that writes each"
+            ))),
+        _ => Ok(()),
+    }
 }

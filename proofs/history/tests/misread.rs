@@ -40,11 +40,15 @@ fn an_answer_in_a_shape_that_no_write_has_is_refused() {
 fn the_initial_value_may_be_edn() {
     let bank = include_str!("data/cases/bank-without-transfers.edn");
     let versioned = table("read > {:version 0}; write 1; read > {:version 1}");
+    let registers = table("txn [[:r :x nil]] > [[:r :x 0]]; txn [[:w :x 1]]");
     for (text, initial, says) in [
         (bank, "{0 50, 1 50}", YES),
         (bank, "{0 40, 1 60}", NO),
         (bank, r#"{"0": 50, "1": 50}"#, SHAPE),
         (&versioned, "{:version 0}", "line 6"),
+        (&registers, "{:x 0}", "gives every register the whole value"),
+        (&registers, "0", YES),
+        (&registers, "1", NO),
         (&table("read > [:a #{nil}]"), "[:a #{nil}]", YES),
     ] {
         assert_says(text, |options| options.initial = Some(initial.into()), says);
