@@ -29,7 +29,7 @@ fn command(options: &str, on_proposal: &str) -> Command {
 #[track_caller]
 fn ends(command: &mut Command, code: i32, parts: &[&str]) -> String {
     let output = output(command);
-    let text = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
+    let text = String::from_utf8([output.stderr, output.stdout].concat()).expect("it is UTF-8");
     assert_eq!(output.status.code(), Some(code), "{text}");
     assert!(parts.iter().all(|part| text.contains(part)), "{parts:?} are not all in: {text}");
     assert!(!text.contains('\x1b') && text.len() < 20_000, "{text}");

@@ -45,7 +45,8 @@ impl<N: Managed<Command = u64>> Member<N> {
                 Effect::Send { to, message, .. } => out.send(to.0 as usize, message),
                 Effect::Disconnect(peer) => out.disconnect(peer.0 as usize),
                 Effect::Arm(timer) => {
-                    let ticks = match N::timers().find(|it| it.0 == timer).unwrap().1 {
+                    let ticks = match N::timers().find(|it| it.0 == timer).expect("it is listed").1
+                    {
                         Timeout::Heartbeat => 3,
                         Timeout::Lease => 10,
                         _ => self.rng.u32(10..20),
@@ -109,7 +110,8 @@ impl<N: Managed<Command = u64> + 'static> Server for Member<N> {
             return view.after_snapshot(log.discarded().0, last_term.0);
         }
         let first = node.snapshot().0;
-        let commands = (first + 1..=node.decided()).map(|index| *node.command(index).unwrap());
+        let commands =
+            (first + 1..=node.decided()).map(|index| *node.command(index).expect("it is kept"));
         View::new(node.leads(), commands).after_snapshot(first, 0)
     }
 }

@@ -74,7 +74,7 @@ impl<const EXTENDED: bool, const BOASTS: bool> Server for Modelled<EXTENDED, BOA
             .with("max_entries", if EXTENDED { 3 } else { 1 });
         let extensions = ["hardened", "step_down", "free_next", "sync", "snapshots"];
         let params = extensions.iter().fold(params, |it, name| it.with(name, EXTENDED.into()));
-        let model = Raft::new(&params).unwrap();
+        let model = Raft::new(&params).expect("the parameters are in range");
         Self { state: model.initial().remove(0), model, i: id as u8, rng: Rng::with_seed(seed) }
     }
 
