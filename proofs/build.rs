@@ -24,7 +24,7 @@ const FAMILIES: [&str; 11] = [
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let is_whole = env!("CARGO_PKG_NAME") == "bisim-proofs";
-    let proofs = Path::new(if is_whole { "." } else { ".." });
+    let proofs = Path::new(if is_whole { "." } else { "../.." });
     // In a clone without symbolic links, a link is a file that holds the path of its target.
     let ring = proofs.join("src/hash_ring/hash_ring/mapping/small_ring.rs");
     if fs::read_to_string(ring).is_ok_and(|text| text.starts_with("../")) {

@@ -5,7 +5,8 @@
 //!
 //! In some runs a leader sends entries again that it knows the follower to have. That is a bug of
 //! raft-rs 0.7.0 (tikv/raft-rs, issue 555): a late refusal sets `next_idx` back to `matched` or
-//! below. `proofs/tests/logs/raft-rs-555.jsonl` is the shortest log of it. Nothing else was found.
+//! below. `proofs/tests/suite/logs/raft-rs-555.jsonl` is the shortest log of it. Nothing else was
+//! found.
 
 mod cluster;
 mod lines;

@@ -11,20 +11,13 @@ pub use bisim_checker as checker;
 pub use bisim_checker::{liveness, report};
 pub use bisim_conformance::{refinement, sampling, sequences, threads};
 pub use catalogue::{targets, theorems};
+pub use shared::{cluster, evidence, simulation};
 
 mod catalogue;
 #[doc = include_str!("check_your_own.md")]
 pub mod check_your_own {}
 pub mod cli;
-pub mod cluster;
-mod consensus;
-mod entry;
-pub mod evidence;
-mod exclusion;
-mod real_threads;
-pub mod simulation;
-mod store_clients;
-mod ties;
+mod shared;
 
 pub mod channel;
 pub mod classics;

@@ -3,7 +3,7 @@
 pub mod targets;
 pub mod theorems;
 
-use crate::entry::Entry;
+use crate::shared::entry::Entry;
 
 /// The `ENTRY` of every module that a family's `mod.rs` declares, in the order of the declarations.
 /// `build.rs` collects them.

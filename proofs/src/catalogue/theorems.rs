@@ -6,7 +6,7 @@
 //! names. See `docs/proofs.md`.
 
 use super::ENTRIES;
-pub use crate::ties::{Divergence, Specification, Theorem, TieReport};
+pub use crate::shared::ties::{Divergence, Specification, Theorem, TieReport};
 
 /// The theorems of all targets that have one, in reading order.
 pub fn theorems() -> Vec<Theorem> {

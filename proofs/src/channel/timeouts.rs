@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bisim::channel::{Receiver, Select, Sender, bounded};
 use bisim::lock::TokenLock;
 
-use crate::real_threads::{RealThreads, Timed};
+use crate::shared::real_threads::{RealThreads, Timed};
 
 pub(super) const CHANNEL: RealThreads = RealThreads {
     target: "channel",

@@ -14,6 +14,6 @@ mod raw_lock;
 mod spurious;
 mod timeouts;
 
-use crate::exclusion::REFUSED;
-pub use crate::exclusion::excluded;
+use crate::shared::exclusion::REFUSED;
+pub use crate::shared::exclusion::excluded;
 pub use raw_lock::{Counted, RawLock};

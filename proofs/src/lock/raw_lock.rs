@@ -2,7 +2,7 @@
 
 use bisim_models::lock::mutex::Call;
 
-use crate::exclusion::excluded;
+use crate::shared::exclusion::excluded;
 use crate::threads::{Algorithm, Plain, Runtime, ScenarioOf, System, Tell};
 
 /// A lock without data.

@@ -8,7 +8,7 @@ use bisim_models::{action_classes, spec_model};
 use bisim_prover::{Shadow, Specification};
 use serde::{Deserialize, Serialize};
 
-use crate::ties::{Checked, Settings, Tie, elements};
+use crate::shared::ties::{Checked, Settings, Tie, elements};
 
 /// A model whose specification has the transition `wake_spuriously`.
 pub(super) trait Sleepers: Tie {

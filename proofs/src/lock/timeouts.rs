@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use bisim::lock::{Condvar, Mutex, Permits, RwLock, Semaphore, WaitGroup};
 
-use crate::real_threads::{HOUR, RealThreads, Timed};
+use crate::shared::real_threads::{HOUR, RealThreads, Timed};
 
 pub(super) const MUTEX: RealThreads = RealThreads {
     target: "mutex",

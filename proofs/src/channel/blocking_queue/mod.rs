@@ -6,8 +6,8 @@ mod scenarios;
 
 use bisim_models::channel::blocking_queue::BlockingQueue;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);

@@ -8,9 +8,9 @@ use bisim_models::channel::channel::Channel;
 
 use crate::channel::fifo::ChannelRefinesFifo;
 use crate::channel::timeouts;
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
+use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 use scenarios::token_lock::TokenLockAlgorithm;
 

@@ -5,8 +5,8 @@ mod mapping;
 
 use bisim_models::channel::fifo::Fifo;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 
 pub use mapping::{ChannelRefinesFifo, Wired};
 

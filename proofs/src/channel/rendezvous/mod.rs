@@ -7,8 +7,8 @@ use bisim_models::channel::rendezvous::Rendezvous;
 
 use crate::channel::channel::ChannelAlgorithm;
 use crate::channel::timeouts;
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);

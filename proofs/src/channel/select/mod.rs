@@ -7,8 +7,8 @@ mod scenarios;
 use bisim_models::channel::select::Select;
 
 use crate::channel::timeouts;
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub use mapping::{SelectMapping, SelectStep};

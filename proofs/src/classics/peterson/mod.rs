@@ -5,9 +5,9 @@ mod mapping;
 
 use bisim_models::classics::peterson::Peterson;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
+use crate::shared::entry::Entry;
 
 pub use mapping::PetersonRefinesLock;
 

@@ -4,8 +4,8 @@ mod bugs;
 
 use bisim_models::classics::termination_detection::TerminationDetection;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

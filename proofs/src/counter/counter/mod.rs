@@ -7,8 +7,8 @@ mod scenarios;
 
 use bisim_models::counter::Counter;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub use scenarios::{Call, CounterAlgorithm, Counts, Judged, Kind, Makes, Shipped};

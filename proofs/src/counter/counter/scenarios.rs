@@ -7,7 +7,7 @@ use bisim_loom::counter::{AtomicCounter, BoundedCounter, LockedCounter, RwLocked
 use bisim_models::counter::Counter;
 use serde::{Deserialize, Serialize};
 
-use crate::exclusion::excluded;
+use crate::shared::exclusion::excluded;
 use crate::threads::{
     Absent, Algorithm, Atomic, Compared, Group, Loom, Plain, Runtime, Samples, Scenario, Setup,
     Shuttle, System, Tell, Unmapped,

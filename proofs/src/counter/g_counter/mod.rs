@@ -5,8 +5,8 @@ mod bugs;
 use bisim::counter::gossip::GCounter;
 
 use crate::counter::gossip;
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

@@ -13,7 +13,7 @@ use crate::cluster::{NodeMapping, NodeMutation, Nodes, Role, txn_in};
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
 use crate::sequences::Sequences;
-use crate::store_clients::{LateErrors as _, is_late_error};
+use crate::shared::store_clients::{LateErrors as _, is_late_error};
 
 type Code = NodeMutation<<CounterNodes as NodeMapping>::Node>;
 

@@ -17,7 +17,7 @@ use crate::cluster::{
 };
 use crate::counter::simulation::{COUNTED, Counts};
 use crate::refinement::{Exception, Mismatch};
-use crate::store_clients::LateErrors;
+use crate::shared::store_clients::LateErrors;
 
 /// The name of the counter.
 const NAME: &str = "counter";

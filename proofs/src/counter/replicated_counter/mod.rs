@@ -6,10 +6,10 @@ mod scenarios;
 mod tie;
 
 use crate::counter::simulation::Counting;
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::sequences::Sequences;
-use crate::store_clients::LateErrors as _;
+use crate::shared::entry::Entry;
+use crate::shared::store_clients::LateErrors as _;
 
 pub use mapping::CounterNodes;
 

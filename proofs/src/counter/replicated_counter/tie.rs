@@ -7,7 +7,7 @@ use bisim_prover::{Shadow, Specification, Universe};
 
 use super::CounterNodes;
 use crate::cluster::Nodes;
-use crate::ties::{Checked, Settings, Theorem, Tie, elements, runs};
+use crate::shared::ties::{Checked, Settings, Theorem, Tie, elements, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<ReplicatedCounter>(

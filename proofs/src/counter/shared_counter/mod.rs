@@ -6,9 +6,9 @@ mod scenarios;
 
 use bisim_models::counter::shared::SharedCounter;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::sequences::Sequences;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);

@@ -6,9 +6,9 @@ mod scenarios;
 
 use bisim_models::hash_ring::bounded_load::BoundedLoad;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::sequences::Sequences;
+use crate::shared::entry::Entry;
 
 pub use bugs::Variant;
 pub use mapping::Bins;

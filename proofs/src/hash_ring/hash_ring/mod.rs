@@ -7,9 +7,9 @@ mod tie;
 
 use bisim_models::hash_ring::ring::HashRing;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::sequences::Sequences;
+use crate::shared::entry::Entry;
 
 pub use bugs::Variant;
 pub use mapping::Ring;

@@ -7,7 +7,7 @@ use bisim_prover::{Shadow, Specification, Universe};
 use super::Ring;
 use super::scenarios::HEAVIEST;
 use crate::sequences::Sequential as _;
-use crate::ties::{Checked, Divergence, Settings, Theorem, Tie, elements, runs};
+use crate::shared::ties::{Checked, Divergence, Settings, Theorem, Tie, elements, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<HashRing>(include_str!("specification.pyv"), run)

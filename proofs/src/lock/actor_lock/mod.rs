@@ -6,8 +6,8 @@ mod scenarios;
 
 use bisim_models::lock::actor_lock::ActorLock;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub use mapping::ActorLockMapping;

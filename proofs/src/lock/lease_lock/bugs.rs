@@ -16,8 +16,8 @@ use crate::cluster::{Bounds, NodeMutation, Nodes, REPLIES, Role, Scope as _, txn
 use crate::evidence::{Bug, Mutant, explored, known};
 use crate::refinement::Edges;
 use crate::refinement::Failure::{self, Disabled, SilentChange};
+use crate::shared::store_clients::LateErrors as _;
 use crate::simulation::simulated;
-use crate::store_clients::LateErrors as _;
 
 type Code = NodeMutation<Role<Client, Server>>;
 

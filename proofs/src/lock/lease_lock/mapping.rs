@@ -18,7 +18,7 @@ use crate::cluster::{
     Role, Site, StateOf, can_arrive, replies_hold, small,
 };
 use crate::refinement::{Exception, Mismatch};
-use crate::store_clients::LateErrors;
+use crate::shared::store_clients::LateErrors;
 
 /// The clients of the lock with their store.
 pub struct LeaseLockNodes;

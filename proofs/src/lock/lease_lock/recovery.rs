@@ -10,8 +10,8 @@ use super::LeaseLockNodes;
 use super::scenarios::{FENCE, NAME};
 use crate::cluster::{NodeMapping, NodeMutation, NodesOf, Role};
 use crate::evidence::{Bug, known};
+use crate::shared::store_clients::recovery::{Clients, round};
 use crate::simulation::Rng;
-use crate::store_clients::recovery::{Clients, round};
 
 /// The check.
 pub(super) type Check = Recoveries<Lock>;

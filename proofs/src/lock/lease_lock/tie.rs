@@ -5,7 +5,7 @@ use bisim_prover::{Shadow, Specification, Universe};
 
 use super::LeaseLockNodes;
 use crate::cluster::Nodes;
-use crate::ties::{Checked, Settings, Theorem, Tie, elements, runs};
+use crate::shared::ties::{Checked, Settings, Theorem, Tie, elements, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<LeaseLock>(

@@ -6,9 +6,9 @@ mod scenarios;
 
 use bisim_models::lock::permits::Permits;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::lock::timeouts;
+use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 
 use scenarios::PermitsAlgorithm;

@@ -7,9 +7,9 @@ mod tie;
 
 use bisim_models::lock::rw_lock::RwLock;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::lock::timeouts;
+use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 
 pub use mapping::RwLockMapping;

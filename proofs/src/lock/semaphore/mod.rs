@@ -6,9 +6,9 @@ mod scenarios;
 
 use bisim_models::lock::semaphore::Semaphore;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::lock::timeouts;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub use mapping::SemaphoreMapping;

@@ -6,8 +6,8 @@ mod scenarios;
 
 use bisim_models::lock::ticket_lock::TicketLock;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 
 pub use mapping::TicketLockMapping;

@@ -6,9 +6,9 @@ mod scenarios;
 
 use bisim_models::lock::wait_group::WaitGroup;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::lock::timeouts;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub use mapping::WaitGroupMapping;

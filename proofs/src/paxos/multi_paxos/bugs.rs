@@ -11,9 +11,9 @@ use super::one_step::AnyState;
 use super::{FaultyMultiPaxos, SimulatedMultiPaxos};
 use crate::checker::Mutation;
 use crate::cluster::{Checked, NodeMapping, NodeMutation, Nodes};
-use crate::consensus::{Host, after};
 use crate::evidence::{Bug, explored_at, known};
 use crate::refinement::Failure;
+use crate::shared::consensus::{Host, after};
 use crate::simulation::simulated;
 
 type Code = NodeMutation<<FaultyMultiPaxos as NodeMapping>::Node>;

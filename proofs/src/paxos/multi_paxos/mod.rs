@@ -11,10 +11,10 @@ mod words;
 use bisim_models::paxos::multi_paxos::MultiPaxos;
 
 use crate::cluster::{Nodes, Schedules};
-use crate::consensus::snapshots::Compacting;
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
+use crate::shared::consensus::snapshots::Compacting;
+use crate::shared::entry::Entry;
 use crate::simulation::shipped;
 
 pub use mapping::{FaultyMultiPaxos, MultiPaxosNodes, SlotRefinesPaxos};

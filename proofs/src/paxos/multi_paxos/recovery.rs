@@ -6,8 +6,8 @@ use bisim::protocol::{Effect, Event, NodeId};
 use bisim_conformance::recovery::{Recoveries, Recovers, Recovery};
 
 use crate::cluster::{Bag, NodeMutation, scope};
-use crate::consensus::recovery::{CLAIM, of_cores};
 use crate::evidence::{Bug, known};
+use crate::shared::consensus::recovery::{CLAIM, of_cores};
 use crate::simulation::Rng;
 
 /// The check.

@@ -5,9 +5,9 @@ use bisim_models::paxos::{Ballot, Constants};
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::FaultyMultiPaxos;
-use crate::consensus::snapshots::{Compacting, WithSnapshots};
 use crate::paxos::paxos::tie::{Promise, propose};
-use crate::ties::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
+use crate::shared::consensus::snapshots::{Compacting, WithSnapshots};
+use crate::shared::ties::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<WithSnapshots<MultiPaxos>>(

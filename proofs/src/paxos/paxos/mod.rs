@@ -11,9 +11,9 @@ mod words;
 use bisim_models::paxos::paxos::Paxos;
 
 use crate::cluster::Schedules;
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
+use crate::shared::entry::Entry;
 
 pub use mapping::{Implementation, PaxosRefinesVoting};
 pub use scenarios::{

@@ -5,7 +5,7 @@ use bisim_models::paxos::{Acceptor, Ballot, Constants, ValueId};
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::{Faulty, Implementation};
-use crate::ties::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
+use crate::shared::ties::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<Paxos>(

@@ -1,6 +1,6 @@
 //! The steps, messages and state of Paxos's model and code, in plain words.
 
-use crate::consensus::words::Words;
+use crate::shared::consensus::words::Words;
 
 pub(super) const WORDS: Words = Words {
     noun: "node",

@@ -11,9 +11,9 @@ mod words;
 use bisim_models::raft::Raft;
 
 use crate::cluster::Schedules;
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::refinement::Edges;
+use crate::shared::entry::Entry;
 use crate::simulation::shipped;
 
 pub use mapping::{Implementation, SentEntry};

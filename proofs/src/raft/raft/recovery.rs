@@ -10,8 +10,8 @@ use stateright::Property;
 
 use super::{Add, RaftCluster, RaftNetwork, RaftNode, RaftScope, SMALL};
 use crate::cluster::{CRASHES, Cluster, NodeMutation, has_crashed};
-use crate::consensus::recovery::{CLAIM, NEW, round, running, timer};
 use crate::evidence::{Bug, known};
+use crate::shared::consensus::recovery::{CLAIM, NEW, round, running, timer};
 use crate::simulation::Rng;
 
 /// The check.

@@ -7,7 +7,7 @@ use bisim_models::scope::Scopes as _;
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::Implementation;
-use crate::ties::{Checked, Exhausted, Quorums, Settings, Theorem, Tie, elements, runs};
+use crate::shared::ties::{Checked, Exhausted, Quorums, Settings, Theorem, Tie, elements, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<Raft>(include_str!("specification.pyv"), runs::of_nodes::<Implementation>)

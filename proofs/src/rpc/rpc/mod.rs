@@ -6,8 +6,8 @@ mod mapping;
 mod scenarios;
 
 use crate::cluster::Nodes;
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::simulation::shipped;
 
 pub use mapping::RpcNodes;

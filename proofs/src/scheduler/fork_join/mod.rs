@@ -6,8 +6,8 @@ mod scenarios;
 
 use bisim_models::scheduler::fork_join::ForkJoin;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 use scenarios::ForkJoinAlgorithm;

@@ -13,8 +13,8 @@ use crate::checker::step_with;
 use crate::cluster::{NodeMutation, Nodes, Role, txn_in};
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
+use crate::shared::store_clients::LateErrors as _;
 use crate::simulation::simulated;
-use crate::store_clients::LateErrors as _;
 
 type Mutation = crate::checker::Mutation<LeaseQueue>;
 type Code = NodeMutation<QueueNode>;

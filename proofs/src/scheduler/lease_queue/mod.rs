@@ -6,9 +6,9 @@ mod recovery;
 mod scenarios;
 mod tie;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
-use crate::store_clients::LateErrors as _;
+use crate::shared::entry::Entry;
+use crate::shared::store_clients::LateErrors as _;
 
 pub use mapping::LeaseQueueNodes;
 pub use scenarios::{QueueNode, SimulatedQueue};

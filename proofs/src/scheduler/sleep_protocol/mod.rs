@@ -6,8 +6,8 @@ mod scenarios;
 
 use bisim_models::scheduler::sleep_protocol::SleepProtocol;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub use mapping::SleepMapping;

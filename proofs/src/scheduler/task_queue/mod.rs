@@ -7,8 +7,8 @@ mod tie;
 
 use bisim_models::scheduler::task_queue::TaskQueue;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
 pub use mapping::QueueMapping;

@@ -4,7 +4,7 @@ use bisim_models::scheduler::task_queue::{Action, Executor, Outcome, State, Task
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::QueueAlgorithm;
-use crate::ties::{Checked, Settings, Theorem, Tie, elements, runs};
+use crate::shared::ties::{Checked, Settings, Theorem, Tie, elements, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<TaskQueue>(include_str!("specification.pyv"), runs::of_threads::<QueueAlgorithm>)

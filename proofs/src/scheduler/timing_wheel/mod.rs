@@ -6,9 +6,9 @@ mod scenarios;
 
 use bisim_models::scheduler::timing_wheel::TimingWheel;
 
-use crate::entry::Entry;
 use crate::evidence::Target;
 use crate::sequences::Sequences;
+use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

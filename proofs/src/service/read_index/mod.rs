@@ -9,8 +9,8 @@ use bisim_models::service::read_index::ReadIndex;
 
 use super::sampled::Members;
 use crate::cluster::Schedules;
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 

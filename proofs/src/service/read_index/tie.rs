@@ -5,7 +5,7 @@ use bisim_models::service::read_index::{Action, Epoch, ReadIndex, State};
 use bisim_prover::{Shadow, Specification, Universe};
 
 use crate::service::sampled::Members;
-use crate::ties::{Checked, Settings, Theorem, Tie, runs};
+use crate::shared::ties::{Checked, Settings, Theorem, Tie, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<ReadIndex>(

@@ -11,11 +11,11 @@ use bisim_models::service::reconfiguration::{Action, Entry, Reconfiguration, Sta
 
 use crate::checker::fingerprint;
 use crate::cluster::Situation;
-use crate::consensus::after;
 use crate::refinement::Mismatch;
 use crate::service::sampled::{
     Follower, Mapping, Message, Node, Turn, WRITERS, counted, each, same, stop, voters,
 };
+use crate::shared::consensus::after;
 
 /// The model's command for a no-op.
 const NO_OP: u8 = 0;

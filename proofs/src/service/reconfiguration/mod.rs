@@ -10,8 +10,8 @@ use bisim_models::service::reconfiguration::Reconfiguration;
 
 use super::sampled::Members;
 use crate::cluster::Schedules;
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 

@@ -10,9 +10,9 @@ use bisim_models::service::groups;
 use stateright::Property;
 
 use crate::cluster::{CRASHES, Cluster, ClusterState, Scope as _, has_crashed};
-use crate::consensus::recovery::{round, running};
 use crate::evidence::{Bug, known};
 use crate::service::sampled::{Bounds, Code, Node, Wires, each};
+use crate::shared::consensus::recovery::{round, running};
 use crate::simulation::Rng;
 
 /// The check.

@@ -14,8 +14,8 @@ use bisim::service::{Change, Journal};
 
 use super::{Node, Turn, each};
 use crate::checker::fingerprint;
-use crate::consensus::after;
 use crate::refinement::Mismatch;
+use crate::shared::consensus::after;
 
 /// A member would restart with another state than it has written.
 const RESTART: &str = "restart";

@@ -11,9 +11,9 @@ mod words;
 use bisim_models::zab::Zab;
 
 use crate::cluster::{Nodes, Schedules};
-use crate::consensus::snapshots::Compacting;
-use crate::entry::Entry;
 use crate::evidence::Target;
+use crate::shared::consensus::snapshots::Compacting;
+use crate::shared::entry::Entry;
 use crate::simulation::shipped;
 
 pub use mapping::ZabNodes;

@@ -7,8 +7,8 @@ use bisim_models::zab::{
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::ZabNodes;
-use crate::consensus::snapshots::{Compacting, WithSnapshots};
-use crate::ties::{Checked, Exhausted, Quorums, Settings, Theorem, Tie, elements, runs};
+use crate::shared::consensus::snapshots::{Compacting, WithSnapshots};
+use crate::shared::ties::{Checked, Exhausted, Quorums, Settings, Theorem, Tie, elements, runs};
 
 pub(super) fn theorem() -> Theorem {
     Theorem::new::<WithSnapshots<Zab>>(

@@ -7,7 +7,7 @@ use proptest::prelude::Strategy;
 use proptest::sample::select;
 
 use super::super::mapping::{action_of, agrees};
-use crate::exclusion::excluded;
+use crate::shared::exclusion::excluded;
 use crate::threads::{
     Algorithm, At, Compared, Group, Loom, Mapping, Noted, Plain, Runtime, Samples, Scenario,
     Shuttle, System, TIMEOUT, Tell, pairs, same,

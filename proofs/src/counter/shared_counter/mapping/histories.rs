@@ -12,7 +12,7 @@ use bisim_models::counter::shared::{Call, Reply, SharedCounter};
 use super::whole;
 use crate::counter::edges::UNITS;
 use crate::counter::shared_counter::scenarios::{Kind, calls, shipped};
-use crate::real_threads::{RealThreads, together};
+use crate::shared::real_threads::{RealThreads, together};
 use crate::simulation::Rng;
 
 const THREADS: usize = 3;

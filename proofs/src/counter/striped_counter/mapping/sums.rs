@@ -8,7 +8,7 @@ use bisim_models::common::Spec;
 use bisim_models::counter::striped::{self as model, Action};
 
 use super::production::{look, model};
-use crate::real_threads::{RealThreads, together};
+use crate::shared::real_threads::{RealThreads, together};
 use crate::simulation::Rng;
 
 const THREADS: u32 = 4;

@@ -24,8 +24,8 @@ use crate::cluster::{
     Bag, Bounds, Cluster, ClusterAction, Network, NodeMapping, NodeMutation, Nodes, NodesOf,
     Output, SentSet, Site, Situation, StateOf, small,
 };
-use crate::consensus::snapshots::{SnapshotMapping, Snapshots};
 use crate::refinement::{Exception, Mismatch, Refinement as _};
+use crate::shared::consensus::snapshots::{SnapshotMapping, Snapshots};
 
 pub use paxos::SlotRefinesPaxos;
 

@@ -7,9 +7,9 @@ use bisim::paxos::multi_paxos::{
 use bisim::protocol::NodeId;
 
 use crate::cluster::{ClusterState, Output};
-use crate::consensus::snapshots::whole;
-use crate::consensus::{Core, trusts_peer};
 use crate::refinement::Mismatch;
+use crate::shared::consensus::snapshots::whole;
+use crate::shared::consensus::{Core, trusts_peer};
 
 /// Checks each decision that is new or has changed, and the votes that a leader counts.
 pub(super) fn observe<N>(

@@ -9,8 +9,8 @@ use bisim_models::paxos::multi_paxos::{Action, Message, MultiPaxos, Slot, State}
 use bisim_models::paxos::{Acceptor, Ballot, ValueId};
 use bisim_prover::Shadow;
 
-use crate::consensus::snapshots::{Extended, Snapshots};
-use crate::ties::{Checked, Quorums, Tie as _, elements};
+use crate::shared::consensus::snapshots::{Extended, Snapshots};
+use crate::shared::ties::{Checked, Quorums, Tie as _, elements};
 
 impl Snapshots for MultiPaxos {
     /// Each promise with the length of its snapshot.

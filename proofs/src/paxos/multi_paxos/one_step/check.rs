@@ -11,10 +11,10 @@ use bisim_prover::Shadow;
 use super::facts::{self, Fact};
 use super::{Context, LIMITS, SPECIFIED, Server, shows_ballot};
 use crate::cluster::small;
-use crate::consensus::one_step::{Run, require, same};
-use crate::consensus::snapshots::{Extended, Extension, WithSnapshots, whole};
 use crate::paxos::multi_paxos::mapping::{self, promised, votes};
-use crate::ties::{Checked, elements};
+use crate::shared::consensus::one_step::{Run, require, same};
+use crate::shared::consensus::snapshots::{Extended, Extension, WithSnapshots, whole};
+use crate::shared::ties::{Checked, elements};
 
 /// A step adds at most two slots.
 const SLOTS: u8 = LIMITS.length[1] as u8 + 2;

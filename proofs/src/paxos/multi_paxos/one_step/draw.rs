@@ -10,7 +10,7 @@ use bisim_conformance::one_step::{Case, Choices, Input, State};
 
 use super::facts::known;
 use super::{AnyState, Context, LIMITS, Peer, Server, owner};
-use crate::consensus::one_step::{self, Plan, Setting, Storage, convert};
+use crate::shared::consensus::one_step::{self, Plan, Setting, Storage, convert};
 
 /// A case while it is drawn. Its numbers are small.
 struct Draw<'c> {

@@ -10,7 +10,7 @@ use bisim_models::paxos::multi_paxos::{Message as Sent, MultiPaxos, Vote};
 
 use super::Server;
 use crate::cluster::small;
-use crate::consensus::snapshots::{Extended, whole};
+use crate::shared::consensus::snapshots::{Extended, whole};
 
 /// A claim about the messages of the model. A slot counts from 0, as there.
 #[derive(Debug)]

@@ -12,12 +12,12 @@ use bisim_conformance::one_step::{self, Case, Choices, Clauses, OneStep, Outcome
 use serde::{Deserialize, Serialize};
 
 use super::FaultyMultiPaxos;
-use crate::consensus::one_step::{
+use crate::evidence::Target;
+use crate::shared::consensus::one_step::{
     Limits, Setting, Specified, compact, convert, is_compacted_within, is_sorted_up_to,
     keeps_decisions,
 };
-use crate::consensus::snapshots::Compacting;
-use crate::evidence::Target;
+use crate::shared::consensus::snapshots::Compacting;
 
 const LIMITS: Limits = Limits { nodes: [3, 5], terms: [2, 5], length: [2, 4], spare_terms: 0 };
 

@@ -13,8 +13,8 @@ use bisim::replica::Replica;
 use bisim::state_machine::LoggedOf;
 
 use crate::cluster::{Bounds, Situation};
-use crate::consensus::observer;
-use crate::consensus::situations::of_replicas;
+use crate::shared::consensus::observer;
+use crate::shared::consensus::situations::of_replicas;
 use crate::simulation::{Algorithm, Micros, Observer, ReplicaSettings, Replicas, Store};
 
 /// Two nodes, each of which may lead.

@@ -5,10 +5,10 @@ use bisim::paxos::multi_paxos::{Accept, Ballot, Entries, LogIndex, Message, Role
 
 use super::situations::opens_with_stale_snapshot;
 use crate::cluster::{Bounds, ClusterAction, Envelope, Move, Nodes, StateOf};
-use crate::consensus::THREE_NODES;
-use crate::consensus::snapshots::{Compact, Compacting};
 use crate::paxos::multi_paxos::FaultyMultiPaxos;
 use crate::sampling::Prepared;
+use crate::shared::consensus::THREE_NODES;
+use crate::shared::consensus::snapshots::{Compact, Compacting};
 
 const SCOPE: Bounds = Bounds { nodes: 3, max: 4, calls: 0, timeouts: 4, crashes: 1, faulty: true };
 

@@ -5,7 +5,7 @@ use bisim::paxos::multi_paxos::{Accept, LogIndex, Message, Node, Role, Server, S
 
 use super::has_small_batches;
 use crate::cluster::{Scene, Situation};
-use crate::consensus::{Host, situations};
+use crate::shared::consensus::{Host, situations};
 
 /// Returns the situations of sampled schedules.
 pub(in crate::paxos::multi_paxos) fn sampled<C: Opaque + 'static, P: Host<Node<C>>>()

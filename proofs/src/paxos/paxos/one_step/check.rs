@@ -14,10 +14,10 @@ use bisim_prover::Shadow;
 
 use super::{Context, Faulty, Implementation, LIMITS, Learner, Proposal, SPECIFIED, is_open, owns};
 use crate::cluster::{Envelope, NodeRefinement, small};
-use crate::consensus::one_step::{MOST_NODES, require, same};
 use crate::paxos::paxos::{PaxosScope, SMALL};
 use crate::refinement::Refinement as _;
-use crate::ties::{Checked, elements};
+use crate::shared::consensus::one_step::{MOST_NODES, require, same};
+use crate::shared::ties::{Checked, elements};
 
 /// One of two proposers may begin a ballot two above the drawn ones.
 const LAST_BALLOT: u64 = LIMITS.terms[1] + 2;

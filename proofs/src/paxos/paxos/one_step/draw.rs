@@ -8,7 +8,7 @@ use bisim_conformance::one_step::{Case, Choices, Input, State};
 use serde::Serialize;
 
 use super::{AnyState, Context, LIMITS, Learner, Proposal, is_possible};
-use crate::consensus::one_step::{Setting, convert};
+use crate::shared::consensus::one_step::{Setting, convert};
 
 /// The fields of [`bisim::paxos::Proposer`].
 #[derive(Serialize)]

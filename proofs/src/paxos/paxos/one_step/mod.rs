@@ -11,8 +11,8 @@ use bisim_conformance::one_step::{self, Case, Choices, Clauses, OneStep, Outcome
 use serde::{Deserialize, Serialize};
 
 use super::{Faulty, Implementation, Proposal};
-use crate::consensus::one_step::{Limits, Setting, Specified, convert};
 use crate::evidence::Target;
+use crate::shared::consensus::one_step::{Limits, Setting, Specified, convert};
 
 const LIMITS: Limits = Limits { nodes: [3, 7], terms: [2, 5], length: [0, 0], spare_terms: 0 };
 

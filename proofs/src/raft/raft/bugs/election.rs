@@ -9,11 +9,11 @@ use super::{
     Code, ELECTION, ELECTIONS, Effects, Mutation, NodeEvent, ONE_POLL, edges, model, receiving,
     schedules,
 };
-use crate::consensus::after;
 use crate::evidence::{Bug, known};
 use crate::raft::raft::scenarios::{BACKTRACKING, FIGURE_2, POLLS, TERMS_BEGIN_BY_PROMISES};
 use crate::raft::raft::{RaftNode, SMALL};
 use crate::refinement::Failure::{Disabled as DisabledStep, Missing, Property, WrongEnd};
+use crate::shared::consensus::after;
 
 /// A candidate that learns of the leader of its term becomes a follower.
 pub(super) fn cleared_vote() -> Bug {

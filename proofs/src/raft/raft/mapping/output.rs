@@ -10,8 +10,8 @@ use bisim::state_machine::{Applied, Counter, Logged, Replicated};
 use super::archive::entries_up_to;
 use super::{Add, RaftNode, RaftState};
 use crate::cluster::Output;
-use crate::consensus::{Core, trusts_peer};
 use crate::refinement::Mismatch;
+use crate::shared::consensus::{Core, trusts_peer};
 
 /// Applies the node's committed log, which the model keeps whole, and compares the node's state
 /// machine, snapshot and replies with the result.

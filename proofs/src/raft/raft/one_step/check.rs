@@ -12,10 +12,10 @@ use bisim_prover::Shadow;
 
 use super::{Add, Context, Implementation, LIMITS, RaftNode, SPECIFIED};
 use crate::cluster::{ClusterState, Envelope, Network as _, NodeRefinement, Shared, Site};
-use crate::consensus::one_step::{Command as _, MOST_NODES, same};
 use crate::raft::raft::{RaftNetwork, RaftScope, RaftState, SMALL};
 use crate::refinement::Refinement as _;
-use crate::ties::{Checked, elements};
+use crate::shared::consensus::one_step::{Command as _, MOST_NODES, same};
+use crate::shared::ties::{Checked, elements};
 
 /// The mapping for each number of nodes from 1, to the model with all extensions.
 static MAPPINGS: LazyLock<Vec<Implementation>> = LazyLock::new(|| {

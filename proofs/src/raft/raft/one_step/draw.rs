@@ -14,7 +14,7 @@ use bisim_conformance::one_step::{Case, Choices, Input, State};
 use serde::Serialize;
 
 use super::{Add, AnyState, Context, LIMITS, RaftNode};
-use crate::consensus::one_step::{self, Command, Plan, Setting, Storage, convert};
+use crate::shared::consensus::one_step::{self, Command, Plan, Setting, Storage, convert};
 
 /// The fields of [`bisim::raft::Server`].
 #[derive(Serialize)]

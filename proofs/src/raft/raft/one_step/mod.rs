@@ -10,10 +10,10 @@ use bisim::raft::{LogIndex, Message, Peer, Role, Server, Term};
 use bisim_conformance::one_step::{self, Case, Choices, Clauses, OneStep, Outcome, State, all};
 
 use super::{Add, Implementation, RaftNode};
-use crate::consensus::one_step::{
+use crate::evidence::Target;
+use crate::shared::consensus::one_step::{
     Limits, Setting, Specified, is_compacted_within, is_sorted_up_to, stored,
 };
-use crate::evidence::Target;
 
 const LIMITS: Limits = Limits { nodes: [3, 7], terms: [2, 4], length: [2, 5], spare_terms: 0 };
 

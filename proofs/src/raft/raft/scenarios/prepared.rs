@@ -7,9 +7,9 @@ use bisim::state_machine::Command;
 
 use super::{LONG, RaftScope, RaftState, servers};
 use crate::cluster::ClusterAction;
-use crate::consensus::THREE_NODES;
 use crate::raft::raft::Implementation;
 use crate::sampling::Prepared;
+use crate::shared::consensus::THREE_NODES;
 
 const SCOPE: RaftScope = RaftScope { clients: 2, commands: 1, ..LONG };
 

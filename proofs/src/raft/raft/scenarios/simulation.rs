@@ -11,8 +11,8 @@ use bisim::state_machine::{KeyValue, LoggedOf};
 
 use super::situations;
 use crate::cluster::Situation;
-use crate::consensus::observer;
-use crate::consensus::situations::of_replicas;
+use crate::shared::consensus::observer;
+use crate::shared::consensus::situations::of_replicas;
 use crate::simulation::{
     Clients, Invariants, Micros, Observer, ReplicaSettings, Rng, Simulated, View,
 };

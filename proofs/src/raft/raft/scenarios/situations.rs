@@ -6,7 +6,7 @@ use bisim::raft::{
 };
 
 use crate::cluster::{Scene, Situation};
-use crate::consensus::{Host, situations};
+use crate::shared::consensus::{Host, situations};
 
 /// Returns the situations of sampled schedules.
 pub(super) fn sampled<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {

@@ -7,8 +7,8 @@ use bisim_conformance::one_step::mutant;
 
 use super::PAPER;
 use crate::cluster::{Checked, NodeMutation};
-use crate::consensus::Host;
 use crate::evidence::{Bug, known};
+use crate::shared::consensus::Host;
 use crate::simulation::simulated;
 use crate::zab::zab::SimulatedZab;
 use crate::zab::zab::one_step::AnyState;

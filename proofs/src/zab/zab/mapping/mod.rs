@@ -26,9 +26,9 @@ use crate::cluster::{
     Bounds, Cluster, ClusterAction, Links, Move, NodeMapping, Nodes, NodesOf, OnLink, Output, Site,
     Situation, StateOf, small,
 };
-use crate::consensus;
-use crate::consensus::snapshots::{SnapshotMapping, included};
 use crate::refinement::{Exception, Mismatch};
+use crate::shared::consensus;
+use crate::shared::consensus::snapshots::{SnapshotMapping, included};
 
 /// The nodes of a Zab cluster.
 pub struct ZabNodes;

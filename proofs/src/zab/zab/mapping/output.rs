@@ -4,7 +4,7 @@ use bisim::consensus::Opaque;
 use bisim::protocol::NodeId;
 use bisim::zab::{Durable, Epoch, Ignored, Log, LogIndex, Message, Node, Phase, Role, Timer};
 
-use crate::consensus::Core;
+use crate::shared::consensus::Core;
 
 impl<C: Opaque + 'static> Core for Node<C> {
     fn memory(&self) -> Option<(Epoch, &Log<C>)> {

@@ -7,7 +7,7 @@ use bisim_models::zab::{self as model, Txn};
 
 use super::ZabNodes;
 use crate::cluster::{OnLink, StateOf, small};
-use crate::consensus::snapshots::{included, whole};
+use crate::shared::consensus::snapshots::{included, whole};
 
 pub(super) fn running(state: &StateOf<ZabNodes>, id: NodeId) -> Option<&Server<u64>> {
     state.sites[id.0 as usize].node.as_ref()?.server()

@@ -9,8 +9,8 @@ use bisim_models::zab::{Action, Committed, Phase, Role, ServerId, State, Zab, la
 use bisim_prover::Shadow;
 
 use crate::cluster::small;
-use crate::consensus::snapshots::{Extended, Snapshots};
-use crate::ties::{Checked, elements};
+use crate::shared::consensus::snapshots::{Extended, Snapshots};
+use crate::shared::ties::{Checked, elements};
 
 impl Snapshots for Zab {
     type Reports = ();

@@ -12,9 +12,9 @@ use bisim_models::zab::{self as model, Action, Committed, Constants, Zab, last_z
 
 use super::{Context, LIMITS, SPECIFIED, Server, ZabNodes, shadow, stored};
 use crate::cluster::{ClusterState, Envelope, Links, Network as _, Shared, Site, StateOf, small};
-use crate::consensus::one_step::{Run, convert, require, same};
-use crate::consensus::snapshots::{Extended, Extension, WithSnapshots, included, whole};
-use crate::ties::{Checked, elements};
+use crate::shared::consensus::one_step::{Run, convert, require, same};
+use crate::shared::consensus::snapshots::{Extended, Extension, WithSnapshots, included, whole};
+use crate::shared::ties::{Checked, elements};
 use crate::zab::zab::mapping::{self, servers};
 
 type Step = Outcome<Node<u64>>;

@@ -9,7 +9,7 @@ use bisim::zab::{
 use bisim_conformance::one_step::{Case, Choices, Input, State};
 
 use super::{AnyState, Context, LIMITS, Server, has_epoch, phase, stored};
-use crate::consensus::one_step::{Plan, Setting, Storage, convert};
+use crate::shared::consensus::one_step::{Plan, Setting, Storage, convert};
 
 const PHASES: [Phase; 3] = [Phase::Discovery, Phase::Synchronization, Phase::Broadcast];
 const LINKS: [Link; 4] = [Link::Broken, Link::Connected, Link::Accepted, Link::Synchronized];

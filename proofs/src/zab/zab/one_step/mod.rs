@@ -16,12 +16,12 @@ use bisim_conformance::one_step::{self, Case, Choices, Clauses, OneStep, Outcome
 use serde::{Deserialize, Serialize};
 
 use super::ZabNodes;
-use crate::consensus::one_step::{
+use crate::evidence::Target;
+use crate::shared::consensus::one_step::{
     self as shared, Limits, Setting, Specified, compact, convert, is_compacted_within,
     is_sorted_up_to, keeps_decisions,
 };
-use crate::consensus::snapshots::Compacting;
-use crate::evidence::Target;
+use crate::shared::consensus::snapshots::Compacting;
 
 /// The theorem leaves out overflow, so a leader always has a next epoch.
 const LIMITS: Limits = Limits { nodes: [3, 5], terms: [2, 4], length: [2, 4], spare_terms: 1 };

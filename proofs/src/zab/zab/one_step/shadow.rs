@@ -3,8 +3,8 @@
 use bisim_models::zab::{Message, Phase, Role, Server, ServerId, State, Txn, Zab, last_zxid};
 use bisim_prover::Shadow;
 
-use crate::consensus::snapshots::Extended;
-use crate::ties::{Checked, elements};
+use crate::shared::consensus::snapshots::Extended;
+use crate::shared::ties::{Checked, elements};
 
 /// Returns the index and the epoch of the sentinel, and of so many transactions.
 fn prefix(history: &[Txn], length: usize) -> impl Iterator<Item = (u16, u16)> {

@@ -12,8 +12,8 @@ use bisim::state_machine::LoggedOf;
 use bisim::zab::{Members, Node, Timer};
 
 use crate::cluster::{Bounds, Situation};
-use crate::consensus::observer;
-use crate::consensus::situations::of_replicas;
+use crate::shared::consensus::observer;
+use crate::shared::consensus::situations::of_replicas;
 use crate::simulation::{Algorithm, Micros, Observer, ReplicaSettings, Replicas, Store};
 
 /// Two servers that lose each other, or crash.

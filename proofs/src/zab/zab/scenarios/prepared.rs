@@ -4,8 +4,8 @@ use bisim::consensus::{Consensus as _, Request};
 use bisim::zab::{Epoch, Timer};
 
 use crate::cluster::{Bounds, ClusterAction, Move, Nodes, StateOf};
-use crate::consensus::THREE_NODES;
 use crate::sampling::Prepared;
+use crate::shared::consensus::THREE_NODES;
 use crate::zab::zab::ZabNodes;
 
 const SCOPE: Bounds = Bounds { nodes: 3, max: 2, calls: 0, timeouts: 9, crashes: 1, faulty: true };

@@ -4,7 +4,7 @@ use bisim::consensus::{Consensus as _, Opaque};
 use bisim::zab::{Learner, LogIndex, Message, Node, Phase, Role, Server};
 
 use crate::cluster::{Scene, Situation};
-use crate::consensus::{Host, situations};
+use crate::shared::consensus::{Host, situations};
 
 /// Returns the situations of sampled schedules.
 pub(in crate::zab::zab) fn sampled<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {

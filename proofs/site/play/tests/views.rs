@@ -1,0 +1,273 @@
+//! The module, without a browser: puzzles, links, and random play.
+
+use std::collections::BTreeMap;
+
+use bisim_play::view;
+use bisim_small_proofs::edits::{PAXOS, RAFT, RING};
+use serde_json::Value;
+
+const ALGORITHMS: [&str; 6] = ["raft", "paxos", "hash-ring", "mutex", "counter", "thread-pool"];
+
+#[derive(serde::Deserialize)]
+struct Puzzle {
+    bug: String,
+    invariant: String,
+    #[serde(default)]
+    incidents: Vec<String>,
+    #[serde(default)]
+    start: String,
+    solution: String,
+}
+
+fn puzzles() -> BTreeMap<String, Vec<Puzzle>> {
+    toml::from_str(include_str!("../puzzles.toml")).expect("the file lists puzzles")
+}
+
+fn list<'a>(view: &'a Value, key: &str) -> &'a [Value] {
+    view[key].as_array().expect("the view has this list")
+}
+
+fn broken(view: &Value) -> Vec<&str> {
+    let broken =
+        list(view, "invariants").iter().filter(|invariant| !invariant["broken_at"].is_null());
+    broken.filter_map(|invariant| invariant["name"].as_str()).collect()
+}
+
+fn differences(view: &Value) -> Vec<&str> {
+    list(view, "steps").iter().filter_map(|step| step["difference"].as_str()).collect()
+}
+
+/// Plays a link whose moves are separated by spaces. `rv`, `v`, `ae` and `ack` abbreviate the
+/// deliveries of Raft's four messages.
+#[track_caller]
+fn play(link: &str) -> Value {
+    let kinds =
+        [("rv", "requestvote"), ("v", "vote"), ("ae", "appendentries"), ("ack", "appended")];
+    let link = kinds.iter().fold(link.replace([' ', '\n'], ","), |link, (short, kind)| {
+        link.replace(&format!(",{short}-"), &format!(",deliver-{kind}-"))
+    });
+    let end = view(&link);
+    assert_eq!(end["error"], Value::Null, "{link}");
+    end
+}
+
+fn invariant<'a>(view: &'a Value, name: &str) -> &'a Value {
+    list(view, "invariants").iter().find(|it| it["name"] == name).expect("it is an invariant")
+}
+
+#[track_caller]
+fn assert_correct(link: &str, view: &Value) {
+    assert_eq!((broken(view), differences(view)), (vec![], vec![]), "{link}");
+}
+
+#[test]
+fn each_solution_breaks_its_invariant_with_its_last_move() {
+    for (algorithm, puzzles) in puzzles() {
+        for Puzzle { bug, invariant: name, start, solution, .. } in puzzles {
+            assert_correct(&bug, &play(&format!("{algorithm}:{bug}/{start}")));
+            let end = play(&format!("{algorithm}:{bug}/{start} {solution}"));
+            assert_eq!(invariant(&end, &name)["broken_at"], list(&end, "steps").len(), "{bug}");
+            assert_eq!(differences(&end).len(), 1, "{bug} marks the first difference");
+        }
+    }
+}
+
+/// The correct code does not offer some moves of a solution. Those are left out.
+#[test]
+fn no_solution_breaks_the_correct_code() {
+    for (algorithm, puzzles) in puzzles() {
+        for Puzzle { start, solution, .. } in puzzles {
+            let mut link = format!("{algorithm}/");
+            for name in start.split_whitespace().chain(solution.split_whitespace()) {
+                let next = view(&format!("{link}{name}"));
+                if next["error"].is_null() {
+                    link += &format!("{name},");
+                    assert_correct(&link, &next);
+                }
+            }
+            assert!(link.ends_with(','), "the correct code plays no move of {solution}");
+        }
+    }
+}
+
+#[test]
+fn every_safety_edit_is_a_puzzle() {
+    let puzzles = puzzles();
+    assert!(ALGORITHMS.iter().all(|name| !puzzles[*name].is_empty()));
+    for (algorithm, file) in [("raft", RAFT), ("paxos", PAXOS), ("hash-ring", RING)] {
+        for edit in file.edits {
+            let is_puzzle = puzzles[algorithm].iter().any(|puzzle| puzzle.bug == edit.slug);
+            let slug = edit.slug;
+            assert_eq!(is_puzzle, !edit.only_progress, "{algorithm}, {slug}: update puzzles.toml");
+        }
+    }
+}
+
+#[test]
+fn every_incident_is_in_the_catalogue() {
+    let catalogue = include_str!("../../../../docs/known-bugs.md");
+    for incident in puzzles().into_values().flatten().flat_map(|puzzle| puzzle.incidents) {
+        assert!(catalogue.contains(&incident), "docs/known-bugs.md lacks {incident}");
+    }
+}
+
+#[test]
+fn other_wins_count_and_stay_won() {
+    for (link, name, step) in [
+        // The second leader deposes the first.
+        (
+            "raft:votes-twice/timeout-0 timeout-1 rv-0-2 v-2-0 rv-1-2 v-2-1 ae-0-1",
+            "ElectionSafety",
+            6,
+        ),
+        // The two never lead at the same time.
+        ("raft:half-is-a-majority/timeout-0 restart-0 timeout-1", "ElectionSafety", 3),
+        // The only server that knows of the commit forgets it.
+        (
+            "raft:no-log-check/timeout-0 rv-0-1 v-1-0 propose-0 ae-0-1 ack-1-0 restart-0 rv-0-2 \
+             timeout-2 rv-2-1 v-1-2",
+            "LeaderCompleteness",
+            11,
+        ),
+        (
+            "hash-ring:removes-by-prefix/add-AB add-C add-A",
+            "the ring is a function of its members",
+            3,
+        ),
+    ] {
+        assert_eq!(invariant(&play(link), name)["broken_at"], step, "{link}");
+    }
+}
+
+#[test]
+fn a_near_miss_says_what_is_missing() {
+    let two_logs = "raft/timeout-0 quiet isolate-0 propose-0 timeout-1 quiet propose-1";
+    for (link, name, missing) in [
+        (
+            "raft:votes-twice/timeout-1 rv-1-2 v-2-1 rv-1-0 timeout-0 rv-0-2 v-2-0",
+            "ElectionSafety",
+            "Servers 0 and 1 both lead, but in different terms",
+        ),
+        (two_logs, "LeaderCompleteness", "no earlier term has committed it"),
+        (two_logs, "LogMatching", "they share no later entry"),
+        ("paxos/propose-0 quiet propose-1 quiet", "agreement", "both chose the same value"),
+    ] {
+        let end = play(link);
+        let Value::String(said) = &invariant(&end, name)["near_miss"] else { panic!("{link}") };
+        assert!(said.contains(missing) && !broken(&end).contains(&name), "{link}: {said}");
+    }
+}
+
+#[test]
+fn a_shortcut_is_a_sequence_of_ordinary_steps() {
+    for (shortcuts, steps) in [
+        ("timeout-0 isolate-2", "timeout-0 drop-requestvote-0-2"),
+        (
+            "isolate-2 timeout-0 quiet",
+            "timeout-0 drop-requestvote-0-2 rv-0-1 v-1-0 drop-appendentries-0-2 ae-0-1 ack-1-0",
+        ),
+        (
+            "timeout-0 timeout-0 rv-0-1 drop-outdated",
+            "timeout-0 timeout-0 rv-0-1 drop-requestvote-0-1",
+        ),
+    ] {
+        assert_eq!(play(&format!("raft/{shortcuts}")), play(&format!("raft/{steps}")));
+    }
+}
+
+#[test]
+fn paxos_says_when_a_majority_has_voted() {
+    let link = "paxos/propose-0 deliver-prepare-0-0 deliver-prepare-0-1 deliver-promise-0-0 \
+                deliver-promise-1-0 deliver-accept-0-0";
+    let is_marked = |view: &Value| view["scene"]["nodes"][0]["cells"][0]["firm"] == true;
+    assert!(!is_marked(&play(link)));
+    let end = play(&format!("{link} deliver-accept-0-1 deliver-accept-0-2"));
+    let says = |step: &Value| step["says"].to_string().contains("so A is chosen");
+    let saying: Vec<_> = (1..).zip(list(&end, "steps")).filter(|(_, step)| says(step)).collect();
+    assert!(is_marked(&end) && matches!(saying[..], [(7, _)]), "{saying:?}");
+}
+
+/// Returns the link and the view after some suggested moves.
+fn follow_suggestions(algorithm: &str, moves: usize) -> (String, Value) {
+    let mut link = format!("{algorithm}/");
+    for _ in 0..moves {
+        let Some(name) = view(&link)["suggestion"].as_str().map(str::to_owned) else { break };
+        link += &format!("{name},");
+    }
+    let end = view(&link);
+    assert_eq!(end["error"], Value::Null, "{link}");
+    assert_correct(&link, &end);
+    (link, end)
+}
+
+#[test]
+fn the_suggested_moves_make_progress() {
+    assert_eq!(follow_suggestions("raft", 4).1["scene"]["nodes"][0]["role"], "leader");
+    let (link, raft) = follow_suggestions("raft", 100);
+    for node in list(&raft["scene"], "nodes") {
+        assert_eq!(list(node, "cells").iter().filter(|it| it["firm"] == true).count(), 6, "{link}");
+    }
+    let (link, paxos) = follow_suggestions("paxos", 100);
+    assert!(list(&paxos["scene"], "nodes").iter().all(|node| node["role"] == "decided"), "{link}");
+    let (link, _) = follow_suggestions("mutex", 20);
+    assert!(link.contains("sleep-") && link.contains("wake-"), "{link}");
+    let (link, pool) = follow_suggestions("thread-pool", 100);
+    assert!(list(&pool, "moves").is_empty(), "{link}");
+}
+
+/// Plays random moves. No move may panic, and only a seeded bug may differ from the model.
+#[test]
+fn every_offered_move_can_be_played() {
+    let mut random = fastrand::Rng::with_seed(1);
+    for (algorithm, puzzles) in puzzles() {
+        let bugs = puzzles.iter().map(|puzzle| format!(":{}", puzzle.bug));
+        for bug in bugs.chain([const { String::new() }; 3]) {
+            let mut link = format!("{algorithm}{bug}/");
+            for _ in 0..if algorithm == "hash-ring" { 10 } else { 40 } {
+                let now = view(&link);
+                assert_eq!(now["error"], Value::Null, "{link}");
+                if bug.is_empty() {
+                    assert_correct(&link, &now);
+                }
+                let Some(chosen) = random.choice(list(&now, "moves")) else { break };
+                link += &format!("{},", chosen["name"].as_str().unwrap());
+            }
+        }
+    }
+}
+
+#[test]
+fn the_winning_links_of_06bfe1f9_still_win() {
+    let puzzles: Vec<_> = puzzles().into_values().flatten().collect();
+    for link in include_str!("links-06bfe1f9.txt").lines() {
+        let end = play(link);
+        let puzzle = puzzles.iter().find(|puzzle| end["bug"] == puzzle.bug).expect("it exists");
+        assert!(broken(&end).contains(&&*puzzle.invariant), "{link}");
+    }
+}
+
+#[test]
+fn a_damaged_link_plays_as_far_as_it_can() {
+    for (link, algorithm, steps, fault) in [
+        ("zab/timeout-0", "raft", 0, "there is no algorithm “zab”"),
+        ("zab:gone", "raft", 0, "there is no algorithm “zab”"),
+        ("paxos:gone/propose-0", "paxos", 0, "there is no puzzle “gone”"),
+        ("raft/timeout-0,deliver-vote-1-0,timeout-1", "raft", 1, "2 cannot be “deliver-vote-1-0”"),
+        ("raft/timeout-0,isolate-3", "raft", 1, "step 2 cannot be “isolate-3”"),
+        ("mutex/lock-0,lock-7", "mutex", 1, "step 2 cannot be “lock-7”"),
+        (
+            &format!("hash-ring/{}", "é".repeat(999)),
+            "hash-ring",
+            0,
+            &format!("“{}”", "é".repeat(60)),
+        ),
+        (&format!("raft/{}", "restart-0,".repeat(501)), "raft", 500, "ends after 500 steps"),
+    ] {
+        let view = view(link);
+        assert_eq!(
+            (view["algorithm"].as_str(), list(&view, "steps").len()),
+            (Some(algorithm), steps)
+        );
+        assert!(view["error"].as_str().unwrap().contains(fault), "{link}: {}", view["error"]);
+    }
+}

@@ -1,0 +1,39 @@
+//! A target's entry in the catalogue.
+
+use bisim_models::scope::Scopes;
+
+use crate::checker::scope::ScopedModel;
+use crate::evidence::Target;
+use crate::shared::consensus::words::Words;
+use crate::shared::ties::Theorem;
+
+/// All that the suite knows of one algorithm. Its folder defines it as the constant `ENTRY`.
+#[derive(Clone, Copy)]
+pub(crate) struct Entry {
+    /// Builds the model with its implementations and bugs.
+    pub(crate) target: fn() -> Target,
+    /// Builds the theorem about the target's model, or about an extension of that model.
+    pub(crate) theorem: Option<fn() -> Theorem>,
+    /// Builds the named scopes of the target's model.
+    pub(crate) scopes: Option<fn() -> ScopedModel>,
+    /// The vocabulary in which the target's counterexamples are printed.
+    pub(crate) words: Option<&'static Words>,
+}
+
+impl Entry {
+    pub(crate) const fn new(target: fn() -> Target) -> Self {
+        Self { target, theorem: None, scopes: None, words: None }
+    }
+
+    pub(crate) const fn with_theorem(self, theorem: fn() -> Theorem) -> Self {
+        Self { theorem: Some(theorem), ..self }
+    }
+
+    pub(crate) const fn with_words(self, words: &'static Words) -> Self {
+        Self { words: Some(words), ..self }
+    }
+
+    pub(crate) const fn with_scopes<S: Scopes>(self) -> Self {
+        Self { scopes: Some(ScopedModel::of::<S>), ..self }
+    }
+}

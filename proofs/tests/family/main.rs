@@ -1,0 +1,71 @@
+//! The named tests of some families, without the other families and the command line:
+//! `cargo test -p bisim-family -F lock mutex::sampled`.
+//!
+//! This is a second root for the sources of `bisim-proofs`. It stands for that crate, so that the
+//! same tests compile against both.
+//!
+//! Default features in `bisim-proofs` would break the programs that turn them off, and a crate for
+//! each family would make the shared harness public. The price of a second root is that no family
+//! may use another.
+
+#![allow(dead_code, unused_imports, unreachable_pub, reason = "the other families are missing")]
+#![allow(unfulfilled_lint_expectations, reason = "a test exports nothing that needs documentation")]
+
+extern crate self as bisim_proofs;
+
+use bisim_checker as checker;
+use bisim_checker::{liveness, report};
+use bisim_conformance::{refinement, sampling, sequences, threads};
+use catalogue::{targets, theorems};
+use shared::{cluster, evidence, simulation};
+
+#[path = "../../src/catalogue/mod.rs"]
+mod catalogue;
+#[path = "../../src/shared/mod.rs"]
+mod shared;
+#[path = "../../src/cli"]
+mod cli {
+    mod baseline;
+    pub use baseline::{Baseline, change as baseline_change};
+}
+
+#[cfg(feature = "counter")]
+#[path = "../../src/counter/mod.rs"]
+mod counter;
+#[cfg(feature = "lock")]
+#[path = "../../src/lock/mod.rs"]
+mod lock;
+#[cfg(feature = "channel")]
+#[path = "../../src/channel/mod.rs"]
+mod channel;
+#[cfg(feature = "scheduler")]
+#[path = "../../src/scheduler/mod.rs"]
+mod scheduler;
+#[cfg(feature = "rpc")]
+#[path = "../../src/rpc/mod.rs"]
+mod rpc;
+#[cfg(feature = "paxos")]
+#[path = "../../src/paxos/mod.rs"]
+mod paxos;
+#[cfg(feature = "raft")]
+#[path = "../../src/raft/mod.rs"]
+mod raft;
+#[cfg(feature = "zab")]
+#[path = "../../src/zab/mod.rs"]
+mod zab;
+#[cfg(feature = "service")]
+#[path = "../../src/service/mod.rs"]
+mod service;
+#[cfg(feature = "hash_ring")]
+#[path = "../../src/hash_ring/mod.rs"]
+mod hash_ring;
+#[cfg(feature = "classics")]
+#[path = "../../src/classics/mod.rs"]
+mod classics;
+
+#[path = "../properties/suite/mod.rs"]
+mod suite;
+
+fn main() -> std::process::ExitCode {
+    suite::run(|family| format!("cargo test -p bisim-family -F {family}"))
+}

@@ -1,0 +1,176 @@
+//! The named tests, derived from the catalogue: `mutex::sampled`, `raft::refined`, and so on.
+
+#![allow(clippy::result_large_err, reason = "a test returns one result")]
+
+mod explored;
+mod failure;
+mod implemented;
+mod mutants;
+mod process;
+mod sampling;
+mod tests;
+mod watchdog;
+
+use std::collections::HashMap;
+use std::path::Path;
+use std::process::ExitCode;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, OnceLock};
+
+use bisim_models::common::Preset;
+use bisim_proofs::checker::Verdict;
+use bisim_proofs::evidence::{Evidence, Target};
+use bisim_proofs::simulation::services;
+use bisim_proofs::targets::targets;
+use bisim_proofs::theorems::{Theorem, theorems};
+use libtest_mimic::{Arguments, Completion, Trial};
+
+use failure::{Failure, Test};
+use process::Job;
+use sampling::Sampling;
+use watchdog::Limits;
+
+/// Returns the command that runs this program for a family.
+type Command = fn(&str) -> String;
+
+type Checked = Result<Completion, Failure>;
+
+/// The body of a test, which runs in a child process.
+struct Check {
+    name: String,
+    limits: Limits,
+    run: Box<dyn FnOnce() -> Checked>,
+}
+
+/// Runs the tests that the command line chooses.
+pub(crate) fn run(command: Command) -> ExitCode {
+    let arguments = Arguments::from_args();
+    let sampling = match Sampling::from_environment() {
+        Ok(sampling) => sampling,
+        Err(why) => {
+            eprintln!("error: {why}");
+            return ExitCode::FAILURE;
+        }
+    };
+    let (shows_errors, edges) = (arguments.nocapture, HashMap::new());
+    let (trials, checks) = (Vec::new(), Vec::new());
+    let mut suite = Suite { command, sampling, shows_errors, trials, checks, edges };
+    let (targets, theorems) = (&*targets().leak(), theorems());
+    for target in targets {
+        suite.add_target(target, theorems.iter().find(|theorem| theorem.target() == target.name()));
+    }
+    if targets.iter().any(|target| target.folder == "service") {
+        for (name, simulate) in services::all() {
+            suite.add("service", name, "simulated", move || {
+                implemented::simulated(simulate, sampling)
+            });
+        }
+    }
+    tests::add(&mut suite, targets);
+    if let Some(wanted) = process::wanted() {
+        process::serve(&wanted, suite.checks);
+        return ExitCode::SUCCESS;
+    }
+    libtest_mimic::run(&arguments, suite.trials).exit_code()
+}
+
+struct Suite {
+    command: Command,
+    sampling: Sampling,
+    /// True if the children write to this process's error output.
+    shows_errors: bool,
+    trials: Vec<Trial>,
+    checks: Vec<Check>,
+    /// The job of each target's tests `refined` and `covered`.
+    edges: HashMap<String, Arc<Job>>,
+}
+
+impl Suite {
+    fn add_target(&mut self, target: &'static Target, theorem: Option<&Theorem>) {
+        let (family, name, sampling) = (target.folder, target.name(), self.sampling);
+        // One search gives both `refined` and `covered`.
+        let edges = Arc::new(OnceLock::new());
+        for evidence in target.evidence() {
+            let edges = Arc::clone(&edges);
+            self.add(family, name, &evidence.to_string(), move || match evidence {
+                Evidence::Explored => explored::quick(target),
+                Evidence::Sampled => implemented::sampled(target, None, sampling),
+                Evidence::Interleaved => implemented::interleaved(target),
+                Evidence::Refined | Evidence::Covered => {
+                    implemented::holds(evidence, edges.get_or_init(|| implemented::edges(target)))
+                }
+                Evidence::Simulated => {
+                    let simulate = target.simulation.expect("a simulated target has a simulation");
+                    implemented::simulated(simulate, sampling)
+                }
+            });
+        }
+        for (apart, kind) in implemented::APART {
+            if target.systems.iter().any(|system| system.name() == apart) {
+                self.add(family, name, kind, move || {
+                    implemented::sampled(target, Some(apart), sampling)
+                });
+            }
+        }
+        self.add(family, name, "long_explored", move || explored::standard(target));
+        if target.evidence().contains(&Evidence::Interleaved) {
+            self.add(family, name, "long_orderings", move || implemented::orderings(target));
+        }
+        if let Some(&theorem) = theorem {
+            self.add(family, name, "tied", move || tied(&theorem));
+        }
+        let (quick, long) = mutants::of(target);
+        self.add(family, name, "mutants", move || mutants::killed(target, &quick));
+        if !long.is_empty() {
+            self.add(family, name, "long_mutants", move || mutants::killed(target, &long));
+        }
+    }
+
+    /// Adds the test `subject::kind`. A long one is ignored, and `.ci/deep named` runs it.
+    fn add(
+        &mut self,
+        family: &'static str,
+        subject: &str,
+        kind: &str,
+        check: impl FnOnce() -> Checked + Send + 'static,
+    ) {
+        let name = format!("{}::{kind}", subject.replace('-', "_"));
+        let is_long = kind.starts_with("long_");
+        let limits = if is_long { Limits::LONG } else { Limits::QUICK };
+        self.checks.push(Check { name: name.clone(), limits, run: Box::new(check) });
+        // One search gives both `refined` and `covered`, so they share a process.
+        let job = match kind {
+            "refined" | "covered" => self.edges.entry(subject.to_owned()).or_default().clone(),
+            _ => Arc::default(),
+        };
+        let index = job.add(&name);
+        let (test, shows_errors) = (self.test(family, &name, is_long), self.shows_errors);
+        let trial = Trial::ignorable_test(name, move || match job.outcome(index, shows_errors) {
+            Ok(None) => Ok(Completion::Completed),
+            Ok(Some(reason)) => Ok(Completion::ignored_with(reason)),
+            Err(failure) => Err(failure.text(&test).into()),
+        });
+        self.trials.push(trial.with_ignored_flag(is_long));
+    }
+
+    fn test(&self, family: &'static str, name: &str, is_ignored: bool) -> Test {
+        let ignored = if is_ignored { " --ignored" } else { "" };
+        Test {
+            name: name.to_owned(),
+            family,
+            command: format!("{} --{ignored} --exact {name}", (self.command)(family)),
+            variables: self.sampling.variables(),
+            root: Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.."),
+            folder: Path::new(env!("CARGO_TARGET_TMPDIR")).join("failures"),
+        }
+    }
+}
+
+/// The specification follows the model and the code. The solver is not run.
+fn tied(theorem: &Theorem) -> Checked {
+    let report = theorem.tie(&theorem.specification(), Preset::Quick, &AtomicBool::new(false));
+    match report.verdict {
+        Verdict::Holds => Ok(Completion::Completed),
+        _ => Err(Failure::of_tie(&report)),
+    }
+}

@@ -1,0 +1,109 @@
+//! `bisim history` on files that other programs write.
+
+use std::fs::{read_to_string, write};
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use bisim_test_support::Process;
+
+use serde_json::{Value, json};
+
+use super::{bisim, command, exit, folder, stderr, stdout};
+
+fn cases() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../history/tests/data/cases")
+}
+
+#[test]
+fn each_case_has_its_exit_code_and_a_short_reason() {
+    let table = read_to_string(cases().join("CASES.tsv")).unwrap();
+    assert_eq!(table.lines().count(), cases().read_dir().unwrap().count());
+    for row in table.lines().skip(1) {
+        let [file, args, code, says] = row.split('\t').collect::<Vec<_>>().try_into().unwrap();
+        let output = bisim(&cases(), &format!("{args} {file}"));
+        let said = stdout(&output) + &stderr(&output);
+        assert_eq!(exit(&output).to_string(), code, "{file}: {said}");
+        let most = if code == "1" { 1 } else { 6 };
+        assert!(said.contains(says) && said.lines().count() <= most, "{file}: {said}");
+    }
+}
+
+#[test]
+fn a_drain_shows_a_lost_element() {
+    let output = bisim(&cases(), "history ../queue-drain.edn");
+    assert_eq!(exit(&output), 2);
+    assert!(stdout(&output).contains("no drain answers 2"), "{}", stdout(&output));
+}
+
+/// Returns a folder with a history that calls `f` for each number and then reads.
+fn sequential(f: &str, numbers: u32, answer: Value) -> PathBuf {
+    let calls = (0..numbers).map(|number| (f, json!(number), json!(number)));
+    let lines = calls.chain([("read", Value::Null, answer)]).flat_map(|(f, input, answer)| {
+        [("invoke", input), ("ok", answer)].map(|(kind, value)| {
+            json!({ "process": 0, "type": kind, "f": f, "value": value }).to_string() + "\n"
+        })
+    });
+    let folder = folder(&format!("history-{f}"));
+    write(folder.join("long.jsonl"), lines.collect::<String>()).expect("written");
+    folder
+}
+
+#[test]
+fn three_operations_explain_a_stale_read_among_ten_thousand() {
+    let output = bisim(&sequential("write", 10_000, json!(9_990)), "history --json long.jsonl");
+    assert_eq!(exit(&output), 2);
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let expected = json!([{
+        "key": "nil", "object": "register", "verdict": "violated", "operations": 10_001,
+        "initial": "nil",
+        "part": [
+            "lines 19981..19982 process 0    write 9990",
+            "lines 19999..20000 process 0    write 9999",
+            "lines 20001..20002 process 0    read → 9990",
+        ],
+    }]);
+    assert_eq!(report["histories"][0]["objects"], expected);
+}
+
+#[test]
+fn large_states_count_towards_the_memory() {
+    let folder = sequential("add", 8_000, (0..8_000).collect());
+    let output = bisim(&folder, "history --memory 50 long.jsonl");
+    assert_eq!(exit(&output), 4);
+    assert!(stdout(&output).contains("raise --memory"), "{}", stdout(&output));
+}
+
+#[test]
+fn flags_override_assumptions() {
+    for (args, code) in [
+        ("--key-tuples false key-tuples.edn", 2),
+        ("--strict-nil false txn-lost-write.jsonl", 0),
+        ("--initial -1 read-only-key.jsonl", 2),
+        ("--initial 0 initial-zero.edn", 0),
+        ("--initial {0,50,1,50} bank-without-transfers.edn", 0),
+        ("--initial None initial-zero.edn", 1),
+        ("--key-tuples false last-read-without-key.edn", 1),
+        ("--object tokens mutex-with-number.jsonl", 0),
+    ] {
+        assert_eq!(exit(&bisim(&cases(), &format!("history {args}"))), code, "{args}");
+    }
+}
+
+#[test]
+fn time_and_signals_end_the_wait_for_a_silent_pipe() {
+    for (seconds, code, says) in [(1, 4, "raise --seconds"), (600, 130, "interrupted")] {
+        let mut command = command(&cases(), &format!("history --seconds {seconds} /dev/stdin"));
+        let mut child = Process::spawn(command.stdin(Stdio::piped()).stdout(Stdio::piped()));
+        let mut pipe = child.stdin.take().unwrap();
+        if code == 130 {
+            // This is more than a pipe holds, so the command has begun to read.
+            pipe.write_all(&vec![b'\n'; 1 << 21]).unwrap();
+            child.signal("TERM");
+        }
+        let output = child.ends_within(Duration::from_secs(60));
+        assert_eq!(exit(&output), code);
+        assert!(stdout(&output).contains(says), "{}", stdout(&output));
+    }
+}

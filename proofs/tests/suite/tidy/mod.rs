@@ -1,0 +1,185 @@
+//! What can be kept mechanically: sizes, names, walls between crates, tables that tell the truth.
+
+mod book;
+mod catalogue;
+mod layers;
+mod links;
+mod sans_io;
+mod tables;
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// The longest line, in characters.
+const LINE: usize = 100;
+/// The folders and files of shared memory, where code may be unsafe.
+const SHARED_MEMORY: [&str; 3] =
+    ["impls/src/lock/", "impls/src/scheduler/", "impls/small/src/mutex.rs"];
+
+fn root() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .ancestors()
+        .nth(3)
+        .expect("it is proofs/tests/suite")
+        .to_owned()
+}
+
+/// The files below a folder whose names end so, as paths from the root.
+fn files(folder: &str, ending: &str) -> Vec<String> {
+    let mut found = Vec::new();
+    let mut folders = vec![root().join(folder)];
+    while let Some(folder) = folders.pop() {
+        for item in fs::read_dir(&folder).expect("the folder can be read") {
+            let path = item.expect("the item can be read").path();
+            let name = path.file_name().and_then(|name| name.to_str()).expect("names are UTF-8");
+            if path.is_symlink() {
+                continue;
+            }
+            if path.is_dir() && name != "target" && !name.starts_with('.') && name != "out" {
+                folders.push(path);
+            } else if name.ends_with(ending) {
+                let path = path.strip_prefix(root()).expect("it is below the root");
+                found.push(path.to_str().expect("paths are UTF-8").to_owned());
+            }
+        }
+    }
+    found.sort();
+    assert!(!found.is_empty(), "there are {ending} files in {folder}");
+    found
+}
+
+fn text(path: &str) -> String {
+    fs::read_to_string(root().join(path)).unwrap_or_else(|why| panic!("{path}: {why}"))
+}
+
+fn sources() -> Vec<String> {
+    ["models", "impls", "proofs", "benches"]
+        .iter()
+        .flat_map(|crate_| files(crate_, ".rs"))
+        .collect()
+}
+
+/// Returns whether a file is an integration test. The folders beside `proofs/tests/suite` are
+/// packages like any other, which may have a folder `tests` of their own.
+fn is_test(path: &str) -> bool {
+    let in_package = path.strip_prefix("proofs/tests/").unwrap_or(path);
+    in_package.starts_with("suite/") || in_package.contains("/tests/")
+}
+
+#[test]
+fn lines_are_short() {
+    for path in sources() {
+        let text = text(&path);
+        for (number, line) in text.lines().enumerate() {
+            assert!(line.chars().count() <= LINE, "{path}:{}: over {LINE} columns", number + 1);
+        }
+    }
+}
+
+#[test]
+fn every_module_says_what_it_is() {
+    for path in sources() {
+        let text = text(&path);
+        let first = text.lines().next().unwrap_or_default();
+        assert!(first.starts_with("//!") || first.starts_with("#![doc"), "{path}: no header");
+    }
+}
+
+#[test]
+fn models_and_implementations_do_not_see_each_other() {
+    for path in files("models/src", ".rs") {
+        let text = text(&path);
+        assert!(!text.contains("bisim::") && !text.contains("bisim_proofs"), "{path}");
+    }
+    for path in files("impls/src", ".rs") {
+        let text = text(&path);
+        assert!(!text.contains("bisim_models") && !text.contains("bisim_proofs"), "{path}");
+        assert!(!text.contains("stateright"), "{path}");
+    }
+    assert!(!text("models/Cargo.toml").contains("\nbisim"));
+    assert!(!text("impls/Cargo.toml").contains("\nbisim-"));
+}
+
+#[test]
+fn states_hold_no_hash_sets() {
+    for path in files("models/src", ".rs") {
+        let text = text(&path);
+        for line in text.lines().filter(|line| !line.trim_start().starts_with("//")) {
+            assert!(!line.contains("HashMap") && !line.contains("HashSet"), "{path}: {line}");
+        }
+    }
+}
+
+#[test]
+fn unsafe_code_is_where_shared_memory_is() {
+    for path in sources() {
+        let text = text(&path);
+        let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
+        let found = code
+            .filter(|line| ["unsafe ", "unsafe{", "unsafe("].iter().any(|it| line.contains(it)));
+        // An allocator that counts is an unsafe trait's affair, and no part of what is shipped.
+        let counts = path == "benches/allocations.rs";
+        // A WebAssembly export needs the attribute `no_mangle`.
+        let exports = path == "proofs/site/play/src/exports.rs";
+        let shared = SHARED_MEMORY.iter().any(|folder| path.starts_with(folder));
+        let allowed = shared || is_test(&path) || counts || exports;
+        assert!(allowed || found.count() == 0, "{path}: unsafe code outside {SHARED_MEMORY:?}");
+    }
+    for crate_ in ["models", "proofs"] {
+        assert!(text(&format!("{crate_}/src/lib.rs")).contains("#![forbid(unsafe_code)]"));
+    }
+}
+
+#[test]
+fn a_script_runs_every_ignored_test() {
+    for path in sources() {
+        let text = text(&path);
+        let mut lines = text.lines();
+        while lines.any(|line| line.trim_start().starts_with("#[ignore")) {
+            let name = lines.find_map(|line| line.split("fn ").nth(1)).unwrap_or_default();
+            let runs = ["long_", "deep_"].iter().any(|start| name.starts_with(start));
+            assert!(runs, "{path}: name {name} long_* for .ci/run, or deep_* for .ci/deep");
+        }
+    }
+}
+
+#[test]
+fn every_unit_test_of_the_targets_is_compiled() {
+    let units = text("proofs/tests/suite/units.rs");
+    for path in files("proofs/src", ".rs").iter().filter(|path| text(path).contains("#[test]")) {
+        let module = Path::new(path).file_stem().and_then(|stem| stem.to_str()).expect("UTF-8");
+        assert!(
+            units.contains(&format!("mod {module};")),
+            "add {path} to proofs/tests/suite/units.rs"
+        );
+    }
+}
+
+/// `Process` and `output` of `bisim-test-support` end a child with its test.
+#[test]
+fn no_test_starts_a_process_that_could_outlive_it() {
+    for path in sources().iter().filter(|path| is_test(path)) {
+        let text = text(path);
+        let calls = ["spawn", "output", "status"].map(|method| format!(".{method}()"));
+        let lines = text.lines().filter(|line| calls.iter().any(|call| line.contains(call)));
+        // The node's tests have methods of these names.
+        let is_own = |line: &&str| path.starts_with("impls/node/") && !line.contains("ommand");
+        let found = lines.filter(|_| text.contains("process::")).find(|line| !is_own(line));
+        assert_eq!(found, None, "{path}: start the program with bisim_test_support");
+    }
+}
+
+#[test]
+fn every_dependency_has_its_reason() {
+    let manifest = text("Cargo.toml");
+    let section = manifest.split("[workspace.dependencies]").nth(1).expect("the table exists");
+    let section = section.split("\n[").next().expect("it ends");
+    let architecture = text("ARCHITECTURE.md");
+    for line in section.lines().filter(|line| line.contains('=')) {
+        let name = line.split(['=', ' ']).next().expect("a line has a first word");
+        assert!(
+            architecture.contains(&format!("`{name}`")),
+            "ARCHITECTURE.md gives no reason for {name}"
+        );
+    }
+}
