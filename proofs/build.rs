@@ -1,26 +1,8 @@
-//! Collects the entries of the catalogue, and embeds the baselines, so that an installed command
-//! compares them without a checkout. `bisim-family` runs this script too.
-//!
-//! The list comes from the `mod` lines of the families, because rustfmt does not follow a module
-//! that a macro declares.
+//! Embeds the baselines, so that an installed command compares them without a checkout.
+//! `bisim-family` runs this script too.
 
 use std::path::Path;
 use std::{env, fs, io};
-
-/// The families, in reading order.
-const FAMILIES: [&str; 11] = [
-    "counter",
-    "lock",
-    "channel",
-    "scheduler",
-    "rpc",
-    "paxos",
-    "raft",
-    "zab",
-    "service",
-    "hash_ring",
-    "classics",
-];
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let is_whole = env!("CARGO_PKG_NAME") == "bisim-proofs";
@@ -33,35 +15,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
              `git clone -c core.symlinks=true` (on Windows, in Developer Mode)"
         );
     }
-    let mut entries = Vec::new();
-    for family in FAMILIES {
-        if is_whole || env::var_os(format!("CARGO_FEATURE_{}", family.to_uppercase())).is_some() {
-            let targets = targets(&proofs.join("src").join(family))?;
-            entries
-                .extend(targets.iter().map(|target| format!("crate::{family}::{target}::ENTRY")));
-        }
-    }
     let baselines = baselines(&proofs.join("baselines"))?;
     let out = env::var("OUT_DIR")?;
-    fs::write(Path::new(&out).join("entries.rs"), format!("&[{}]", entries.join(", ")))?;
     Ok(fs::write(Path::new(&out).join("baselines.rs"), format!("&{baselines:?}"))?)
-}
-
-/// Returns the modules of a family that define an `ENTRY`, in the order of their declarations.
-fn targets(family: &Path) -> io::Result<Vec<String>> {
-    println!("cargo::rerun-if-changed={}", family.display());
-    let declarations = fs::read_to_string(family.join("mod.rs"))?;
-    let modules = declarations.lines().filter_map(|line| {
-        match line.split_whitespace().collect::<Vec<_>>()[..] {
-            ["mod", name, ..] | ["pub" | "pub(crate)", "mod", name, ..] => name.strip_suffix(';'),
-            _ => None,
-        }
-    });
-    let has_entry = |module: &&str| {
-        let text = fs::read_to_string(family.join(module).join("mod.rs"));
-        text.is_ok_and(|text| text.contains("const ENTRY:"))
-    };
-    Ok(modules.filter(has_entry).map(str::to_owned).collect())
 }
 
 /// Returns the name of each target with the text of its baseline, sorted by name.

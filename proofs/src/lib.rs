@@ -30,3 +30,18 @@ pub mod rpc;
 pub mod scheduler;
 pub mod service;
 pub mod zab;
+
+/// The targets of each family, in reading order.
+const FAMILIES: &[&[shared::entry::Entry]] = &[
+    counter::ENTRIES,
+    lock::ENTRIES,
+    channel::ENTRIES,
+    scheduler::ENTRIES,
+    rpc::ENTRIES,
+    paxos::ENTRIES,
+    raft::ENTRIES,
+    zab::ENTRIES,
+    service::ENTRIES,
+    hash_ring::ENTRIES,
+    classics::ENTRIES,
+];

@@ -5,6 +5,7 @@ pub mod theorems;
 
 use crate::shared::entry::Entry;
 
-/// The `ENTRY` of every module that a family's `mod.rs` declares, in the order of the declarations.
-/// `build.rs` collects them.
-const ENTRIES: &[Entry] = include!(concat!(env!("OUT_DIR"), "/entries.rs"));
+/// Returns the entries of all targets, in reading order.
+fn entries() -> impl Iterator<Item = &'static Entry> {
+    crate::FAMILIES.iter().copied().flatten()
+}

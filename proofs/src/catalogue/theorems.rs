@@ -5,10 +5,10 @@
 //! specification, the *shadow*, follows each step of the model by the transitions that the step
 //! names. See `docs/proofs.md`.
 
-use super::ENTRIES;
+use super::entries;
 pub use crate::shared::ties::{Divergence, Specification, Theorem, TieReport};
 
 /// The theorems of all targets that have one, in reading order.
 pub fn theorems() -> Vec<Theorem> {
-    ENTRIES.iter().filter_map(|entry| entry.theorem).map(|theorem| theorem()).collect()
+    entries().filter_map(|entry| entry.theorem).map(|theorem| theorem()).collect()
 }

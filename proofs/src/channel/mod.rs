@@ -7,3 +7,9 @@ pub mod fifo;
 pub mod blocking_queue;
 
 mod timeouts;
+
+use crate::shared::entry::Entry;
+
+/// The targets of this family, in reading order.
+pub(crate) const ENTRIES: &[Entry] =
+    &[channel::ENTRY, rendezvous::ENTRY, select::ENTRY, fifo::ENTRY, blocking_queue::ENTRY];

@@ -13,3 +13,16 @@ pub mod simulation;
 
 mod edges;
 mod gossip_amounts;
+
+use crate::shared::entry::Entry;
+
+/// The targets of this family, in reading order.
+pub(crate) const ENTRIES: &[Entry] = &[
+    counter::ENTRY,
+    shared_counter::ENTRY,
+    striped_counter::ENTRY,
+    g_counter::ENTRY,
+    pn_counter::ENTRY,
+    escrow_counter::ENTRY,
+    replicated_counter::ENTRY,
+];

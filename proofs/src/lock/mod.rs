@@ -14,6 +14,20 @@ mod raw_lock;
 mod spurious;
 mod timeouts;
 
+use crate::shared::entry::Entry;
 use crate::shared::exclusion::REFUSED;
 pub use crate::shared::exclusion::excluded;
 pub use raw_lock::{Counted, RawLock};
+
+/// The targets of this family, in reading order.
+pub(crate) const ENTRIES: &[Entry] = &[
+    mutex::ENTRY,
+    condvar::ENTRY,
+    rw_lock::ENTRY,
+    ticket_lock::ENTRY,
+    semaphore::ENTRY,
+    permits::ENTRY,
+    wait_group::ENTRY,
+    actor_lock::ENTRY,
+    lease_lock::ENTRY,
+];

@@ -3,3 +3,8 @@
 pub mod raft;
 
 pub mod etcd;
+
+use crate::shared::entry::Entry;
+
+/// The targets of this family, in reading order.
+pub(crate) const ENTRIES: &[Entry] = &[raft::ENTRY];

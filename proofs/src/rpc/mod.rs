@@ -2,3 +2,8 @@
 
 pub mod rpc;
 pub mod alternating_bit;
+
+use crate::shared::entry::Entry;
+
+/// The targets of this family, in reading order.
+pub(crate) const ENTRIES: &[Entry] = &[rpc::ENTRY, alternating_bit::ENTRY];

@@ -13,4 +13,18 @@ pub mod resource_allocator;
 mod tasks;
 mod varied;
 
+use crate::shared::entry::Entry;
 pub use tasks::{Call, Joined, Outcome, Pool, Runs, TaskStep, Tasks};
+
+/// The targets of this family, in reading order.
+pub(crate) const ENTRIES: &[Entry] = &[
+    task_queue::ENTRY,
+    work_stealing::ENTRY,
+    sleep_protocol::ENTRY,
+    executor::ENTRY,
+    fork_join::ENTRY,
+    timing_wheel::ENTRY,
+    timers::ENTRY,
+    lease_queue::ENTRY,
+    resource_allocator::ENTRY,
+];

@@ -63,6 +63,32 @@ mod hash_ring;
 #[path = "../../src/classics/mod.rs"]
 mod classics;
 
+/// The targets of the chosen families, in reading order.
+const FAMILIES: &[&[shared::entry::Entry]] = &[
+    #[cfg(feature = "counter")]
+    counter::ENTRIES,
+    #[cfg(feature = "lock")]
+    lock::ENTRIES,
+    #[cfg(feature = "channel")]
+    channel::ENTRIES,
+    #[cfg(feature = "scheduler")]
+    scheduler::ENTRIES,
+    #[cfg(feature = "rpc")]
+    rpc::ENTRIES,
+    #[cfg(feature = "paxos")]
+    paxos::ENTRIES,
+    #[cfg(feature = "raft")]
+    raft::ENTRIES,
+    #[cfg(feature = "zab")]
+    zab::ENTRIES,
+    #[cfg(feature = "service")]
+    service::ENTRIES,
+    #[cfg(feature = "hash_ring")]
+    hash_ring::ENTRIES,
+    #[cfg(feature = "classics")]
+    classics::ENTRIES,
+];
+
 #[path = "../properties/suite/mod.rs"]
 mod suite;
 

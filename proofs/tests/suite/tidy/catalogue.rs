@@ -38,8 +38,8 @@ fn every_folder_of_a_target_is_in_the_catalogue() {
             assert!(text.contains("const ENTRY:"), "{path}: add `pub(crate) const ENTRY: Entry`");
             assert!(
                 listed.contains(&path),
-                "{path}: declare the module in its family's mod.rs, and name it as its model; \
-                 a new family goes into proofs/build.rs"
+                "{path}: add its ENTRY to ENTRIES in its family's mod.rs, and name the folder \
+                 after its model; a new family goes into FAMILIES in proofs/src/lib.rs"
             );
         }
     }
@@ -69,8 +69,9 @@ fn every_family_builds_alone() {
             "bisim-family lacks the feature {family}"
         );
         assert!(
-            main.contains(&format!("\nmod {family};")),
-            "bisim-family lacks the module {family}"
+            main.contains(&format!("\nmod {family};"))
+                && main.contains(&format!(" {family}::ENTRIES,")),
+            "bisim-family lacks the module {family}, or its ENTRIES"
         );
         for path in files(&format!("proofs/src/{family}"), ".rs") {
             let text = text(&path);
