@@ -9,17 +9,8 @@ use bisim::protocol::{Effect, Effects, Event};
 use bisim::service::{Body, Change, Chunk, Fault, Ignored};
 
 use super::Driver;
-use super::ledger::Ledger;
+use super::ledger::{BAD_CHUNK, BAD_SNAPSHOT, FOREIGN_CHUNK, LOST_DISK, LOST_RECORD, Ledger};
 use crate::cluster::{Scene, handle};
-
-const BAD_CHUNK: &str = "a chunk arrives with a flipped bit";
-const FOREIGN_CHUNK: &str = "a snapshot ends with a chunk of another";
-const BAD_SNAPSHOT: &str = "a member restarts with a damaged snapshot";
-const LOST_RECORD: &str = "a member restarts without one of its records";
-const LOST_DISK: &str = "a member restarts with an empty disk";
-
-pub(super) const SITUATIONS: [&str; 5] =
-    [BAD_CHUNK, FOREIGN_CHUNK, BAD_SNAPSHOT, LOST_RECORD, LOST_DISK];
 
 /// Gives copies of a member damaged forms of its next event. `choice` selects the damaged place.
 pub(super) fn check<D: Driver>(

@@ -9,7 +9,6 @@ use bisim::consensus::{Size, Term};
 use bisim::protocol::NodeId;
 use bisim::service::{Configuration, Entry, Membership, RequestId, Ticket};
 
-use super::{damage, limits, restarts};
 use crate::simulator::count_of;
 
 /// The checks write the ledger, and the operator reads the configurations in it.
@@ -22,6 +21,16 @@ const RETURNS: &str = "a removed member returns as a voter";
 const OUTLIVES_LEADER: &str = "a state transfer outlives its leader";
 const OTHER_DONOR: &str = "another donor continues a state transfer";
 const OTHER_ORDER: &str = "another donor has the same snapshot in another order";
+
+// The situations that the checks of damage, limits and restarts report.
+pub(super) const BAD_CHUNK: &str = "a chunk arrives with a flipped bit";
+pub(super) const FOREIGN_CHUNK: &str = "a snapshot ends with a chunk of another";
+pub(super) const BAD_SNAPSHOT: &str = "a member restarts with a damaged snapshot";
+pub(super) const LOST_RECORD: &str = "a member restarts without one of its records";
+pub(super) const LOST_DISK: &str = "a member restarts with an empty disk";
+pub(super) const EXCESS: &str = "a member is asked for more than its limits allow";
+pub(super) const ACROSS: &str =
+    "a voter restarts from a snapshot that it installed across configurations";
 
 #[derive(Default)]
 pub(super) struct Ledger {
@@ -193,8 +202,8 @@ impl Ledger {
             [ALL_REPLACED, LEADER_REMOVED, RETURNS, OUTLIVES_LEADER, OTHER_DONOR, OTHER_ORDER];
         let situations = situations
             .into_iter()
-            .chain(damage::SITUATIONS)
-            .chain([limits::EXCESS, restarts::ACROSS])
+            .chain([BAD_CHUNK, FOREIGN_CHUNK, BAD_SNAPSHOT, LOST_RECORD, LOST_DISK])
+            .chain([EXCESS, ACROSS])
             .chain(of_core);
         let mut counts = vec![
             ("commands decided", self.last_index()),

@@ -11,12 +11,10 @@ use bisim::session::{ClientId, SequenceNumber};
 use bisim::state_machine::Command;
 
 use super::damage::react;
-use super::ledger::Ledger;
+use super::ledger::{EXCESS, Ledger};
 use super::restarts::sealed;
 use super::{Driver, LEAST_MESSAGE};
 use crate::cluster::{Scene, handle};
-
-pub(super) const EXCESS: &str = "a member is asked for more than its limits allow";
 
 /// Checks the refusals of one member in each run. No member has greater limits than `settings`.
 pub(super) fn check_refusals<D: Driver>(

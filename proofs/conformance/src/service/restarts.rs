@@ -9,12 +9,9 @@ use bisim::service::{Change, Checkpoint, Journal};
 
 use super::Driver;
 use super::damage::react;
-use super::ledger::Ledger;
+use super::ledger::{ACROSS, Ledger};
 use super::situations::stored;
 use crate::cluster::Scene;
-
-pub(super) const ACROSS: &str =
-    "a voter restarts from a snapshot that it installed across configurations";
 
 /// A copy restarts after each snapshot of a later configuration, and after one in so many others.
 const SAMPLE: u64 = 8;

@@ -5,7 +5,7 @@ use bisim::protocol::{Effect, Event, NodeId};
 use super::event::{What, short};
 use super::host::{Alarm, Pending, scene};
 use super::world::World;
-use super::{Clock, Invariants, Micros, Moment, Simulated, View, Workload};
+use super::{Clock, Invariants, Micros, Moment, Simulated, Sketch, View, Workload};
 use crate::checker::fingerprint;
 use crate::cluster::Checked;
 use crate::panics::guarded;
@@ -174,6 +174,23 @@ impl<S: Simulated> World<S> {
             let message = message.clone();
             self.schedule(delay, What::Arrives { from, to: to.0 as usize, message });
         }
+    }
+
+    /// Adds a node and the network to the time line, if one is recorded.
+    fn sketch(&mut self, node: usize) {
+        let Some(timeline) = &mut self.timeline else { return };
+        let host = &self.hosts[node];
+        let mut sketch = host.node.as_ref().map_or(Sketch::new("down"), |node| {
+            self.observer.as_ref().and_then(|it| it.sketch(node)).unwrap_or(Sketch::new("up"))
+        });
+        if host.paused_until > self.now {
+            sketch.role = "paused";
+        }
+        timeline.end = self.now;
+        let answers = self.users.iter().map(|user| user.served).sum();
+        timeline.note_progress(sketch.decided.unwrap_or_default(), answers);
+        timeline.note_network(&self.network.cut);
+        timeline.note_node(node, sketch);
     }
 
     /// Keeps the last events.

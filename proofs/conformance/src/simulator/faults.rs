@@ -3,44 +3,9 @@
 use bisim::protocol::{Event, NodeId};
 
 use super::event::What;
+use super::swarm::Fault;
 use super::world::World;
 use super::{FAULTY, Healed, Micros, Simulated, Workload};
-
-/// The faults that can begin at a time.
-pub(super) const FAULTS: [Fault; 8] = [
-    Fault::Crash,
-    Fault::CrashAll,
-    Fault::Partition,
-    Fault::OneWay,
-    Fault::Pause,
-    Fault::Storm,
-    Fault::SlowDisk,
-    Fault::FullDisk,
-];
-
-#[derive(Clone, Copy)]
-pub(super) enum Fault {
-    /// A node crashes, and restarts later.
-    Crash,
-    /// All nodes crash at once: the power fails.
-    CrashAll,
-    /// The network falls apart into two halves.
-    Partition,
-    /// Some nodes can no longer reach the others, which still reach them.
-    OneWay,
-    /// A process stands still.
-    Pause,
-    /// The network loses, doubles and delays much.
-    Storm,
-    /// A disk takes long.
-    SlowDisk,
-    /// A disk is full. Its writes wait until there is room.
-    FullDisk,
-    /// A timer fires early.
-    Timeout,
-    /// The busiest node, which is probably a leader, is muted.
-    Depose,
-}
 
 impl<S: Simulated> World<S> {
     /// Something goes wrong, and soon something else will.

@@ -4,9 +4,7 @@ use std::collections::BTreeMap;
 
 use bisim::protocol::{NodeId, Protocol};
 
-use super::event::What;
-use super::world::World;
-use super::{Micros, SECOND, Simulated};
+use super::{Micros, SECOND};
 
 /// The links, disks and memory of a cluster. The simulator only asks for sizes, so payloads may
 /// share their memory, or be mere numbers.
@@ -23,9 +21,9 @@ pub struct Hardware<P: Protocol> {
     pub max_message: Option<u64>,
     /// A node that holds more bytes when one of its timers is due fails the run.
     pub max_held: Option<u64>,
-    message_size: fn(&P::Message) -> u64,
+    pub(super) message_size: fn(&P::Message) -> u64,
     record_size: fn(&P::Record) -> u64,
-    held_bytes: fn(&P) -> u64,
+    pub(super) held_bytes: fn(&P) -> u64,
 }
 
 impl<P: Protocol> Hardware<P> {
@@ -45,7 +43,7 @@ impl<P: Protocol> Hardware<P> {
     }
 }
 
-fn duration(bytes: u64, rate: u64) -> Micros {
+pub(super) fn duration(bytes: u64, rate: u64) -> Micros {
     bytes.saturating_mul(SECOND).div_ceil(rate.max(1))
 }
 
@@ -63,16 +61,16 @@ pub struct Usage {
 
 /// The send queue from each node to each other.
 #[derive(Default)]
-pub(super) struct Wires(BTreeMap<(NodeId, NodeId), Wire>);
+pub(super) struct Wires(pub(super) BTreeMap<(NodeId, NodeId), Wire>);
 
 #[derive(Default)]
-struct Wire {
+pub(super) struct Wire {
     /// The time at which the last message will have left.
-    free_at: Micros,
+    pub(super) free_at: Micros,
     /// The number of times that the queue was cleared.
-    epoch: u64,
+    pub(super) epoch: u64,
     /// Its bytes a second, in place of [`Hardware::link`].
-    rate: Option<u64>,
+    pub(super) rate: Option<u64>,
 }
 
 impl Wire {
@@ -100,66 +98,5 @@ impl Wires {
         for ends in [(one, other), (other, one)] {
             self.0.entry(ends).and_modify(Wire::clear);
         }
-    }
-}
-
-impl<S: Simulated> World<S> {
-    /// Hands a message to the network once its bytes have left.
-    pub(super) fn transmit(
-        &mut self,
-        from: NodeId,
-        to: NodeId,
-        message: <S::Node as Protocol>::Message,
-    ) -> Result<(), String> {
-        let Some((size, rate)) = self.measure(from, to, &message)? else {
-            self.send(from, to, message);
-            return Ok(());
-        };
-        // A message for a broken link must not reach the next one.
-        if !self.links.links.is_unaware(from, to) {
-            let wire = self.wires.0.entry((from, to)).or_default();
-            let (waits, epoch) = (wire.free_at.saturating_sub(self.now), wire.epoch);
-            let after = |bytes| waits.saturating_add(duration(bytes, rate));
-            wire.free_at = self.now.saturating_add(after(size));
-            if let Some((piece, sign)) = self.hardware.as_ref().and_then(|it| it.pieces.clone()) {
-                for bytes in (1..size.div_ceil(piece.max(1))).map(|number| number * piece) {
-                    let message = sign.clone();
-                    self.schedule(after(bytes), What::Transmitted { from, to, epoch, message });
-                }
-            }
-            self.schedule(after(size), What::Transmitted { from, to, epoch, message });
-        }
-        Ok(())
-    }
-
-    /// Checks and counts a message. Returns its size and the bandwidth, if its link has one.
-    fn measure(
-        &mut self,
-        from: NodeId,
-        to: NodeId,
-        message: &<S::Node as Protocol>::Message,
-    ) -> Result<Option<(u64, u64)>, String> {
-        let Some(hardware) = &self.hardware else { return Ok(None) };
-        let size = (hardware.message_size)(message);
-        if let Some(max) = hardware.max_message.filter(|max| size > *max) {
-            return Err(format!("{from} sends {to} a message of {size} bytes; the bound is {max}"));
-        }
-        self.usage.largest_message = self.usage.largest_message.max(size);
-        *self.usage.sent_to.entry(to).or_default() += size;
-        let rate = self.wires.0.get(&(from, to)).and_then(|wire| wire.rate);
-        Ok(rate.or(hardware.link).map(|rate| (size, rate)))
-    }
-
-    /// Checks the bytes that a node holds.
-    pub(super) fn weigh(&mut self, node: usize) -> Result<(), String> {
-        if let Some(Hardware { max_held: Some(max), held_bytes, .. }) = self.hardware
-            && let Some(held) = self.hosts[node].node.as_ref().map(held_bytes)
-        {
-            self.usage.most_held = self.usage.most_held.max(held);
-            if held > max {
-                return Err(format!("n{node} holds {held} bytes; the bound is {max}"));
-            }
-        }
-        Ok(())
     }
 }

@@ -1,7 +1,6 @@
 //! Links in the world of a simulation. A lost message only comes later, for a link sends it again;
 //! when nothing gets through any more, the link breaks.
 
-use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use bisim::protocol::{Event, NodeId, Protocol};
@@ -9,19 +8,7 @@ use bisim::protocol::{Event, NodeId, Protocol};
 use super::event::What;
 use super::world::World;
 use super::{Micros, Simulated};
-use crate::cluster::{Checked, Envelope, Links, Network as _, OnLink};
-
-/// The links, with the time at which the last message on each will have arrived.
-pub(super) struct Timetable<P: Checked> {
-    pub(super) links: Links<<P as Protocol>::Message>,
-    last: BTreeMap<(NodeId, NodeId), Micros>,
-}
-
-impl<P: Checked> Default for Timetable<P> {
-    fn default() -> Self {
-        Self { links: Links::default(), last: BTreeMap::new() }
-    }
-}
+use crate::cluster::{Envelope, Network as _, OnLink};
 
 impl<S: Simulated> World<S> {
     /// A message comes so much later if it has to be sent again.

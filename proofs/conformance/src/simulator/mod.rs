@@ -2,6 +2,7 @@
 //! and exports it.
 
 mod agreement;
+mod aimed;
 mod clients;
 mod clock;
 mod effects;
@@ -20,6 +21,7 @@ mod script;
 mod summary;
 mod swarm;
 mod timeline;
+mod transmission;
 mod users;
 mod world;
 

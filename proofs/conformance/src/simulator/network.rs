@@ -1,8 +1,11 @@
 //! The network of a simulation, which delivers, delays, duplicates or loses messages.
 
-use bisim::protocol::NodeId;
+use std::collections::BTreeMap;
+
+use bisim::protocol::{NodeId, Protocol};
 
 use super::{Micros, Rng};
+use crate::cluster::{Checked, Links};
 
 /// The state of the network.
 pub(super) struct Network {
@@ -87,3 +90,15 @@ impl Network {
 
 /// The delay of each copy of a message, and whether the copy is a straggler.
 pub(super) type Delays = [Option<(Micros, bool)>; 2];
+
+/// The links, with the time at which the last message on each will have arrived.
+pub(super) struct Timetable<P: Checked> {
+    pub(super) links: Links<<P as Protocol>::Message>,
+    pub(super) last: BTreeMap<(NodeId, NodeId), Micros>,
+}
+
+impl<P: Checked> Default for Timetable<P> {
+    fn default() -> Self {
+        Self { links: Links::default(), last: BTreeMap::new() }
+    }
+}

@@ -7,8 +7,7 @@ use std::sync::atomic::AtomicBool;
 use bisim::consensus::{Log, Term};
 use serde::Serialize;
 
-use super::world::World;
-use super::{FAULTY, Micros, Simulate, Simulated, Simulation, Summary};
+use super::{FAULTY, Micros, Simulate, Simulation, Summary};
 
 thread_local! {
     /// The time line that this thread records. A [`Simulate`] has no argument or result for it.
@@ -18,7 +17,7 @@ thread_local! {
 /// The part of a node's state that a page shows.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Sketch {
-    role: &'static str,
+    pub(super) role: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     term: Option<Term>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -65,7 +64,7 @@ impl Sketch {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Timeline {
     healed: Micros,
-    end: Micros,
+    pub(super) end: Micros,
     /// Each node's changes of role, with the term of a leader.
     roles: Vec<Vec<(Micros, &'static str, Option<Term>)>>,
     /// Each change of the network: for each node, the nodes that it cannot reach, one bit each.
@@ -115,7 +114,7 @@ impl Timeline {
         self.states.drain(..self.states.len().saturating_sub(lines));
     }
 
-    fn note_node(&mut self, node: usize, mut sketch: Sketch) {
+    pub(super) fn note_node(&mut self, node: usize, mut sketch: Sketch) {
         let role = (sketch.role, sketch.term.filter(|_| sketch.role == "leader"));
         if self.roles[node].last().is_none_or(|last| (last.1, last.2) != role) {
             self.roles[node].push((self.end, role.0, role.1));
@@ -126,7 +125,7 @@ impl Timeline {
         self.nodes[node] = sketch;
     }
 
-    fn note_network(&mut self, cut: &[u64]) {
+    pub(super) fn note_network(&mut self, cut: &[u64]) {
         let all = (1 << cut.len()) - 1;
         let cut: Vec<_> = cut.iter().map(|nodes| nodes & all).collect();
         if self.cuts.last().is_none_or(|(_, last)| *last != cut) {
@@ -135,31 +134,12 @@ impl Timeline {
         }
     }
 
-    fn note_progress(&mut self, decided: u64, answers: u64) {
+    pub(super) fn note_progress(&mut self, decided: u64, answers: u64) {
         let (_, known, answered) = self.progress.last().copied().unwrap_or_default();
         if decided > known || answers > answered {
             let interval = self.end - self.end % Self::INTERVAL;
             self.progress.pop_if(|last| last.0 == interval);
             self.progress.push((interval, decided.max(known), answers));
         }
-    }
-}
-
-impl<S: Simulated> World<S> {
-    /// Adds a node and the network to the time line, if one is recorded.
-    pub(super) fn sketch(&mut self, node: usize) {
-        let Some(timeline) = &mut self.timeline else { return };
-        let host = &self.hosts[node];
-        let mut sketch = host.node.as_ref().map_or(Sketch::new("down"), |node| {
-            self.observer.as_ref().and_then(|it| it.sketch(node)).unwrap_or(Sketch::new("up"))
-        });
-        if host.paused_until > self.now {
-            sketch.role = "paused";
-        }
-        timeline.end = self.now;
-        let answers = self.users.iter().map(|user| user.served).sum();
-        timeline.note_progress(sketch.decided.unwrap_or_default(), answers);
-        timeline.note_network(&self.network.cut);
-        timeline.note_node(node, sketch);
     }
 }

@@ -6,23 +6,6 @@ use super::event::What;
 use super::world::World;
 use super::{Micros, Simulated, Workload};
 
-/// A user of the cluster.
-pub(super) struct User {
-    /// The node that the user asks next.
-    pub(super) target: usize,
-    /// The number of answers and crashes so far: what was meant for an earlier turn is void.
-    pub(super) turn: u64,
-    /// The number of answers.
-    pub(super) served: u64,
-}
-
-impl User {
-    /// A user who first asks this node.
-    pub(super) fn at(target: usize) -> Self {
-        Self { target, turn: 0, served: 0 }
-    }
-}
-
 impl<S: Simulated> World<S> {
     /// The time between two requests of a user.
     const THINK: std::ops::RangeInclusive<Micros> = 1_000..=40_000;

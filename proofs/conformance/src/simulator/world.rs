@@ -10,12 +10,10 @@ use bisim::protocol::{Event, NodeId, Protocol};
 use super::event::{Scheduled, What};
 use super::hardware::{Hardware, Usage, Wires};
 use super::host::Host;
-use super::links::Timetable;
-use super::network::Network;
+use super::network::{Network, Timetable};
 use super::summary::count_of;
 use super::swarm::Swarm;
 use super::timeline::{RECORDING, Timeline};
-use super::users::User;
 use super::{
     FAULTY, Failed, Healed, Invariants, Micros, Moment, Observer, PATIENCE, Rng, Run, SECOND,
     Simulated, Simulation, Workload,
@@ -35,6 +33,23 @@ const FAULT_COUNTS: [&str; 8] = [
 ];
 const MESSAGE_COUNTS: [&str; 4] =
     ["messages cut off", "messages lost", "messages doubled", "messages much delayed"];
+
+/// A user of the cluster.
+pub(super) struct User {
+    /// The node that the user asks next.
+    pub(super) target: usize,
+    /// The number of answers and crashes so far: what was meant for an earlier turn is void.
+    pub(super) turn: u64,
+    /// The number of answers.
+    pub(super) served: u64,
+}
+
+impl User {
+    /// A user who first asks this node.
+    fn at(target: usize) -> Self {
+        Self { target, turn: 0, served: 0 }
+    }
+}
 
 /// Everything there is.
 pub(super) struct World<S: Simulated> {
