@@ -7,7 +7,7 @@ use raft::storage::MemStorage;
 use raft::{Config, RawNode, StateRole};
 use serde_json::{Value, json};
 
-use super::lines::{self, Line};
+use super::lines::{self, Line, View};
 
 /// A node with its disk.
 struct Site {
@@ -23,18 +23,6 @@ struct Letter {
     model: Option<Value>,
 }
 
-/// The state of a node as the model has it.
-#[derive(Clone, Debug, PartialEq)]
-pub(super) struct View {
-    pub(super) term: u64,
-    pub(super) vote: u64,
-    pub(super) role: StateRole,
-    pub(super) leader: u64,
-    pub(super) committed: u64,
-    /// The term and the value of each entry.
-    pub(super) log: Vec<(u64, u8)>,
-}
-
 /// A cluster with the log of its run.
 pub(super) struct Cluster {
     rng: TestRng,
@@ -46,7 +34,7 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    /// Three or five nodes, with features by chance.
+    /// Three or five nodes, with randomly chosen features.
     pub(super) fn new(seed: u64) -> Self {
         let mut bytes = [0; 32];
         bytes[..8].copy_from_slice(&seed.to_le_bytes());

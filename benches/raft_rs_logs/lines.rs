@@ -18,7 +18,17 @@ use raft::StateRole;
 use raft::eraftpb::{Message, MessageType};
 use serde_json::{Map, Value, json};
 
-use super::cluster::View;
+/// The state of a node as the model has it.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct View {
+    pub(super) term: u64,
+    pub(super) vote: u64,
+    pub(super) role: StateRole,
+    pub(super) leader: u64,
+    pub(super) committed: u64,
+    /// The term and the value of each entry.
+    pub(super) log: Vec<(u64, u8)>,
+}
 
 /// A line of the log.
 pub(super) struct Line(Value);

@@ -3,41 +3,43 @@
 use super::ring::{Action, HashRing, State};
 use crate::common::{StateProperty, StepProperty};
 
-/// Returns the properties of states. A collision is required to be reachable only with two or more
-/// nodes, and a key that wraps around only with two or more slots.
-pub(super) fn state_properties(model: &HashRing) -> Vec<StateProperty<HashRing>> {
-    let mut properties = vec![StateProperty::always(
-        "the ring is a function of its members",
-        "Karger et al. 1997, section 4: a ranged hash function",
-        |model: &HashRing, state: &State| state.ring == model.defined(state),
-    )];
-    if model.nodes() > 1 {
-        properties.push(StateProperty::sometimes(
-            "points of two nodes collide",
-            "birthday bound; apache/pekko 3279",
-            |_, state: &State| {
-                let mut pairs = state.ring.windows(2);
-                pairs.any(|two| two[0].slot == two[1].slot && two[0].node != two[1].node)
-            },
-        ));
+impl HashRing {
+    /// Returns the properties of states. A collision is required to be reachable only with two or
+    /// more nodes, and a key that wraps around only with two or more slots.
+    pub(super) fn all_state_properties(&self) -> Vec<StateProperty<Self>> {
+        let mut properties = vec![StateProperty::always(
+            "the ring is a function of its members",
+            "Karger et al. 1997, section 4: a ranged hash function",
+            |model: &HashRing, state: &State| state.ring == model.defined(state),
+        )];
+        if self.nodes() > 1 {
+            properties.push(StateProperty::sometimes(
+                "points of two nodes collide",
+                "birthday bound; apache/pekko 3279",
+                |_, state: &State| {
+                    let mut pairs = state.ring.windows(2);
+                    pairs.any(|two| two[0].slot == two[1].slot && two[0].node != two[1].node)
+                },
+            ));
+        }
+        if self.keys().end > 1 {
+            properties.push(StateProperty::sometimes(
+                "a key goes round",
+                "Karger et al. 1997, section 4: the circle",
+                |model: &HashRing, state: &State| {
+                    state.ring.last().is_some_and(|last| last.slot + 1 < model.keys().end)
+                },
+            ));
+        }
+        properties
     }
-    if model.keys().end > 1 {
-        properties.push(StateProperty::sometimes(
-            "a key goes round",
-            "Karger et al. 1997, section 4: the circle",
-            |model: &HashRing, state: &State| {
-                state.ring.last().is_some_and(|last| last.slot + 1 < model.keys().end)
-            },
-        ));
-    }
-    properties
-}
 
-/// Returns the properties of steps: those of look-ups, and those of changes.
-pub(super) fn step_properties() -> Vec<StepProperty<HashRing>> {
-    let mut properties = look_ups();
-    properties.extend(moves());
-    properties
+    /// Returns the properties of steps: those of look-ups, and those of changes.
+    pub(super) fn all_step_properties() -> Vec<StepProperty<Self>> {
+        let mut properties = look_ups();
+        properties.extend(moves());
+        properties
+    }
 }
 
 /// Returns the properties of look-ups and preference lists.

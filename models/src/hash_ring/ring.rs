@@ -276,10 +276,10 @@ impl Spec for HashRing {
     }
 
     fn state_properties(&self) -> Vec<StateProperty<Self>> {
-        super::property::state_properties(self)
+        self.all_state_properties()
     }
 
     fn step_properties(&self) -> Vec<StepProperty<Self>> {
-        super::property::step_properties()
+        Self::all_step_properties()
     }
 }

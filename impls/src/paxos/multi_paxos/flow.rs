@@ -15,9 +15,6 @@ use super::{Accept, Entries, Entry, LogIndex, Message, Node, Peer, Step, Suffix,
 use crate::consensus::Opaque;
 use crate::protocol::Out;
 
-/// The default size of one batch, in bytes of commands.
-pub(super) const BATCH_BYTES: usize = 1 << 20;
-
 /// The size of about one packet. A retransmission up to this size costs no more than a heartbeat,
 /// so the leader may repeat it without waiting.
 const PACKET_BYTES: usize = 1 << 10;

@@ -6,12 +6,14 @@ use alloc::vec::Vec;
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
 
-use super::flow::BATCH_BYTES;
 use super::{
     Ballot, Durable, Ignored, LogIndex, Members, Message, Record, Role, Server, Step, Timer,
 };
 use crate::consensus::{Consensus, Opaque, Request};
 use crate::protocol::{Event, NodeId, Out, Protocol, WriteId};
+
+/// The default size of one batch, in bytes of commands.
+pub(super) const BATCH_BYTES: usize = 1 << 20;
 
 /// A node of a Multi-Paxos cluster, which decides commands `C`.
 ///

@@ -66,7 +66,8 @@ pub(in crate::channel) fn first_in_first_out(
     expected.starts_with(&delivered) && expected[delivered.len()..] == after.on_their_way()
 }
 
-/// A thread whose wait ends in another one's step has waited longest, unless all are turned away.
+/// Returns whether a step ends only the waits of the threads that have waited longest. Closing the
+/// channel and a timeout are exempt.
 pub(in crate::channel) fn longest_first(before: &State, action: &Action, after: &State) -> bool {
     let served = |queue: &[u8], pc| {
         let gone = queue.iter().filter(|thread| after.thread(**thread).pc != pc);

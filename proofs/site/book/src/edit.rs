@@ -2,21 +2,9 @@
 
 use std::path::Path;
 
-use serde::Deserialize;
-
 use crate::items::Kind;
-use crate::rules::{File, Written};
+use crate::rules_file::{File, Written, WrittenEdit};
 use crate::sources::{Excerpt, Sources, files};
-
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct WrittenEdit {
-    from: String,
-    to: String,
-    fails: String,
-    #[serde(default)]
-    shown: bool,
-}
 
 /// A change of one line that breaks a rule.
 pub struct Edit {

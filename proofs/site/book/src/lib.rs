@@ -23,6 +23,7 @@ mod markdown;
 pub mod playground;
 mod puzzles;
 mod rules;
+mod rules_file;
 mod seeded;
 mod sources;
 mod specification;

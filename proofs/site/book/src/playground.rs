@@ -11,8 +11,9 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::{Value, json};
 
 use crate::items::Kind;
+use crate::puzzles::{self, ALGORITHMS};
 use crate::sources::Sources;
-use crate::{CHAPTERS, puzzles, rules};
+use crate::{CHAPTERS, rules_file};
 
 /// The name of the page, at the root of the site.
 pub const PAGE: &str = "playground.html";
@@ -23,16 +24,6 @@ pub const NO_TARGET: &str =
 
 const TARGET: &str = "wasm32-unknown-unknown";
 const SCRIPTS: [&str; 6] = ["dom", "cluster", "pictures", "panels", "puzzles", "main"];
-
-/// Each algorithm's name in a link, its target's folder in `proofs/src`, and its chapter.
-pub(crate) const ALGORITHMS: [(&str, &str, &str); 6] = [
-    ("raft", "raft/raft", "raft"),
-    ("paxos", "paxos/paxos", "paxos"),
-    ("hash-ring", "hash_ring/hash_ring", "hash-ring"),
-    ("mutex", "lock/mutex", "mutex"),
-    ("counter", "counter/shared_counter", "counter"),
-    ("thread-pool", "scheduler/task_queue", "executor"),
-];
 
 /// Returns whether the playground has an algorithm of this name.
 pub fn has(algorithm: &str) -> bool {
@@ -90,7 +81,7 @@ fn content(sources: &mut Sources, is_in_book: bool) -> Result<Value, String> {
     let mut content = json!({});
     for (name, folder, chapter) in ALGORITHMS {
         let folder = format!("proofs/src/{folder}");
-        let file: rules::File = sources.toml(&format!("{folder}/rules.toml"))?;
+        let file: rules_file::File = sources.toml(&format!("{folder}/rules.toml"))?;
         let small = file.small.as_ref();
         let small = small.ok_or_else(|| format!("{folder}/rules.toml needs `small`"))?;
         let mut rules = Vec::new();

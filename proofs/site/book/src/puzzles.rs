@@ -7,11 +7,20 @@ use serde_json::{Value, json};
 
 use crate::edits::Edit;
 use crate::items::Kind;
-use crate::playground::ALGORITHMS;
 use crate::sources::{Excerpt, Sources};
-use crate::{rules, seeded};
+use crate::{rules_file, seeded};
 
 const FILE: &str = "proofs/site/play/puzzles.toml";
+
+/// Each algorithm's name in a link, its target's folder in `proofs/src`, and its chapter.
+pub(crate) const ALGORITHMS: [(&str, &str, &str); 6] = [
+    ("raft", "raft/raft", "raft"),
+    ("paxos", "paxos/paxos", "paxos"),
+    ("hash-ring", "hash_ring/hash_ring", "hash-ring"),
+    ("mutex", "lock/mutex", "mutex"),
+    ("counter", "counter/shared_counter", "counter"),
+    ("thread-pool", "scheduler/task_queue", "executor"),
+];
 
 /// A puzzle as it is written. The top of [`FILE`] explains the keys.
 #[derive(Deserialize)]
@@ -43,7 +52,7 @@ pub(crate) struct Puzzle {
 pub(crate) fn of_target(
     sources: &Sources,
     folder: &str,
-    file: &rules::File,
+    file: &rules_file::File,
 ) -> Result<Vec<Puzzle>, String> {
     let found = ALGORITHMS.iter().find(|(_, own, _)| folder == format!("proofs/src/{own}"));
     let Some(&(algorithm, ..)) = found else { return Ok(Vec::new()) };

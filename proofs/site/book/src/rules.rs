@@ -1,45 +1,15 @@
-//! A target's `rules.toml`, and its rules with every name resolved.
+//! A target's rules, with every name resolved.
 
 use std::collections::BTreeSet;
 
-use serde::Deserialize;
-
 use crate::catalogue::{Catalogue, Target};
-use crate::edit::{self, Edit, WrittenEdit};
+use crate::edit::{self, Edit};
 use crate::items::Kind;
 use crate::puzzles::{self, Puzzle};
+use crate::rules_file::{File, Written};
 use crate::seeded::{self, Seeded};
 use crate::sources::{Excerpt, Sources};
 use crate::specification::declarations;
-
-/// The file as it is written. docs/contributing.md explains its keys.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct File {
-    pub(crate) model: Vec<String>,
-    #[serde(default)]
-    pub(crate) code: Vec<String>,
-    pub(crate) small: Option<String>,
-    pub(crate) rule: Vec<Written>,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub(crate) struct Written {
-    pub(crate) title: String,
-    pub(crate) says: String,
-    pub(crate) paper: String,
-    pub(crate) actions: Vec<String>,
-    properties: Vec<String>,
-    pub(crate) model: Vec<String>,
-    specification: Vec<String>,
-    pub(crate) small: Vec<String>,
-    pub(crate) code: Vec<String>,
-    pub(crate) tests: Vec<String>,
-    pub(crate) bugs: Vec<String>,
-    pub(crate) edit: Option<WrittenEdit>,
-    pub(crate) unbreakable: String,
-}
 
 /// A rule of an algorithm, with the places that state it.
 pub struct Rule {

@@ -28,7 +28,9 @@ pub mod raft;
 mod report;
 mod run;
 mod sampling;
+mod schedule;
 pub mod stand_in;
+mod step;
 pub mod thread_pool;
 mod watchdog;
 

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use bisim_models::common::{Disabled, Expectation, Property, Spec};
 
-use crate::explore::{self, Step};
+use crate::step::{self, Step};
 use crate::{Question, run};
 
 /// A model and its current state.
@@ -58,7 +58,7 @@ impl<T: 'static> Follower<T> {
     ) -> Self {
         let mapping = (question == Question::Steps).then(|| Unseen::new(new()));
         let observer = mapping.clone();
-        explore::observe(move |thread, step| match &observer {
+        step::observe(move |thread, step| match &observer {
             Some(mapping) => follow(&mut mapping.get(), thread, step),
             None => run::record(format!("thread {thread} {step}")),
         });

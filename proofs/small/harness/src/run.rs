@@ -10,7 +10,6 @@ use std::sync::mpsc::Sender;
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
 use std::{fmt, mem, thread};
 
-use crate::stand_in::spin;
 use crate::watchdog::{self, beat};
 
 /// The most events that a counterexample prints.
@@ -193,7 +192,6 @@ pub(crate) fn give_up(why: String) -> ! {
 /// Stops a run that has panicked. Each operation of the stand-in begins with this, because the
 /// panic hook cannot stop the thread: it would keep the lock of the hook.
 pub(crate) fn stop_if_failed() {
-    spin::leave_loop();
     if Run::current().log().has_failed {
         sleep_for_ever();
     }

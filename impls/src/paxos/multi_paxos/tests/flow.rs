@@ -4,7 +4,8 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::consensus::Size;
-use crate::paxos::multi_paxos::flow::{BATCH_BYTES, SNAPSHOT_PATIENCE};
+use crate::paxos::multi_paxos::flow::SNAPSHOT_PATIENCE;
+use crate::paxos::multi_paxos::node::BATCH_BYTES;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Large(usize);

@@ -6,9 +6,9 @@
 use bisim_models::counter::shared::{Action, Call, Reply, SharedCounter, Thread};
 
 use super::{THREADS, shown};
-use crate::explore::Step;
 use crate::lockstep::Lockstep;
 use crate::run::{fail, record};
+use crate::step::Step;
 
 const ONE_STEP: &str = "Take effect in one step";
 pub(super) const BOUND: &str = "Test the bound in the step that adds";

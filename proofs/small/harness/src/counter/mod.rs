@@ -12,10 +12,9 @@ use bisim_models::counter::shared::Reply;
 use proptest::prelude::{Just, Strategy, prop_oneof};
 use proptest::sample::select;
 
-use crate::explore;
 use crate::lockstep::{Follower, Unseen};
 use crate::run::{reach, record, violate};
-use crate::{Answer, Programs, Question, Sampling};
+use crate::{Answer, Programs, Question, Sampling, explore, schedule, step};
 use mapping::{ACTIONS, BOUND, Mapping};
 
 const CASES: u32 = 192;
@@ -94,7 +93,7 @@ fn run(new: fn(u64) -> Subject, question: Question, setup: Setup, calls: &[(u8, 
     let history = Unseen::new(Vec::new());
     let completed = history.clone();
     let make = move |thread: u8, call: Call| {
-        explore::begin_work(match call {
+        step::begin_work(match call {
             Call::Add(amount) => format!("thread {thread} calls add({amount})"),
             Call::Subtract(amount) => format!("thread {thread} calls subtract({amount})"),
             _ => format!("thread {thread} calls get()"),
@@ -107,7 +106,7 @@ fn run(new: fn(u64) -> Subject, question: Question, setup: Setup, calls: &[(u8, 
         completed.get().push(Completed { call, reply, after });
     };
     make(0, if first == 0 { Call::Get } else { Call::Add(first) });
-    let join = explore::start(calls, make.clone());
+    let join = schedule::start(calls, make.clone());
     join();
     make(0, Call::Get);
 

@@ -5,9 +5,9 @@
 use bisim_models::common::{Params, Preset, Spec};
 use bisim_models::lock::mutex::{Action, Call, Mutex as Model, Pc, Word};
 
-use crate::explore::Step;
 use crate::lockstep::Lockstep;
 use crate::run::{fail, record};
+use crate::step::Step;
 
 const TAKE: &str = "Take a free lock in one step";
 const MARK: &str = "Mark the word before sleeping";

@@ -12,10 +12,9 @@ use std::sync::Arc;
 use bisim_models::lock::mutex::{Call, Pc};
 use proptest::prelude::{Just, Strategy, prop_oneof};
 
-use crate::explore;
 use crate::lockstep::{Follower, Unseen};
 use crate::run::{reach, record, suspect, violate};
-use crate::{Answer, Programs, Question, Sampling};
+use crate::{Answer, Programs, Question, Sampling, explore, schedule, step};
 use mapping::{ACTIONS, Mapping, PUBLISH, SLEEP};
 
 const CASES: u32 = 96;
@@ -142,12 +141,12 @@ fn run(
     // until it has taken the first step of its unlock.
     let inside = Unseen::new(None);
     let observed = inside.clone();
-    explore::observe(move |thread, _| _ = observed.get().take_if(|it| *it == thread));
+    step::observe(move |thread, _| _ = observed.get().take_if(|it| *it == thread));
     let mutex = Arc::<dyn Subject>::from(new(Data::new(0)));
 
     let make = move |thread: u8, call: Call, after_locking: &mut dyn FnMut()| {
         let name = if call == Call::TryLock { "try_lock" } else { "lock" };
-        explore::begin_work(format!("thread {thread} calls {name}"));
+        step::begin_work(format!("thread {thread} calls {name}"));
         inside.get().inspect(|_| reach(CONTENTION));
         mapping.with(|it| it.begin(thread, call));
         let critical_section = &mut |data: &Data| {
@@ -172,7 +171,7 @@ fn run(
     let mut join = None;
     make(0, Call::Lock, &mut || {
         let make = make.clone();
-        join = Some(explore::start(calls, move |thread, call| make(thread, call, &mut || ())));
+        join = Some(schedule::start(calls, move |thread, call| make(thread, call, &mut || ())));
         join.take_if(|_| keeps_lock).into_iter().for_each(|join| join());
     });
     join.into_iter().for_each(|join| join());

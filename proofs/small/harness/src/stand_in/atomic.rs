@@ -8,10 +8,10 @@ use std::sync::atomic::Ordering::{self, Relaxed, SeqCst};
 
 use loom::sync::atomic::AtomicU64 as Cell;
 
-use super::blocking::Sleepers;
+use super::sleepers::Sleepers;
 use super::spin::{self, Round};
-use crate::explore::{self, Step, is_spurious, report};
-use crate::run::stop_if_failed;
+use crate::schedule::{self, begin_operation, is_spurious};
+use crate::step::{Step, report};
 
 /// The number of atomics whose first user can be any thread.
 const RESERVED: usize = 6;
@@ -52,7 +52,7 @@ impl Word {
     }
 
     fn cell(&self) -> &Cell {
-        stop_if_failed();
+        begin_operation();
         if self.cell.get().is_none() {
             _ = self.cell.set(RESERVE.with_borrow_mut(Vec::pop).unwrap_or_else(new_cell));
         }
@@ -123,13 +123,13 @@ impl<T: Bits> Atomic<T> {
         let word = &self.word;
         let value = match spin::next_round(ptr::from_ref(word).addr()) {
             Round::Alone => return T::from_bits(word.latest()),
-            Round::First if order == SeqCst || explore::allows_stale_load() => {
+            Round::First if order == SeqCst || schedule::allows_stale_load() => {
                 word.cell().load(order) ^ word.initial
             }
             Round::First | Round::Again => word.load_latest(order),
         };
         if value != word.latest() {
-            explore::note_stale_load();
+            schedule::note_stale_load();
         }
         report(Step::Load { value });
         T::from_bits(value)

@@ -1,49 +1,14 @@
 //! Mutexes and condition variables, which report their steps.
 
-use std::collections::VecDeque;
 use std::ops::{Deref, DerefMut};
 use std::sync::{LockResult, OnceLock, PoisonError, TryLockError, TryLockResult};
 use std::time::Duration;
 
 use super::atomic::Word;
+use super::sleepers::Sleepers;
 use super::spin;
-use crate::explore::{self, Step, is_spurious, report};
-use crate::run::stop_if_failed;
-
-/// The threads that sleep on a futex or a condition variable, with their numbers, oldest first.
-#[derive(Debug, Default)]
-pub(crate) struct Sleepers(std::sync::Mutex<VecDeque<(u8, loom::thread::Thread)>>);
-
-impl Sleepers {
-    pub(super) const fn new() -> Self {
-        Self(std::sync::Mutex::new(VecDeque::new()))
-    }
-
-    fn queue(&self) -> std::sync::MutexGuard<'_, VecDeque<(u8, loom::thread::Thread)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(super) fn sleep(&self) {
-        let me = explore::current();
-        self.queue().push_back((me, loom::thread::current()));
-        while self.queue().iter().any(|(sleeper, _)| *sleeper == me) {
-            loom::thread::park();
-        }
-    }
-
-    /// Wakes up to `most` threads.
-    pub(super) fn wake(&self, most: usize) {
-        let count = most.min(self.queue().len());
-        if count == 0 {
-            report(Step::Wake { woken: None });
-        }
-        let woken: Vec<_> = self.queue().drain(..count).collect();
-        for (number, thread) in woken {
-            report(Step::Wake { woken: Some(number) });
-            thread.unpark();
-        }
-    }
-}
+use crate::schedule::{self, begin_operation, is_spurious};
+use crate::step::{Step, report};
 
 /// The stand-in for `Mutex`. Locking it after a panic has poisoned it fails the run.
 #[derive(Debug, Default)]
@@ -62,14 +27,14 @@ impl<T> Mutex<T> {
 
     /// The stand-in for `lock`.
     pub fn lock(&self) -> LockResult<MutexGuard<'_, T>> {
-        stop_if_failed();
+        begin_operation();
         let lock = self.lock.get_or_init(Default::default).lock();
         Ok(self.guard(lock.unwrap_or_else(PoisonError::into_inner)))
     }
 
     /// The stand-in for `try_lock`.
     pub fn try_lock(&self) -> TryLockResult<MutexGuard<'_, T>> {
-        spin::note_step(explore::current());
+        spin::note_step(schedule::current());
         let lock = self.lock.get_or_init(Default::default).try_lock();
         lock.map(|lock| self.guard(lock)).map_err(|_| TryLockError::WouldBlock)
     }

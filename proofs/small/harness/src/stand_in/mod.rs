@@ -9,6 +9,7 @@
 pub(crate) mod atomic;
 mod blocking;
 mod mpsc;
+mod sleepers;
 pub(crate) mod spin;
 mod thread;
 

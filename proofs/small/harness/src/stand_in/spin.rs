@@ -7,11 +7,11 @@
 //!
 //! All this only selects among schedules that can really happen, so it causes no false alarm.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::panic::Location;
 
-use crate::explore::current;
 use crate::run::{reach, record};
+use crate::schedule::{ALONE, current, leave_loop};
 
 /// The rounds of a loop in which loom may switch threads.
 const ROUNDS_SEEN: u32 = 2;
@@ -41,13 +41,6 @@ struct Spins {
 
 thread_local! {
     static THREADS: RefCell<[Spins; loom::MAX_THREADS]> = RefCell::default();
-    /// The current thread, while it runs rounds alone. To ask loom in each round would be slow.
-    static ALONE: Cell<Option<u8>> = const { Cell::new(None) };
-}
-
-/// Notes that loom may switch threads.
-pub(crate) fn leave_loop() {
-    ALONE.set(None);
 }
 
 fn with<T>(thread: u8, access: impl FnOnce(&mut Spins) -> T) -> T {

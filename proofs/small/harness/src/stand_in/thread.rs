@@ -10,8 +10,8 @@ use std::{io, thread};
 use super::atomic::aliases::AtomicU32;
 use super::atomic::{wait, wake_one};
 use super::spin;
-use crate::explore::{self, Step, report};
-use crate::run::stop_if_failed;
+use crate::schedule::{self, begin_operation};
+use crate::step::{Step, report};
 
 /// The stand-in for `Builder`. It ignores its settings.
 #[derive(Debug, Default)]
@@ -49,7 +49,7 @@ pub struct JoinHandle<T>(loom::thread::JoinHandle<thread::Result<T>>, Thread);
 impl<T> JoinHandle<T> {
     /// The stand-in for `join`.
     pub fn join(self) -> thread::Result<T> {
-        stop_if_failed();
+        begin_operation();
         self.0.join()?
     }
 
@@ -63,7 +63,7 @@ impl<T> JoinHandle<T> {
 pub fn spawn<T: Send + 'static>(body: impl FnOnce() -> T + Send + 'static) -> JoinHandle<T> {
     let thread = Thread::default();
     let own = thread.clone();
-    let handle = explore::spawn(move || {
+    let handle = schedule::spawn(move || {
         CURRENT.with(|current| _ = current.set(own));
         let result = panic::catch_unwind(AssertUnwindSafe(body));
         report(Step::Exit { has_panicked: result.is_err() });

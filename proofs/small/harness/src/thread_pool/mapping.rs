@@ -15,9 +15,9 @@ use bisim_models::common::{Params, Preset, Spec};
 use bisim_models::scheduler::task_queue::{Action, Executor, TaskQueue};
 
 use super::{MAX_TASKS, Task};
-use crate::explore::Step;
 use crate::lockstep::Lockstep;
 use crate::run::{fail, record};
+use crate::step::Step;
 
 const HAND_OVER: &str = "Hand each task to one thread";
 pub(super) const NO_IDLING: &str = "Leave no task waiting while a thread is idle";

@@ -13,10 +13,9 @@ use loom::sync::{Condvar, Mutex};
 use proptest::sample::select;
 use proptest::strategy::Strategy;
 
-use crate::explore;
 use crate::lockstep::{Follower, Unseen};
 use crate::run::{reach, record, suspect, violate};
-use crate::{Answer, Programs, Question, Sampling};
+use crate::{Answer, Programs, Question, Sampling, explore, schedule, step};
 use mapping::{ACTIONS, CLOSE, Mapping, NO_IDLING};
 
 const CASES: u32 = 48;
@@ -94,13 +93,13 @@ fn run(new: fn(usize) -> Subject, question: Question, setup: Setup, tasks: &[Tas
 
     let finished = Unseen::new(Vec::new());
     for (number, &task) in (0..).zip(tasks) {
-        explore::begin_work(format!("thread 0 calls submit with task {number}"));
+        step::begin_work(format!("thread 0 calls submit with task {number}"));
         mapping.with(|it| it.call(Action::Submit));
         let (own, has_begun, may_finish) = (mapping.clone(), has_begun.clone(), may_finish.clone());
         let finished = finished.clone();
         submit(Box::new(move || {
-            let thread = explore::current();
-            explore::begin_work(format!("thread {thread} begins task {number}"));
+            let thread = schedule::current();
+            step::begin_work(format!("thread {thread} begins task {number}"));
             own.with(|it| it.begin(thread, number));
             if awaited == Some(number) {
                 has_begun.open();
@@ -129,7 +128,7 @@ fn run(new: fn(usize) -> Subject, question: Question, setup: Setup, tasks: &[Tas
     }
 
     suspect(CLOSE);
-    explore::begin_work("thread 0 begins to drop the pool".to_owned());
+    step::begin_work("thread 0 begins to drop the pool".to_owned());
     mapping.with(|it| it.call(Action::Close));
     drop(submit);
     record("thread 0 has dropped the pool".to_owned());

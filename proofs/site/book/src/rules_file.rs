@@ -1,0 +1,42 @@
+//! A target's `rules.toml`, as it is written.
+
+use serde::Deserialize;
+
+/// The file as it is written. docs/contributing.md explains its keys.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct File {
+    pub(crate) model: Vec<String>,
+    #[serde(default)]
+    pub(crate) code: Vec<String>,
+    pub(crate) small: Option<String>,
+    pub(crate) rule: Vec<Written>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub(crate) struct Written {
+    pub(crate) title: String,
+    pub(crate) says: String,
+    pub(crate) paper: String,
+    pub(crate) actions: Vec<String>,
+    pub(crate) properties: Vec<String>,
+    pub(crate) model: Vec<String>,
+    pub(crate) specification: Vec<String>,
+    pub(crate) small: Vec<String>,
+    pub(crate) code: Vec<String>,
+    pub(crate) tests: Vec<String>,
+    pub(crate) bugs: Vec<String>,
+    pub(crate) edit: Option<WrittenEdit>,
+    pub(crate) unbreakable: String,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct WrittenEdit {
+    pub(crate) from: String,
+    pub(crate) to: String,
+    pub(crate) fails: String,
+    #[serde(default)]
+    pub(crate) shown: bool,
+}
