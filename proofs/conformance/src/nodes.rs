@@ -1,4 +1,5 @@
-//! The refinement of a model by shipped nodes. A protocol says only how its states and steps map.
+//! Checks that a cluster of real protocol nodes refines its model. To check a protocol, implement
+//! [`NodeMapping`], which maps the cluster's states and steps to those of the model.
 
 use bisim::protocol::{NodeId, Protocol};
 use bisim_models::common::{Model, Spec};
@@ -13,41 +14,41 @@ use crate::refinement::{Edges, Exception, Failure, LabelledEnd, Mismatch, Refine
 use crate::sampling::{LONGEST, Scheduled, Schedules};
 use crate::target::Target;
 
-/// The map from clusters of shipped nodes to their model, and what is explored.
+/// The refinement mapping from a cluster of protocol nodes to its model, and the clusters to check.
 pub trait NodeMapping: Sized + Send + Sync + 'static {
-    /// The nodes.
+    /// The protocol that each node runs: the implementation under test.
     type Node: Checked;
-    /// The model.
+    /// The model that the cluster must refine.
     type Model: Spec;
-    /// The network between the nodes. It keeps the messages that the map needs.
+    /// The network between the nodes. It must keep the messages that [`map`](Self::map) reads.
     type Network: Network<<Self::Node as Protocol>::Message> + Sync;
-    /// The bounds of a cluster.
+    /// The bounds of a cluster, such as its numbers of nodes and crashes.
     type Scope: Scope;
 
-    /// The claim in a few words: "the implementation refines rpc".
+    /// The checked claim as reports print it, such as "the implementation refines rpc".
     const CLAIM: &'static str;
-    /// The clusters that are explored exhaustively. The first one takes seconds.
+    /// The bounds of the clusters to explore exhaustively. A quick run explores only the first.
     const EXPLORED: &'static [Self::Scope];
-    /// See [`Scheduled::SAMPLED`].
+    /// A short description, for reports, of the clusters that random schedules run on.
     const SAMPLED: &'static str;
-    /// See [`Scheduled::DONE`].
+    /// The goal that [`done`](Self::done) tests, in words, such as "a client was answered".
     const DONE: &'static str;
-    /// The name of the last node, if the others are its clients.
+    /// The last node's name in traces if it is a server for the others, or `None` if all are peers.
     const SERVER: Option<&'static str> = None;
-    /// See [`Scheduled::LONGEST`].
+    /// The maximum length of a random schedule, in choices of an action.
     const LONGEST: usize = LONGEST;
 
-    /// The cluster within these bounds.
+    /// Creates the cluster of nodes for the bounds `scope`.
     fn cluster(scope: &Self::Scope) -> NodesOf<Self>;
 
-    /// The model with constants that fit the cluster's.
+    /// Creates the model whose constants match the cluster with the bounds `scope`.
     fn model(scope: &Self::Scope) -> Self::Model;
 
-    /// The model's state that a cluster's state stands for.
+    /// Returns the model state that the cluster state `state` corresponds to.
     fn map(nodes: &Nodes<Self>, state: &StateOf<Self>) -> <Self::Model as Model>::State;
 
-    /// The model's actions that a recorded step of a node names, in order; none for a stutter.
-    /// `before` is the state before the event in which the step happened.
+    /// Returns the model actions that correspond to a `step` recorded by `node`, in order, or none
+    /// for a stuttering step. `before` is the cluster's state before the event.
     fn actions(
         nodes: &Nodes<Self>,
         before: &StateOf<Self>,
@@ -55,22 +56,22 @@ pub trait NodeMapping: Sized + Send + Sync + 'static {
         step: &<Self::Node as Protocol>::Step,
     ) -> Vec<ActionOf<Self>>;
 
-    /// The model's action when a node crashes; `before` is its site before the crash. None by
-    /// default: all that the model knows of a node is on its disk.
+    /// Returns the model action for a crash of a node, given the node and its disk before the
+    /// crash. The default is `None`, a stuttering step, which suits a model of durable state only.
     fn crash(_before: &Site<Self::Node>, _node: NodeId) -> Option<ActionOf<Self>> {
         None
     }
 
-    /// The model's actions when the link between two nodes breaks. None by default: there is none.
+    /// Returns the model actions for a break of the link between two nodes. Defaults to none.
     fn link_breaks(_one: NodeId, _other: NodeId) -> Vec<ActionOf<Self>> {
         Vec::new()
     }
 
-    /// Checks the output of a node in the step from `before` to `after`: see
-    /// [`Refinement::observe`].
+    /// Checks a node's output, such as its replies, in the step from `before` to `after`: see
+    /// [`Refinement::observe`]. The default accepts all output.
     ///
     /// # Errors
-    /// The output that the model does not explain.
+    /// Returns a [`Mismatch`] if the model does not allow the output.
     fn observe(
         _nodes: &Nodes<Self>,
         _before: &StateOf<Self>,
@@ -80,33 +81,33 @@ pub trait NodeMapping: Sized + Send + Sync + 'static {
         Ok(())
     }
 
-    /// See [`Scheduled::situations`].
+    /// Returns the coverage goals: rare cases that random schedules must reach. Defaults to none.
     fn situations() -> Vec<Situation<Self::Node>> {
         Vec::new()
     }
 
-    /// See [`Refinement::exceptions`].
+    /// Returns the classes of model actions that the nodes need not offer. Defaults to none.
     fn exceptions(_scope: &Self::Scope) -> Vec<Exception<Nodes<Self>>> {
         Vec::new()
     }
 
-    /// The sampled clusters.
+    /// Returns the proptest strategy that generates the cluster bounds for random schedules.
     fn scopes() -> impl Strategy<Value = Self::Scope>;
 
-    /// Returns whether the nodes have reached their purpose.
+    /// Returns whether a run has reached its goal, by default that some client has had a reply.
     fn done(state: &StateOf<Self>) -> bool {
         !state.replies.is_empty()
     }
 }
 
-/// A cluster of the nodes.
+/// The type of the cluster that the mapping `M` checks.
 pub type NodesOf<M> = Cluster<<M as NodeMapping>::Node, <M as NodeMapping>::Network>;
-/// Its state.
+/// The state of the cluster that the mapping `M` checks.
 pub type StateOf<M> = ClusterState<<M as NodeMapping>::Node, <M as NodeMapping>::Network>;
-/// The actions of the model.
+/// An action of the model that the mapping `M` maps to.
 pub type ActionOf<M> = <<M as NodeMapping>::Model as Model>::Action;
 
-/// The claim that a cluster of shipped nodes refines its model.
+/// The check that a cluster of protocol nodes refines its model under the mapping `M`.
 pub struct Nodes<M: NodeMapping> {
     scope: M::Scope,
     cluster: NodesOf<M>,
@@ -114,18 +115,18 @@ pub struct Nodes<M: NodeMapping> {
 }
 
 impl<M: NodeMapping> Nodes<M> {
-    /// The target of the model, with the evidence for the nodes.
+    /// Creates the model's target in the family `folder`, with a random and an exhaustive check.
     pub fn target(folder: &'static str) -> Target {
         let systems = vec![Schedules::<Self>::boxed(), Edges::<Self>::boxed()];
         Target { systems, ..Target::of::<M::Model>(folder) }
     }
 
-    /// Nodes with a bug, which must fail this check when the smallest cluster is explored.
+    /// Creates a mutant with `bug` that must fail `check` in the first cluster of `M::EXPLORED`.
     pub fn explored(bug: NodeMutation<M::Node>, check: Failure) -> Mutant {
         Edges::<Self>::mutant(bug, Some(M::EXPLORED[0].params()), check)
     }
 
-    /// Nodes with a bug, which must fail this check on random schedules.
+    /// Creates a mutant with `bug` that must fail `check` on some random schedule.
     pub fn sampled(bug: NodeMutation<M::Node>, check: Failure) -> Mutant {
         Schedules::<Self>::mutant(bug, check)
     }
@@ -180,7 +181,7 @@ impl<M: NodeMapping> Refinement for Nodes<M> {
         self.labels(before, action, &steps.unwrap_or_default())
     }
 
-    /// One run gives both.
+    /// Computes the next state and the model actions together, in one run of the node.
     fn edge(
         &self,
         before: &StateOf<M>,
@@ -278,8 +279,8 @@ impl<M: NodeMapping> Scheduled for Nodes<M> {
     }
 }
 
-/// The kinds of a cluster's actions, each with the usual weight: see [`Scheduled::KINDS`]. Links
-/// lose messages only when they break, and the clusters that have them write at once.
+/// Returns the name and default weight of each kind of cluster action: see [`Scheduled::KINDS`].
+/// With `are_links`, links break, but no single message is lost and no write stays pending.
 pub const fn kinds(are_links: bool) -> [(&'static str, u32); 9] {
     let (faults, links) = if are_links { (0, 1) } else { (1, 0) };
     [
@@ -295,7 +296,7 @@ pub const fn kinds(are_links: bool) -> [(&'static str, u32); 9] {
     ]
 }
 
-/// The kind of an action: an index into [`kinds`].
+/// Returns the kind of `action`, as an index into the array that [`kinds`] returns.
 pub fn kind_of<P: Checked>(action: &ClusterAction<P>) -> usize {
     match action {
         ClusterAction::Network(Move::Deliver(_) | Move::Tell { .. }) => 0,

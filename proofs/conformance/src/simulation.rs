@@ -1,38 +1,36 @@
-//! The seeded fault simulator: a cluster of shipped nodes in virtual time, with users, and with
-//! everything going wrong that may.
+//! A deterministic simulator that runs a cluster of real protocol nodes and their users in virtual
+//! time, and injects random faults.
 //!
-//! A run has two phases. In the first, messages are lost, duplicated and delayed, and the network
-//! is partitioned in halves or in one direction. Nodes crash and lose all that is not on their
-//! disks; a record that was half written counts as lost. Processes stop for a while, disks become
-//! slow or full, and every clock has its own speed. Safety
-//! must hold all the time. Then a majority is healed, and the rest is broken for good; now every
-//! user of the majority must be served within [`PATIENCE`]. At the end the nodes must agree, and
-//! the [`Workload`] judges the answers that the users have seen: those of a replicated store must
-//! be linearizable.
+//! A run has two phases. In the *fault phase*, the network loses, duplicates and delays messages,
+//! and is partitioned in one or both directions. Nodes crash and lose everything that is not on
+//! their disks, including a partly written record. Processes pause, disks become slow or full, and
+//! clocks drift. The invariants must hold throughout. In the *recovery phase*, a majority of the
+//! nodes is healed, and the others stay crashed or disconnected. Every user must then get a reply
+//! within [`PATIENCE`]. Finally the healed nodes must agree, and the [`Workload`] checks the
+//! replies that the users received, for example that they are linearizable.
 //!
-//! Each seed draws its own kinds and rates of faults. The network delivers some messages seconds
-//! late, and faults follow the critical [`Situation`]s that the protocol names.
+//! Each seed selects its own kinds and rates of faults. Some messages arrive seconds late, and some
+//! faults are injected right after the [`Situation`]s that the protocol marks as critical.
 //!
-//! The users of some protocols sit at client nodes ([`Workload::LOCAL`]). There all servers and
-//! some of the clients are healed.
+//! In some protocols, each user runs on a client node ([`Workload::LOCAL`]). The recovery phase
+//! then heals all servers and some of the clients.
 //!
-//! With [`Hardware`], bytes cost time, and with the [`Clock`], computation does. A [`Script`]
-//! chooses its own requests and faults.
+//! [`Hardware`] limits the bandwidth of links and disks, and [`Clock`] makes computation take time.
+//! A [`Script`] runs the requests and faults that a test chooses, instead of random ones.
 //!
-//! One seed decides everything, from the features that are on to the last delay: the same seed
-//! gives the same run, event for event, on every machine, and a hash of all events shows it. No
-//! clock of the machine is read.
+//! The same seed gives the same run, event for event, on every machine, and [`Summary::hash`]
+//! confirms it. The simulator never reads a real clock.
 //!
 //! [`Situation`]: crate::cluster::Situation
 
 pub use crate::rng::Rng;
 pub use crate::simulator::*;
 
-/// The simulation of [`bisim::service`]: members with small random limits, clients that call and
-/// read, and an operator that changes the leader and the members.
+/// The simulation of [`bisim::service`]. It runs members with small random limits, clients that
+/// send commands and reads, and an operator that transfers leadership and changes the membership.
 ///
-/// `shipped::<Service<Member<Raft, Table>>>` runs it. A [`Driver`](service::Driver) may stand
-/// around each member.
+/// Run it with `shipped::<Service<Member<Raft, Table>>>`. To simulate a protocol that wraps each
+/// member, implement [`Driver`](service::Driver) for it.
 pub mod service {
     pub use crate::service::*;
 }

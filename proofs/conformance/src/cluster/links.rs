@@ -8,17 +8,19 @@ use serde::{Deserialize, Serialize};
 
 use super::{Envelope, Move, Network, NoSuchMessage};
 
-/// A message on a link, or its end.
+/// An item in the queue of a link: a message, or the notice that the link has broken.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum OnLink<M> {
-    /// A message.
+    /// A message in flight.
     Message(M),
-    /// The link is broken, and the node will be told.
+    /// The notice that the link has broken. It arrives as an `Event::Disconnected`.
     Broken,
 }
 
-/// The links between nodes. What a node sends before it is told that a link is broken is lost. Then
-/// a new link begins.
+/// A network of TCP-like links, each of which delivers messages in order until it breaks.
+///
+/// A break loses the messages in flight, and those that a node sends before it is notified of the
+/// break. After the notification, the node sends over a new link.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(from = "Vec<Queue<M>>", into = "Vec<Queue<M>>")]
 #[serde(bound(serialize = "M: Clone + Serialize", deserialize = "M: Deserialize<'de>"))]
@@ -27,7 +29,7 @@ pub struct Links<M>(
     BTreeMap<(NodeId, NodeId), Vec<OnLink<M>>>,
 );
 
-/// The messages under way from one node to another, in order.
+/// The messages in flight from one node to another, oldest first.
 type Queue<M> = ((NodeId, NodeId), Vec<OnLink<M>>);
 
 impl<M> From<Vec<Queue<M>>> for Links<M> {
@@ -49,17 +51,17 @@ impl<M> Default for Links<M> {
 }
 
 impl<M> Links<M> {
-    /// The messages under way from one node to another, in order.
+    /// Returns the items in flight from node `from` to node `to`, oldest first.
     pub fn queue(&self, from: NodeId, to: NodeId) -> &[OnLink<M>] {
         self.0.get(&(from, to)).map(Vec::as_slice).unwrap_or_default()
     }
 
-    /// Returns whether a node is still to be told that its link to another one is broken.
+    /// Returns whether the link to `peer` has broken and `node` has not been notified yet.
     pub fn is_unaware(&self, node: NodeId, peer: NodeId) -> bool {
         self.queue(peer, node).iter().any(|next| matches!(next, OnLink::Broken))
     }
 
-    /// Takes the first message, or the end of the link.
+    /// Removes and returns the oldest item in flight from `from` to `to`, if there is one.
     pub fn take(&mut self, from: NodeId, to: NodeId) -> Option<OnLink<M>> {
         let queue = self.0.get_mut(&(from, to))?;
         let first = queue.remove(0);
@@ -69,14 +71,14 @@ impl<M> Links<M> {
         Some(first)
     }
 
-    /// The link between two nodes breaks, and both will be told.
+    /// Breaks the link between two nodes: drops its messages and queues a notice for both nodes.
     pub fn break_link(&mut self, one: NodeId, other: NodeId) {
         for way in [(one, other), (other, one)] {
             self.0.insert(way, vec![OnLink::Broken]);
         }
     }
 
-    /// A node breaks its link to another one, which will be told.
+    /// Closes the link from node `by` to `peer`: drops its messages and notifies only `peer`.
     pub fn end_link(&mut self, by: NodeId, peer: NodeId) {
         self.break_link(by, peer);
         self.0.remove(&(peer, by));

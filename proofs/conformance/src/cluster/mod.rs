@@ -1,10 +1,9 @@
-//! A cluster of nodes of the shipped protocol type, as a Stateright `Model`. The exhaustive and
-//! the sampled evidence drive it.
+//! A cluster of real protocol nodes as a Stateright `Model`, for exhaustive and random checks.
 //!
-//! The nodes are the real ones: a [`Cluster`] gives them events and carries out their effects,
-//! in every order that a driver may (see [`bisim::protocol`]). The cluster decides when a write
-//! becomes durable, which message arrives, when a timer fires and which node crashes; nothing else.
-//! The driver holds back a message that waits for a write. A crash loses the message and the write.
+//! A [`Cluster`] acts as the driver of sans-I/O nodes (see [`bisim::protocol`]): it gives them
+//! events and performs their effects, in every order that a real driver may choose. It decides when
+//! a write becomes durable, which message arrives, when a timer fires and which node crashes. A
+//! message that depends on a write leaves once that write is durable. A crash loses both.
 
 mod links;
 mod local;
@@ -42,7 +41,8 @@ pub(crate) use situation::Machines;
 pub use situation::{SITUATION, Scene, Situation};
 pub use state::{Before, ClusterAction, ClusterState, Pending, Site};
 
-/// A protocol whose states, messages and steps can be explored and written to a trace.
+/// A [`Protocol`] whose node and associated types can be compared, hashed and serialized, as the
+/// checks require. It is implemented automatically.
 pub trait Checked:
     Value
     + Protocol<
@@ -73,7 +73,7 @@ impl<P> Checked for P where
 {
 }
 
-/// Nodes, the requests of their clients, and the bounds of an exploration.
+/// A model of a cluster: its nodes, its network, the client requests and the bounds of a search.
 ///
 /// A second call of [`with_requests`](Self::with_requests) or
 /// [`with_properties`](Self::with_properties) adds to the first. For the other options, the last
@@ -104,8 +104,8 @@ pub struct Cluster<P: Checked, N: Network<P::Message>> {
 type Explored<P, N> = dyn Fn(&ClusterState<P, N>) -> bool + Send + Sync;
 
 impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
-    /// A cluster of these nodes, which have not recovered yet. The id of a node is its place in
-    /// the vector, from 0. There are no requests and no crashes.
+    /// Creates a cluster without client requests or crashes. The id of a node is its index in
+    /// `nodes`. Pass new nodes: the cluster sends each its `Event::Recover`.
     pub fn new(nodes: Vec<P>, network: N) -> Self {
         Self {
             nodes,
@@ -130,30 +130,30 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         }
     }
 
-    /// Adds requests of clients to nodes. Each may be made at any time and any number of times.
+    /// Adds client requests, each with its receiver. Each may arrive at any time, and repeatedly.
     #[must_use]
     pub fn with_requests(mut self, requests: Vec<(NodeId, P::Request)>) -> Self {
         self.requests.extend(requests);
         self
     }
 
-    /// Allows so many crashes in all. A node that has crashed may restart.
+    /// Allows up to `crashes` crashes in a run, over all nodes. A crashed node may restart.
     #[must_use]
     pub fn with_crashes(mut self, crashes: u32) -> Self {
         self.crashes = crashes;
         self
     }
 
-    /// Leaves out every event after which `within` is false of the node: the bound of a protocol
-    /// that could go on for ever.
+    /// Bounds the search by skipping every event that leaves its node in a state for which `within`
+    /// returns `false`. Use it to limit values that grow forever, such as terms.
     #[must_use]
     pub fn bounded_by(mut self, within: impl Fn(&P) -> bool + Send + Sync + 'static) -> Self {
         self.within = Box::new(within);
         self
     }
 
-    /// Explores nothing beyond states of which `explored` is false. The edges that lead to such a
-    /// state are still judged.
+    /// Stops the search at states for which `explored` returns `false`. The steps that lead to such
+    /// a state are still checked.
     #[must_use]
     pub fn exploring(
         mut self,
@@ -163,106 +163,107 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         self
     }
 
-    /// Counts these actions, for a bound on their number.
+    /// Counts the actions for which `counted` returns `true` in [`ClusterState::counted`], so that
+    /// [`exploring`](Self::exploring) can limit their number.
     #[must_use]
     pub fn counting(mut self, counted: fn(&ClusterAction<P>) -> bool) -> Self {
         self.counted = counted;
         self
     }
 
-    /// Loses these messages: a bound for a protocol that is as safe without them.
+    /// Drops each sent message for which `lost` returns `true`, to make the search smaller.
     #[must_use]
     pub fn losing(mut self, lost: fn(&P::Message) -> bool) -> Self {
         self.lost = lost;
         self
     }
 
-    /// Keeps the state before each write until the write is durable: for a protocol whose nodes do
-    /// everything in the order of their writes.
+    /// Records the node's state before each write in [`Pending::before`] until the write is
+    /// durable. A refinement mapping can then ignore the events that a crash would undo.
     #[must_use]
     pub fn keeping_before(mut self) -> Self {
         self.keeps_before = true;
         self
     }
 
-    /// Makes every write durable in the event that issues it: for nodes on whose disks nothing
-    /// depends.
+    /// Makes every write durable within the event that issues it, so that no crash can lose it. Use
+    /// it to make the search smaller if the timing of writes does not matter.
     #[must_use]
     pub fn writing_at_once(mut self) -> Self {
         self.writes_at_once = true;
         self
     }
 
-    /// Delivers each message once or never: a bound for a protocol that sends nothing twice on its
-    /// own.
+    /// Delivers each message at most once: the network does not duplicate messages. A message that
+    /// never arrives stands for a lost one.
     #[must_use]
     pub fn delivering_once(mut self) -> Self {
         self.delivers_once = true;
         self
     }
 
-    /// Keeps every message under way for ever: it may arrive at any time, any number of times, or
-    /// never. There are then few states, for a copy of a message makes no difference.
+    /// Keeps every sent message in flight forever, so it may arrive any number of times, or never.
+    /// This reduces the number of states, because sending a message again changes nothing.
     #[must_use]
     pub fn keeping_messages(mut self) -> Self {
         self.keeps_messages = true;
         self
     }
 
-    /// Keeps all steps that the nodes have taken, for maps to a model that keeps all messages.
+    /// Records all steps of the nodes in [`ClusterState::taken`], for the refinement mapping.
     #[must_use]
     pub fn keeping_steps(mut self) -> Self {
         self.keeps_steps = true;
         self
     }
 
-    /// Forgets these replies to clients, for properties that do not read them.
+    /// Omits from [`ClusterState::replies`] each reply for which `forgets` returns `true`.
     #[must_use]
     pub fn forgetting_replies(mut self, forgets: fn(&P::Reply) -> bool) -> Self {
         self.forgets = forgets;
         self
     }
 
-    /// Loses the messages under way that a node would ignore, now and for ever. They make no
-    /// difference but in the number of states.
+    /// Drops each message in flight for which `ignored(receiver, message)` returns `true`. Use it
+    /// for messages that the receiver will always ignore. Requires [`Network::retain`].
     #[must_use]
     pub fn discarding(mut self, ignored: fn(&P, &P::Message) -> bool) -> Self {
         self.ignored = ignored;
         self
     }
 
-    /// Names a write by its place among those that are not durable: for a protocol whose nodes keep
-    /// no names of writes. States that differ in such names alone are then one.
+    /// Renumbers a node's pending writes whenever one becomes durable, which merges states that
+    /// differ only in write ids. Use it only if the nodes do not store write ids.
     #[must_use]
     pub fn without_write_names(mut self) -> Self {
         self.remembers_writes = false;
         self
     }
 
-    /// Adds properties, which must hold in every state or in some.
+    /// Adds invariants (`always`) and reachability properties (`sometimes`) to check.
     #[must_use]
     pub fn with_properties(mut self, properties: Vec<Property<Self>>) -> Self {
         self.properties.extend(properties);
         self
     }
 
-    /// Seeds a bug between the nodes and the driver.
+    /// Seeds the bug `mutation` in every node. `None` leaves the nodes unchanged.
     #[must_use]
     pub fn mutated(mut self, mutation: Option<NodeMutation<P>>) -> Self {
         self.mutation = mutation;
         self
     }
 
-    /// Remembers the result of each event at a site, which is the same whenever the event happens
-    /// again: for an exhaustive search. A site's state is known by its
-    /// [`fingerprint`](crate::checker::fingerprint()), as in the search itself.
+    /// Caches the result of each event in each state of a node, to speed up an exhaustive search.
+    /// Like the search, the cache compares states by
+    /// [`fingerprint`](crate::checker::fingerprint()).
     #[must_use]
     pub fn memoized(mut self) -> Self {
         self.memo = Some(Memo::default());
         self
     }
 
-    /// The nodes before they first recover.
+    /// Returns the nodes as they were passed to [`new`](Self::new), before any event.
     pub fn nodes(&self) -> &[P] {
         &self.nodes
     }
@@ -275,17 +276,17 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         self.mutation.as_ref()
     }
 
-    /// The requests of clients, each with its node.
+    /// Returns the client requests, each with the id of the node that receives it.
     pub fn requests(&self) -> &[(NodeId, P::Request)] {
         &self.requests
     }
 
-    /// The number of nodes.
+    /// Returns the number of nodes.
     pub fn len(&self) -> usize {
         self.nodes.len()
     }
 
-    /// Returns whether there is no node.
+    /// Returns whether the cluster has no nodes.
     pub fn is_empty(&self) -> bool {
         self.nodes.is_empty()
     }

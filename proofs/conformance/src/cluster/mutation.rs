@@ -5,33 +5,33 @@ use bisim::protocol::{Effect, Effects, Event, NodeId, Taken};
 
 use super::Checked;
 
-/// A bug of a node. Each function may look at the node.
+/// A seeded bug: hooks that alter the inputs and outputs of a node, whose code stays unchanged.
 pub struct NodeMutation<P: Checked> {
-    /// The events that the node is given in the place of one.
+    /// Replaces an event with the list of events that the node receives instead.
     pub events: fn(&P, Event<P>) -> Vec<Event<P>>,
-    /// Changes the disk that the node finds when it starts.
+    /// Changes the durable state that the node reads when it starts.
     pub recovery: fn(&mut P::Durable),
-    /// Changes a message that arrives from another node.
+    /// Changes an incoming message, given the receiving node and the sender's id.
     pub arrival: fn(&P, NodeId, &mut P::Message),
-    /// Changes a message that the node sends, given the node before the event.
+    /// Changes an outgoing message, given the node's state before the event.
     pub sending: fn(&P, &mut P::Message),
-    /// Returns whether a message leaves before the write that it should wait for.
+    /// Returns whether a message is sent at once, without waiting for its write to be durable.
     pub too_early: fn(&P::Message) -> bool,
-    /// Changes the effects and steps of an event, given the node before it. Writes must keep the
-    /// names that the node has chosen.
+    /// Changes the effects and recorded steps of an event, given the node's state before it. The
+    /// hook must not change the ids of writes.
     pub effects: ChangeEffects<P>,
-    /// The time after which a timer fires in a simulation, given the usual one, in microseconds.
+    /// Returns the duration of a simulated timer, given its usual duration, both in microseconds.
     pub lasting: fn(&P::Timer, u64) -> u64,
-    /// Applies a record to the durable state.
+    /// Applies a written record to the durable state, in place of `Protocol::apply`.
     pub apply: fn(&mut P::Durable, &P::Record),
 }
 
-/// See [`NodeMutation::effects`].
+/// A hook that edits the effects and recorded steps of an event: see [`NodeMutation::effects`].
 pub type ChangeEffects<P> =
     fn(&P, &Event<P>, &mut Vec<Effect<P>>, &mut Vec<Taken<<P as bisim::protocol::Protocol>::Step>>);
 
 impl<P: Checked> NodeMutation<P> {
-    /// No change at all: the other bugs are built on it.
+    /// The mutation that changes nothing. Use it as the base when you set only some hooks.
     pub const NONE: Self = Self {
         events: |_, event| vec![event],
         recovery: |_| (),
@@ -43,47 +43,47 @@ impl<P: Checked> NodeMutation<P> {
         apply: |durable, record| P::apply(durable, record),
     };
 
-    /// See [`events`](Self::events).
+    /// Creates a bug that replaces each event of a node with the events that `events` returns.
     pub fn on_event(events: fn(&P, Event<P>) -> Vec<Event<P>>) -> Self {
         Self { events, ..Self::NONE }
     }
 
-    /// See [`recovery`](Self::recovery).
+    /// Creates a bug that changes the durable state that a node reads when it starts.
     pub fn on_recovery(recovery: fn(&mut P::Durable)) -> Self {
         Self { recovery, ..Self::NONE }
     }
 
-    /// See [`arrival`](Self::arrival).
+    /// Creates a bug that changes incoming messages: see [`arrival`](Self::arrival).
     pub fn on_arrival(arrival: fn(&P, NodeId, &mut P::Message)) -> Self {
         Self { arrival, ..Self::NONE }
     }
 
-    /// See [`sending`](Self::sending).
+    /// Creates a bug that changes outgoing messages: see [`sending`](Self::sending).
     pub fn on_sending(sending: fn(&P, &mut P::Message)) -> Self {
         Self { sending, ..Self::NONE }
     }
 
-    /// See [`effects`](Self::effects).
+    /// Creates a bug that changes the effects and steps of events: see [`effects`](Self::effects).
     pub fn on_effects(effects: ChangeEffects<P>) -> Self {
         Self { effects, ..Self::NONE }
     }
 
-    /// See [`apply`](Self::apply).
+    /// Creates a bug in which `apply` decides how each written record changes the disk.
     pub fn on_write(apply: fn(&mut P::Durable, &P::Record)) -> Self {
         Self { apply, ..Self::NONE }
     }
 
-    /// See [`lasting`](Self::lasting).
+    /// Creates a bug that changes the durations of simulated timers, given in microseconds.
     pub fn lasting(lasting: fn(&P::Timer, u64) -> u64) -> Self {
         Self { lasting, ..Self::NONE }
     }
 
-    /// See [`too_early`](Self::too_early).
+    /// Creates a bug that sends the messages selected by `too_early` before their write is durable.
     pub fn sends_too_early(too_early: fn(&P::Message) -> bool) -> Self {
         Self { too_early, ..Self::NONE }
     }
 
-    /// Nothing is ever written, and nothing waits for a write.
+    /// Creates a bug that drops all writes, and sends every message without waiting for the disk.
     pub fn never_writes() -> Self {
         let effects: ChangeEffects<P> = |_, _, effects, steps| {
             effects.retain(|effect| !matches!(effect, Effect::Write { .. }));

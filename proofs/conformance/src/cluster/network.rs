@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Shared;
 
-/// A message under way.
+/// A message in flight, with its sender and receiver.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Envelope<M> {
     /// The message.
@@ -17,70 +17,71 @@ pub struct Envelope<M> {
     pub to: NodeId,
 }
 
-/// A move of a network.
+/// An action of the network, such as delivering or losing a message.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Move<M> {
-    /// A message arrives.
+    /// Delivers a message to its receiver.
     Deliver(Envelope<M>),
-    /// A message arrives, and will again.
+    /// Delivers a message and keeps it in flight, so that it can arrive again.
     Duplicate(Envelope<M>),
-    /// A message is under way once more.
+    /// Adds a second copy of a message in flight, without delivering it.
     Copy(Envelope<M>),
-    /// A message is lost.
+    /// Drops a message in flight.
     Drop(Envelope<M>),
-    /// The link between two nodes breaks.
+    /// Breaks the link between two nodes.
     Break(NodeId, NodeId),
-    /// A node is told that its link to another one is broken.
+    /// Notifies a node that its link to a peer has broken.
     Tell {
-        /// The node.
+        /// The node that is notified.
         node: NodeId,
-        /// The other one.
+        /// The node at the other end of the broken link.
         peer: NodeId,
     },
 }
 
-/// A network. Its behaviour belongs to the algorithm: it is that of the algorithm's published
-/// model.
+/// A model of a network, which holds the messages in flight and decides what can happen to them.
+/// Choose the network that the algorithm's published specification assumes.
 pub trait Network<M>: Value + Default {
-    /// True if the network is a set of messages, each of which may arrive any number of times. Then
-    /// neither the order nor the repetition of messages that are sent makes a difference.
+    /// Whether the network is a set of messages, each of which may arrive any number of times. If
+    /// so, the order in which messages are sent and repeated sends make no difference.
     const IS_SET: bool = false;
 
-    /// True if messages go over links: see [`Links`](super::Links). Then one that comes to a node
-    /// that is down waits for its restart.
+    /// Whether messages travel over ordered [`Links`](super::Links). If so, a message to a crashed
+    /// node waits until that node restarts.
     const ARE_LINKS: bool = false;
 
-    /// Takes a message.
+    /// Adds a sent message to the network.
     fn send(&mut self, envelope: Envelope<M>);
 
-    /// Pushes all moves that are possible.
+    /// Appends to `moves` every move that the network can make now.
     fn offer(&self, moves: &mut Vec<Move<M>>);
 
-    /// Makes a move. Returns the message that arrives, if one does.
+    /// Performs the move `of`. Returns the delivered message, or `None` if the move delivers none.
     ///
     /// # Errors
-    /// When the message of the move is not under way.
+    /// Fails if the move is not possible now, such as the delivery of a message not in flight.
     fn make(&mut self, of: &Move<M>) -> Result<Option<Envelope<M>>, NoSuchMessage>;
 
-    /// A node breaks its link to another one, if there are links.
+    /// Closes the link from one node to a peer. Does nothing by default, for lack of links.
     fn end_link(&mut self, _by: NodeId, _peer: NodeId) {}
 
-    /// Keeps only some of the messages under way. A network that never loses a message keeps all.
+    /// Drops the messages in flight that the predicate rejects. The default keeps all messages.
     fn retain(&mut self, _keeps: impl Fn(&Envelope<M>) -> bool) {}
 }
 
-/// A network that remembers all messages ever sent, for maps and properties.
+/// A network that records all messages ever sent, for refinement mappings and properties.
 pub trait Remembers<M>: Network<M> {
-    /// All messages ever sent.
+    /// Returns the set of all messages ever sent.
     fn sent(&self) -> &SentSet<M>;
 }
 
-/// A move is about a message that is not under way.
+/// The error of [`Network::make`] for an impossible move, such as one whose message is not in
+/// flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NoSuchMessage;
 
-/// The set of all messages ever sent, as in Paxos.tla: each may arrive at any time, any number
-/// of times, or never. So loss, duplication, delay and reordering need no moves of their own.
+/// A network that is the set of all messages ever sent, as in Paxos.tla. Each may arrive any number
+/// of times, or never, which covers loss, duplication, delay and reordering.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct SentSet<M>(Shared<Vec<Envelope<M>>>);
@@ -92,7 +93,7 @@ impl<M> Default for SentSet<M> {
 }
 
 impl<M> SentSet<M> {
-    /// All messages ever sent, in order.
+    /// Returns an iterator over all messages ever sent, in sorted order.
     pub fn iter(&self) -> impl Iterator<Item = &Envelope<M>> {
         self.0.iter()
     }
@@ -127,8 +128,8 @@ impl<M: Value + Ord> Remembers<M> for SentSet<M> {
     }
 }
 
-/// A bag of messages under way, each of which may arrive, arrive twice, be copied, or be lost, in
-/// any order.
+/// An unordered network: a multiset of messages in flight, each of which may be delivered,
+/// duplicated or lost.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Bag<M>(Vec<Envelope<M>>);
@@ -140,7 +141,7 @@ impl<M> Default for Bag<M> {
 }
 
 impl<M> Bag<M> {
-    /// The messages under way, in order; one that is under way twice is there twice.
+    /// Returns the messages in flight in sorted order, with one element for each copy.
     pub fn under_way(&self) -> &[Envelope<M>] {
         &self.0
     }
@@ -188,8 +189,8 @@ impl<M: Value + Ord> Network<M> for Bag<M> {
     }
 }
 
-/// A bag that also keeps the set of all messages ever sent, for maps and properties. With it the
-/// bag needs no copies of messages: duplicates are enough.
+/// A [`Bag`] network that also records all messages ever sent, for refinement mappings and
+/// properties. It duplicates messages only with [`Move::Duplicate`], never with [`Move::Copy`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct RememberedBag<M> {
     under_way: Bag<M>,

@@ -5,23 +5,24 @@ use bisim::protocol::NodeId;
 use super::local::Local;
 use super::{Checked, Cluster, ClusterAction, ClusterState, Network};
 
-/// The output of a node in one step.
+/// Everything but the messages and writes that a node outputs during one action of a cluster.
 #[non_exhaustive]
 pub struct Output<P: Checked> {
-    /// The node.
+    /// The id of the node that handled the event.
     pub node: NodeId,
-    /// The timer that fires, if that is the step.
+    /// The timer that fired, or `None` if the action was not a timeout.
     pub fired: Option<P::Timer>,
-    /// The replies that leave the node, including those that the cluster's state forgets at once.
+    /// The replies sent to clients, including those that [`Cluster::forgetting_replies`] omits.
     pub replies: Vec<P::Reply>,
-    /// The steps of the model that the node takes.
+    /// The steps that the node recorded, which the refinement mapping turns into model actions.
     pub steps: Vec<P::Step>,
-    /// The reasons for which the node ignores the event.
+    /// The reasons that the node gave for ignoring the event. Empty if it ignored nothing.
     pub ignored: Vec<P::Ignored>,
 }
 
 impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
-    /// Returns the output of an action, or `None` if no node takes part in it.
+    /// Returns the output of the node that handles `action` in `state`. Returns `None` if the
+    /// action involves no node, the node cannot take it, or it leaves the bounds.
     pub fn output(
         &self,
         state: &ClusterState<P, N>,

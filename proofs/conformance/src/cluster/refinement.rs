@@ -6,24 +6,25 @@ use super::{Checked, NodeMutation, Scope};
 use crate::evidence::ConformOptions;
 use crate::refinement::{BoundedRefinement, Refinement};
 
-/// A cluster of shipped nodes within some bounds, which refines its model.
+/// A [`Refinement`] whose implementation is a bounded cluster of protocol nodes.
 pub trait NodeRefinement: Refinement {
-    /// The nodes.
+    /// The protocol that each node runs.
     type Node: Checked;
-    /// The bounds.
+    /// The bounds of a cluster, such as its numbers of nodes and crashes.
     type Scope: Scope;
 
-    /// The cluster within these bounds, of the shipped nodes or of nodes with a bug.
+    /// Creates the check of a cluster with the bounds `scope`, and seeds `bug` in it if given.
     fn new(scope: Self::Scope, bug: Option<NodeMutation<Self::Node>>) -> Self;
 
-    /// The same for an exhaustive search: see [`Cluster::memoized`](super::Cluster::memoized).
+    /// Enables the cache of [`Cluster::memoized`](super::Cluster::memoized), for an exhaustive
+    /// search.
     #[must_use]
     fn memoized(self) -> Self;
 
-    /// The bounds.
+    /// Returns the bounds of this cluster.
     fn scope(&self) -> &Self::Scope;
 
-    /// The bounds within which every step is checked.
+    /// Returns the bounds of each cluster that a run with `options` explores exhaustively.
     fn bounds(options: &ConformOptions) -> Vec<Self::Scope>;
 }
 

@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 
 use super::{Checked, Cluster, ClusterState, Network, Shared, Site};
 
-/// A client or a server: two protocols that exchange the same messages. Their records, requests,
-/// timers and steps are told apart in the same way.
+/// A client or a server, so that one cluster can run two protocols that share a message type. The
+/// same enum tags their records, requests, replies, timers and steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Role<C, S> {
-    /// A client.
+    /// A client node, or a value that belongs to one.
     Client(C),
-    /// A server.
+    /// A server node, or a value that belongs to one.
     Server(S),
 }
 
@@ -130,7 +130,8 @@ where
     S: Checked + Protocol<Message = C::Message>,
     N: Network<C::Message>,
 {
-    /// So many clients with the requests of their users, and a server as the last node.
+    /// Creates a cluster of `clients` client nodes, followed by `server` as the last node. Client
+    /// `i` is `client(i)`, and may receive the requests `requests(i)`.
     pub fn of_clients(
         clients: u32,
         client: impl Fn(u32) -> C,
@@ -147,12 +148,12 @@ where
 }
 
 impl<C: Checked, S: Checked + Protocol<Message = C::Message>, N> ClusterState<Role<C, S>, N> {
-    /// The server, which is the last node.
+    /// Returns the server with its disk. The server is the last node of the cluster.
     pub fn server(&self) -> &Site<Role<C, S>> {
         self.sites.last().expect("there is a server")
     }
 
-    /// The clients, as far as they run.
+    /// Returns the client nodes in the order of their ids, with `None` for each crashed one.
     pub fn clients(&self) -> impl Iterator<Item = Option<&C>> {
         self.sites[..self.sites.len() - 1].iter().map(|site| Self::client(site))
     }

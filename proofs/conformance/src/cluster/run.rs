@@ -35,15 +35,15 @@ impl<P: Checked, N: Network<P::Message>> Model for Cluster<P, N> {
     }
 }
 
-/// The result of an action.
+/// The result of one action of a cluster, as [`Cluster::run`] returns it.
 pub struct Transition<P: Checked, N> {
-    /// The state after it.
+    /// The state of the cluster after the action.
     pub state: ClusterState<P, N>,
-    /// The steps of the model that were taken, in order: those of a write that became durable,
-    /// then those that wait for no write.
+    /// The recorded steps that took effect, in order: first those that waited for a write that
+    /// became durable, then those that needed no write.
     pub steps: Vec<P::Step>,
-    /// The messages that have left the network for good without a step: lost by it, ignored by
-    /// their receiver, or forgotten by it in a crash.
+    /// The messages that were consumed without causing a step: the network dropped them, or their
+    /// receiver ignored them, was down, or lost their effects in a crash.
     pub lost: Vec<Envelope<P::Message>>,
 }
 
@@ -106,8 +106,8 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         actions.extend(self.requests.iter().map(ask));
     }
 
-    /// Takes an action; `None` if it cannot happen here, changes nothing at all, or leads outside
-    /// the bounds.
+    /// Performs `action` in `state`. Returns `None` if the action is not enabled, has no effect, or
+    /// leaves the bounds.
     pub fn run(
         &self,
         state: &ClusterState<P, N>,

@@ -9,17 +9,18 @@ use serde_json::Value;
 
 use crate::report::to_value;
 
-/// The bounds of a cluster.
+/// The bounds of a checked cluster, such as its numbers of nodes and crashes. The
+/// [`scope!`](crate::scope) macro implements this trait.
 pub trait Scope: Copy + Debug + Serialize + DeserializeOwned + Send + Sync + 'static {
-    /// The bounds, each with its range: the fields, by their names.
+    /// The name, range and presets of each bound. The names are those of the struct's fields.
     const PARAMETERS: &'static [Parameter];
 
-    /// Returns whether there is such a cluster.
+    /// Returns whether this combination of bounds describes a valid cluster. Defaults to `true`.
     fn is_possible(&self) -> bool {
         true
     }
 
-    /// The bounds in words.
+    /// Formats the bounds for a report, by default as `name=value` pairs.
     fn describe(&self) -> String {
         let params = self.params();
         let bounds = Self::PARAMETERS.iter();
@@ -27,7 +28,7 @@ pub trait Scope: Copy + Debug + Serialize + DeserializeOwned + Send + Sync + 'st
         bounds.collect::<Vec<_>>().join(" ")
     }
 
-    /// The value of each bound.
+    /// Returns the value of each bound, by name.
     fn params(&self) -> Params {
         let fields = to_value(self);
         let value = |name: &str| match &fields[name] {
@@ -38,7 +39,7 @@ pub trait Scope: Copy + Debug + Serialize + DeserializeOwned + Send + Sync + 'st
         Self::PARAMETERS.iter().fold(params, |params, p| params.with(p.name, value(p.name)))
     }
 
-    /// The bounds with these values; `None` if there is no such cluster.
+    /// Builds the bounds from `params`. Returns `None` if they describe no valid cluster.
     fn from_params(params: &Params) -> Option<Self> {
         let field = |p: &Parameter| match p.kind {
             Kind::Flag => (p.name.to_owned(), params.flag(p.name).into()),
@@ -49,8 +50,10 @@ pub trait Scope: Copy + Debug + Serialize + DeserializeOwned + Send + Sync + 'st
     }
 }
 
-/// The struct of some bounds. Each line is a field, and a [`Parameter`] of this kind with its text,
-/// range and presets. Methods of [`Scope`] may follow.
+/// Defines a struct that holds the bounds of a cluster, and implements [`Scope`] for it.
+///
+/// Each line, such as `clients: count("clients", (1, 4), [1; 3]),`, declares a field and calls that
+/// constructor of [`Parameter`]. Methods of [`Scope`] may follow the closing brace.
 #[macro_export]
 macro_rules! scope {
     ($(#[$doc:meta])* $name:ident {

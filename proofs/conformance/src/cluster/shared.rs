@@ -9,11 +9,11 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::checker::fingerprint;
 
-/// A value that many states have in common: cheap to clone, and hashed once, not once for each
-/// state that holds it.
+/// A reference-counted, copy-on-write value that caches its hash, so that many states can share it
+/// cheaply.
 ///
-/// Its hash is that of the value's [`fingerprint`], which is the same in every run. To compare two
-/// of them compares the values.
+/// It hashes as the value's [`fingerprint`], which is the same in every run. Equality compares the
+/// values themselves.
 pub struct Shared<T>(Arc<Inner<T>>);
 
 struct Inner<T> {
@@ -22,14 +22,14 @@ struct Inner<T> {
 }
 
 impl<T> Shared<T> {
-    /// A value that is not shared yet.
+    /// Wraps `value` so that clones can share it.
     pub fn new(value: T) -> Self {
         Self(Arc::new(Inner { value, digest: OnceLock::new() }))
     }
 }
 
 impl<T: Clone> Shared<T> {
-    /// The value, to be changed here and in no other state.
+    /// Returns a mutable reference to the value, after cloning it if it is shared.
     pub fn make_mut(&mut self) -> &mut T {
         let inner = Arc::make_mut(&mut self.0);
         inner.digest = OnceLock::new();

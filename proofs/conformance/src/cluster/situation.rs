@@ -4,41 +4,42 @@ use bisim::protocol::{Event, NodeId, Protocol};
 
 use super::{Checked, ClusterAction, Move, Shared, Site};
 
-/// Precedes the name of a situation among the counts of a report.
+/// The prefix that marks a count in a report as that of a [`Situation`], a coverage goal.
 pub const SITUATION: &str = "situation: ";
 
-/// A case that a run must reach, such as "a follower overwrites an entry".
+/// A coverage goal: a rare case that random testing must reach, such as "a follower overwrites an
+/// entry".
 ///
-/// Reports count the runs that reach each situation. A full sample that misses one is vacuous.
+/// Reports count the runs that reach each goal. A full-size sample that misses one is vacuous.
 #[non_exhaustive]
 pub struct Situation<P: Protocol> {
-    /// The name in reports.
+    /// The name of the coverage goal in reports.
     pub name: &'static str,
-    /// Returns whether the next event is an instance of the situation.
+    /// Returns whether the event or crash that is about to happen reaches this coverage goal.
     pub holds: fn(&Scene<'_, P>) -> bool,
-    /// See [`critical`](Self::critical).
+    /// Whether some runs inject a fault right after this case: see [`critical`](Self::critical).
     pub is_critical: bool,
 }
 
 impl<P: Protocol> Situation<P> {
-    /// Creates a situation.
+    /// Creates a coverage goal called `name`, which a run reaches when `holds` returns `true`.
     pub fn new(name: &'static str, holds: fn(&Scene<'_, P>) -> bool) -> Self {
         Self { name, holds, is_critical: false }
     }
 
-    /// Marks a critical moment: some runs inject a fault at the node right after the event.
+    /// Marks this case as critical: some runs inject a fault at the node right after the event.
     #[must_use]
     pub fn critical(self) -> Self {
         Self { is_critical: true, ..self }
     }
 }
 
-/// A running node with its cluster, and an event or a crash at that node.
+/// A read-only view of an event or a crash at one running node, and of the rest of its cluster.
 #[non_exhaustive]
 pub struct Scene<'a, P: Protocol> {
-    /// The name of the node.
+    /// The id of the node at which the event or crash happens.
     pub id: NodeId,
-    /// The node.
+    /// The state of the node at which the event or crash happens.
     pub node: &'a P,
     /// The event, or `None` for a crash.
     pub event: Option<&'a Event<P>>,
@@ -54,7 +55,7 @@ pub(crate) trait Machines<P: Protocol> {
 }
 
 impl<'a, P: Protocol> Scene<'a, P> {
-    /// Returns the message that arrives, with its sender.
+    /// Returns the sender and the message if the event is a delivery, and `None` otherwise.
     pub fn message(&self) -> Option<(NodeId, &'a P::Message)> {
         match self.event? {
             Event::Message { from, message } => Some((*from, message)),
@@ -62,25 +63,25 @@ impl<'a, P: Protocol> Scene<'a, P> {
         }
     }
 
-    /// Returns all nodes that run.
+    /// Returns all nodes of the cluster that have not crashed, or have restarted since.
     pub fn nodes(&self) -> impl Iterator<Item = &'a P> {
         (0..).map_while(|index| self.machines.machine(index)).filter_map(|(node, _)| node)
     }
 
-    /// Returns all disks, in the order of the nodes.
+    /// Returns the durable state of every node, running or not, in the order of their ids.
     pub fn disks(&self) -> impl Iterator<Item = &'a P::Durable> {
         (0..).map_while(|index| self.machines.machine(index)).map(|(_, disk)| disk)
     }
 
-    /// Returns the disk of a node.
+    /// Returns the durable state of the node `id`.
     ///
     /// # Panics
     /// If the cluster has no such node.
     pub fn disk(&self, id: NodeId) -> &'a P::Durable {
-        self.machines.machine(id.0 as usize).expect("the node is in the cluster").1
+        self.machines.machine(id.0 as usize).expect("`id` should name a node of the cluster").1
     }
 
-    /// Returns whether a majority of the disks satisfies a condition.
+    /// Returns whether `holds` is true of the durable states of more than half of all nodes.
     pub fn on_majority(&self, holds: impl Fn(&P::Durable) -> bool) -> bool {
         self.disks().filter(|disk| holds(disk)).count() > self.disks().count() / 2
     }

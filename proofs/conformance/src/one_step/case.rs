@@ -26,7 +26,7 @@ impl<S: OneStep> Typed<S> {
         let outcome = ran.as_ref().map_err(String::clone)?;
         caught(|| {
             S::invariant(&outcome.after)
-                .map_err(|clause| format!("the step breaks the local invariant: {clause}"))?;
+                .map_err(|clause| format!("the step violates the local invariant: {clause}"))?;
             S::check(context, outcome)
         })
     }
@@ -152,7 +152,9 @@ impl<S: OneStep> Driver<'_, S> {
             match effect {
                 Effect::Send { to, message, after } => {
                     if after < self.latest() && S::message_waits(&message) {
-                        return Err(format!("{message:?} leaves before the latest write"));
+                        return Err(format!(
+                            "{message:?} is sent before the latest write is durable"
+                        ));
                     }
                     self.after(after).sent.push((to, message));
                 }
@@ -169,7 +171,7 @@ impl<S: OneStep> Driver<'_, S> {
         }
         for Taken { step, after } in steps {
             if after < self.latest() && S::step_waits(&step) {
-                return Err(format!("{step:?} happens before the latest write"));
+                return Err(format!("{step:?} occurs before the latest write is durable"));
             }
             self.after(after).steps.push(step);
         }

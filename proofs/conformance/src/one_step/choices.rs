@@ -5,8 +5,8 @@ use std::panic::Location;
 
 use crate::rng::Rng;
 
-/// The source of all numbers of a case. A failing case shrinks towards the first value of each
-/// choice, so put the simplest one first.
+/// The source of the values from which a test case is built, either randomly or exhaustively. A
+/// failing case shrinks towards the first value of each choice, so put the simplest one first.
 pub struct Choices {
     source: Source,
     is_enumerated: bool,
@@ -86,55 +86,55 @@ impl Choices {
         value
     }
 
-    /// Returns whether the case belongs to an enumeration.
+    /// Returns whether cases are being enumerated exhaustively, rather than sampled at random.
     pub fn is_enumerated(&self) -> bool {
         self.is_enumerated
     }
 
-    /// Returns the bound that applies to this case.
+    /// Returns `enumerated` during an exhaustive enumeration, and `sampled` for a random case.
     pub fn bound(&self, enumerated: u64, sampled: u64) -> u64 {
         if self.is_enumerated { enumerated } else { sampled }
     }
 
-    /// Chooses a number of a range. An empty range gives its start.
+    /// Chooses a number in `range`. Returns the start of the range if it is empty.
     #[track_caller]
     pub fn within(&mut self, range: RangeInclusive<u64>) -> u64 {
         range.start() + self.below(count(&range), None)
     }
 
-    /// Chooses a number of a range, and prefers `usual` in a sample.
+    /// Chooses a number in `range`. At least half of the random cases get `usual`, if in range.
     #[track_caller]
     pub fn mostly(&mut self, usual: u64, range: RangeInclusive<u64>) -> u64 {
         range.start() + self.below(count(&range), Some(usual.saturating_sub(*range.start())))
     }
 
-    /// Chooses an index into `weights`. A sample takes each index in proportion to its weight, and
-    /// an enumeration takes them all.
+    /// Chooses an index into `weights`. Random cases pick each index in proportion to its weight,
+    /// and an exhaustive enumeration tries them all.
     #[track_caller]
     pub fn weighted<const N: usize>(&mut self, weights: [u32; N]) -> u64 {
         const { assert!(N > 0, "there is an index to choose") };
         self.choose(N as u64, |rng| rng.weighted(&weights.map(u64::from)) as u64)
     }
 
-    /// Chooses a number of a range in a sample. An enumeration takes only its start.
+    /// Chooses a number in `range` for a random case. An enumeration tries only the range's start.
     #[track_caller]
     pub fn detail(&mut self, range: RangeInclusive<u64>) -> u64 {
         if self.is_enumerated { *range.start() } else { self.within(range) }
     }
 
-    /// Chooses false or true.
+    /// Chooses a boolean. In random cases, both values are equally likely.
     #[track_caller]
     pub fn flag(&mut self) -> bool {
         self.below(2, None) == 1
     }
 
-    /// Chooses false or true, and prefers false in a sample.
+    /// Chooses a boolean that is `true` in a quarter of the random cases.
     #[track_caller]
     pub fn seldom(&mut self) -> bool {
         self.below(2, Some(0)) == 1
     }
 
-    /// Chooses one of some values.
+    /// Chooses one element of `values`.
     #[track_caller]
     pub fn one_of<T: Copy, const N: usize>(&mut self, values: [T; N]) -> T {
         const { assert!(N > 0, "there is a value to choose") };

@@ -14,12 +14,12 @@ use crate::report::{Replayed, TraceError, TraceFile, brief, to_value};
 use crate::sampling::{Scheduled, visit};
 use crate::target::Target;
 
-/// Adds the system `one-step` to a target. It also checks the local invariant and the assumption
-/// on random schedules of `R`.
+/// Adds the check `one-step`, which tests single steps from generated states, to `target`. It also
+/// tests the local invariant and the assumption on random schedules of the cluster `R`.
 ///
-/// Each bug of the code gains a [`mutant`], unless `cannot_show` has its slug with a reason, or the
-/// system `recovery` shows that it harms progress. The system is vacuous if a bug is left without
-/// a mutant and a reason, or if one step does show a listed bug.
+/// Each seeded bug of the implementation gains a [`mutant`], unless the check `recovery` covers it,
+/// or `cannot_show` lists its slug with the reason why one step cannot detect it. The check is
+/// vacuous if a bug has neither a mutant nor a reason, or if one step does detect a listed bug.
 pub fn add<S: OneStep, R: Scheduled<Node = S::Node>>(
     mut target: Target,
     cannot_show: &[(&'static str, &'static str)],
@@ -33,7 +33,9 @@ pub fn add<S: OneStep, R: Scheduled<Node = S::Node>>(
     for &(slug, reason) in cannot_show {
         match target.bugs.iter().find(|bug| bug.slug == slug).and_then(mutation) {
             Some(bug) => system.listed.push((slug, reason, Box::new(Typed::<S>(Some(bug))))),
-            None => system.gaps.push(format!("{slug} is no bug of this node: remove its reason")),
+            None => system.gaps.push(format!(
+                "{slug} is not a seeded bug of this node; remove it from `cannot_show`"
+            )),
         }
     }
     for bug in &mut target.bugs {
@@ -46,14 +48,17 @@ pub fn add<S: OneStep, R: Scheduled<Node = S::Node>>(
         }
         match mutation(bug) {
             Some(code) => bug.mutants.push(mutant::<S>(code)),
-            None => system.gaps.push(format!("{} needs a mutant of this node", bug.slug)),
+            None => system.gaps.push(format!(
+                "{} has no mutant of this node for the one-step check; add one",
+                bug.slug
+            )),
         }
     }
     target.systems.push(Box::new(system));
     target
 }
 
-/// A node with a bug, which one step must show in a case that the shipped node passes.
+/// Creates a mutant with `bug` that must fail a single-step case that the correct node passes.
 pub fn mutant<S: OneStep>(bug: NodeMutation<S::Node>) -> Mutant {
     Mutant::new(Evidence::Sampled, CHECK, Mutated(Box::new(Typed::<S>(Some(bug)))))
 }
@@ -90,9 +95,11 @@ impl Shipped {
             let choices = Choices::random(options.seed);
             if search::search(&**mutated, choices, cases, &[], &options.interrupt).failed.is_some()
             {
-                gaps.push(format!("one step shows {slug}: remove its reason"));
+                gaps.push(format!(
+                    "the one-step check detects {slug}; remove it from `cannot_show`"
+                ));
             } else if !options.quick {
-                report.notes.push(format!("cannot show {slug}: {reason}"));
+                report.notes.push(format!("cannot show the bug {slug} in one step: {reason}"));
             }
         }
         if !gaps.is_empty() {
@@ -149,13 +156,16 @@ fn reach<S: OneStep, R: Scheduled<Node = S::Node>>(
             && let Err(clause) = S::assumption(&state, sent.from, &sent.message)
         {
             let (sent, state) = (brief(&to_value(sent)), brief(&to_value(&state)));
-            return Err(format!("a schedule breaks the assumption: {clause}\n{sent}\n{state}"));
+            return Err(format!(
+                "a random schedule delivers a message that the one-step check assumes \
+                 impossible: {clause}\n{sent}\n{state}"
+            ));
         }
         let changed = before.iter().zip(after).filter(|(old, new)| old != new);
         changed.filter_map(|(_, site)| State::of(site)).try_for_each(|state| {
             S::invariant(&state).map_err(|clause| {
                 let state = brief(&to_value(&state));
-                format!("a schedule breaks the local invariant: {clause}\n{state}")
+                format!("a random schedule violates the local invariant: {clause}\n{state}")
             })
         })
     })

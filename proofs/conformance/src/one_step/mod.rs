@@ -1,19 +1,19 @@
-//! One real step from any state: the induction step of a refinement, as a property test.
+//! Tests one step of a node from a generated state: the induction step of a refinement proof.
 //!
-//! A schedule tests a node only in the states that a short run reaches. This check draws the state
-//! of one node, under a *local invariant*, and one [`Input`]. It calls the node's `handle`, and
-//! requires that
+//! A random schedule tests a node only in the states that a short run reaches. This check instead
+//! generates a state of one node that satisfies a *local invariant*, and one [`Input`]. It calls
+//! the node's `handle`, and requires that
 //!
 //! 1. every message and every recorded step waits for the node's latest write;
 //! 2. the recorded steps are steps of the model, with the same state and messages;
 //! 3. the local invariant holds again.
 //!
-//! A protocol implements [`OneStep`]. Then [`sample`] tries random cases, and [`enumerate`] tries
-//! all small ones. A failure shrinks. [`add`] makes both a part of a [`Target`].
+//! Implement [`OneStep`] for a protocol. Then [`sample`] tests random cases, and [`enumerate`]
+//! tests all small ones. Both shrink a failing case. [`add`] adds both to a [`Target`].
 //!
-//! The result says nothing about a state that the draw cannot build, or that violates the
-//! invariant. So also check the invariant on real runs: [`add`] does, and a cluster's property can
-//! call [`State::of`]. An ignored event is a stutter, so the check shows no progress.
+//! The result says nothing about states that the generator cannot build, or that violate the
+//! invariant. So also test the invariant on real runs: [`add`] does, and a cluster's property can
+//! call [`State::of`]. Ignoring an event is a stuttering step, so the check shows no liveness.
 //!
 //! [`Target`]: crate::target::Target
 
@@ -35,42 +35,44 @@ pub use choices::Choices;
 pub use evidence::{add, mutant};
 pub use state::{Input, Outcome, Released, Stage, State, Write};
 
-/// The result of a local invariant or of an assumption: the first clause that is false.
+/// The result of checking an invariant or assumption. `Err` names the first false clause.
 pub type Clauses = Result<(), &'static str>;
 
-/// A drawn case: its context, the state of the node, and the input.
+/// A generated test case: its context, the state of the node, and the input that the node gets.
 pub type Case<S> =
     (<S as OneStep>::Context, State<<S as OneStep>::Node>, Input<<S as OneStep>::Node>);
 
-/// The states of a node, and the check of one step from them.
+/// A protocol whose single steps can be tested: a generator of node states, their invariant, and
+/// the comparison of one step with the model.
 pub trait OneStep: 'static {
-    /// The node.
+    /// The protocol node under test.
     type Node: Checked;
-    /// The part of a case that only [`check`](Self::check) reads, such as the entries that a log
-    /// has discarded.
+    /// Ghost data of a test case, which only [`check`](Self::check) reads, such as the entries that
+    /// a log has discarded.
     type Context;
 
     /// The name of the protocol in reports.
     const NAME: &'static str;
-    /// The bounds of the sampled cases, in a few words.
+    /// A short description, for reports, of the bounds of the random cases.
     const SAMPLED: &'static str;
-    /// The bounds of the enumerated cases, in a few words.
+    /// A short description, for reports, of the bounds of the exhaustively enumerated cases.
     const ENUMERATED: &'static str;
 
-    /// Builds a case from choices alone, or rejects them. The check also rejects a case that
-    /// violates the invariant or the assumption, or whose input cannot happen in its state.
+    /// Builds a test case from `choices` alone, or returns `None` to reject them. A case is also
+    /// rejected if it violates the invariant or the assumption, or if its input is not enabled.
     fn draw(choices: &mut Choices) -> Option<Case<Self>>;
 
-    /// Checks the local invariant: see [`all`].
+    /// Checks the local invariant, which must hold in every state of one node. See [`all`].
     ///
     /// # Errors
-    /// The clause that is false.
+    /// Returns the name of the first clause that is false.
     fn invariant(state: &State<Self::Node>) -> Clauses;
 
-    /// Checks that a correct peer can send a message to a node in this state. By default it can.
+    /// Checks that a correct peer could send the message to a node in this state. Passes by
+    /// default.
     ///
     /// # Errors
-    /// The clause that is false.
+    /// Returns the name of the first clause that is false.
     fn assumption(
         _state: &State<Self::Node>,
         _from: NodeId,
@@ -79,47 +81,49 @@ pub trait OneStep: 'static {
         Ok(())
     }
 
-    /// Takes the recorded steps in the model, and compares the result with the outcome. Returns the
-    /// names of the transitions that have fired.
+    /// Runs the node's recorded steps on the model, and compares the result with `outcome`. Returns
+    /// the names of the model's transitions that fired.
     ///
     /// # Errors
-    /// The step that the model refuses, or the difference.
+    /// Describes the step that the model does not allow, or how the model and the node differ.
     fn check(
         context: &Self::Context,
         outcome: &Outcome<Self::Node>,
     ) -> Result<Vec<&'static str>, String>;
 
-    /// Returns the transitions that must fire. A run that misses one is vacuous.
+    /// Returns the names of the transitions that some case must fire, or else the run is vacuous.
     fn transitions() -> Vec<&'static str>;
 
-    /// Returns whether a message must wait for the node's latest write. By default it must.
+    /// Returns whether a message must wait until the latest write is durable. Defaults to `true`.
     fn message_waits(_message: &<Self::Node as Protocol>::Message) -> bool {
         true
     }
 
-    /// Returns whether a step must wait for the node's latest write. By default it must.
+    /// Returns whether a step must wait until the latest write is durable. Defaults to `true`.
     fn step_waits(_step: &<Self::Node as Protocol>::Step) -> bool {
         true
     }
 
-    /// Handles [`Input::Compact`]. By default the node does nothing.
+    /// Makes the node take a snapshot and compact its log, for [`Input::Compact`]. A no-op by
+    /// default.
     fn compact(_node: &mut Self::Node, _last: u64, _kept: u64, _out: &mut impl Out<Self::Node>) {}
 }
 
-/// Checks named clauses in order.
+/// Checks the clauses of an invariant, each given as its name and whether it holds.
 ///
 /// # Errors
-/// The name of the first clause that is false.
+/// Returns the name of the first clause that is false.
 pub fn all<const N: usize>(clauses: [(&'static str, bool); N]) -> Clauses {
     clauses.iter().find(|(_, holds)| !holds).map_or(Ok(()), |(name, _)| Err(name))
 }
 
-/// Checks so many random cases, and more while a transition has not fired. The seed decides them.
+/// Tests one step in `cases` random cases, generated from `seed`. Continues up to 100,000 cases
+/// while some transition has not fired.
 pub fn sample<S: OneStep>(seed: u64, cases: u64) -> ConformReport {
     search::sample(&Typed::<S>(None), seed, cases, &AtomicBool::new(false))
 }
 
-/// Checks every case that the draw builds at its small [bounds](Choices::bound).
+/// Tests one step in every case that [`OneStep::draw`] builds within its [bounds](Choices::bound).
 pub fn enumerate<S: OneStep>() -> ConformReport {
     search::enumerate(&Typed::<S>(None), &AtomicBool::new(false))
 }

@@ -138,7 +138,7 @@ pub(super) fn sample(
 pub(super) fn enumerate(cases: &dyn Cases, interrupt: &AtomicBool) -> ConformReport {
     let (labels, first) = (cases.labels(), Choices::listed(Vec::new(), true));
     let searched = search(cases, first, u64::MAX, &labels.transitions, interrupt);
-    let scope = format!("one step from every drawn state, {}", labels.enumerated);
+    let scope = format!("one step from every enumerated state, {}", labels.enumerated);
     let report = report(cases, scope, searched, interrupt);
     ConformReport { exhaustive: report.verdict == Verdict::Holds, ..report }
 }
@@ -162,7 +162,8 @@ fn report(
         report.verdict = Verdict::Truncated;
     } else if searched.is_starved || searched.cases == 0 {
         report.verdict = Verdict::Vacuous;
-        report.notes.push("the draws are rejected: draw states that satisfy the invariant".into());
+        let why = "too many generated cases are rejected; make `draw` satisfy the invariant";
+        report.notes.push(why.into());
     } else if !searched.unfired.is_empty() {
         report.verdict = Verdict::Vacuous;
         report.notes.extend(searched.unfired.iter().map(|name| format!("{name} never fires")));
@@ -208,11 +209,12 @@ fn actions(trace: &Trace) -> Vec<Value> {
 
 pub(super) fn replay(cases: &dyn Cases, file: &TraceFile) -> Result<Replayed, TraceError> {
     let initial = Initial::deserialize(&file.initial)
-        .map_err(|why| stale(format!("the initial state is no drawn case: {why}")))?;
+        .map_err(|why| stale(format!("the trace does not start with a one-step case: {why}")))?;
     let choices = || Choices::listed(initial.choices.clone(), initial.enumerated);
     let is_same = |trace: &Trace| trace.initial == initial.state && actions(trace) == file.steps;
     let trace = cases.trace(&mut choices()).filter(is_same);
-    let trace = trace.ok_or_else(|| stale("its choices now draw another state or input"))?;
+    let trace = trace
+        .ok_or_else(|| stale("the trace's choices now generate a different state or input"))?;
     let why = cases.attempt(&mut choices()).and_then(Result::err);
     let verdict = if why.is_some() { Verdict::Violated } else { Verdict::Holds };
     Ok(Replayed { why, ..Replayed::new(verdict, trace) })

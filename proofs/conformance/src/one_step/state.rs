@@ -8,37 +8,37 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::{Checked, Pending, Site};
 
-/// A node that runs, with its disk and its writes in flight.
+/// The state of one running node in a single-step test, with its disk and its pending writes.
 ///
-/// Steps and messages wait for the node's latest write, in order. So a crash undoes whole events,
-/// and the events whose writes are in flight count as if they had happened. Only the writes that
-/// the node does [not wait for](bisim::protocol::Out::write_behind) can still lose a part of one.
+/// Steps and messages wait for the node's latest write, so a crash undoes whole events. An event
+/// whose write is still pending therefore counts as complete. A crash can undo part of an event
+/// only by losing a [background write](bisim::protocol::Out::write_behind).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "P: Checked")]
 #[non_exhaustive]
 pub struct State<P: Checked> {
-    /// The node.
+    /// The node's state in memory.
     pub node: P,
-    /// The disk after the last write that the node waits for.
+    /// The durable state as it will be once the last foreground (not background) write completes.
     pub disk: P::Durable,
-    /// True if that write, and any number before it, are still in flight.
+    /// Whether the node's last foreground write, and perhaps earlier ones, are not durable yet.
     pub waits: bool,
-    /// The later writes, oldest first.
+    /// The pending background writes that follow the last foreground write, oldest first.
     pub behind: Vec<Write<P>>,
 }
 
-/// A write in flight.
+/// A write that is not durable yet, with the output that waits for it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "P: Checked")]
 #[non_exhaustive]
 pub struct Write<P: Checked> {
-    /// The record.
+    /// The record that is written.
     pub record: P::Record,
-    /// The output that waits for it.
+    /// The output that leaves the node once this write is durable.
     pub released: Released<P>,
 }
 
-/// The output that leaves a node at one time.
+/// The steps, messages and replies that a node releases together, at once or after a write.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "P: Checked")]
 #[non_exhaustive]
@@ -51,67 +51,67 @@ pub struct Released<P: Checked> {
     pub replies: Vec<P::Reply>,
 }
 
-/// An input of a node.
+/// The input that a node receives in a single-step test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "P: Checked")]
 #[non_exhaustive]
 pub enum Input<P: Checked> {
-    /// An event. [`Event::Durable`] stands for a write before the last one that the node waits for,
-    /// and needs a node that waits.
+    /// A protocol event. [`Event::Durable`] here completes a write before the last foreground
+    /// write, and is enabled only if [`State::waits`] is true.
     Event(Event<P>),
-    /// The last write that the node waits for is durable, with this record.
+    /// The node's last foreground write, which holds this record, becomes durable.
     Written(P::Record),
-    /// The oldest write behind is durable. This needs a node that does not wait.
+    /// The oldest background write becomes durable. Enabled only if [`State::waits`] is false.
     WrittenBehind,
-    /// The node crashes and recovers from its disk. This needs a node that does not wait: any other
-    /// crash equals one before the events whose writes are lost.
+    /// The node crashes and recovers from its disk. Enabled only if [`State::waits`] is false: any
+    /// other crash is equivalent to one before the events whose writes are lost.
     Restart,
     /// The node takes a snapshot: see [`OneStep::compact`](super::OneStep::compact).
     Compact {
         /// The last index that the snapshot includes.
         last: u64,
-        /// The number of included entries that the log keeps.
+        /// The number of entries that the log keeps although the snapshot includes them.
         kept: u64,
     },
 }
 
-/// The output of one write, or of an input before its writes.
+/// One stage of a step: the output that a node releases at once, or when one write is durable.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "P: Checked")]
 #[non_exhaustive]
 pub struct Stage<P: Checked> {
-    /// The disk at that time.
+    /// The node's durable state when the output is released.
     pub disk: P::Durable,
-    /// The output.
+    /// The steps, messages and replies that the node releases in this stage.
     pub released: Released<P>,
 }
 
-/// One step of a node.
+/// The record of one step of a node: its input, its output, and its states before and after.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(bound = "P: Checked")]
 #[non_exhaustive]
 pub struct Outcome<P: Checked> {
-    /// The state before.
+    /// The node's state before the input.
     pub before: State<P>,
-    /// The input.
+    /// The input that the node handled.
     pub input: Input<P>,
-    /// The output between the two states, in order.
+    /// The output that the node released between `before` and `after`, in order.
     pub stages: Vec<Stage<P>>,
-    /// The state after.
+    /// The node's state after the input.
     pub after: State<P>,
-    /// The output of the writes behind in that state, if they all become durable.
+    /// The output that will be released as the background writes of `after` become durable.
     pub later: Vec<Stage<P>>,
-    /// The nodes whose links the node has broken, before it sent anything to them.
+    /// The peers whose links the node closed. The output lacks earlier messages to them.
     pub disconnected: Vec<NodeId>,
 }
 
 impl<P: Checked> State<P> {
-    /// A node without a write in flight.
+    /// Creates the state of a node that has the durable state `disk` and no pending writes.
     pub fn new(node: P, disk: P::Durable) -> Self {
         Self { node, disk, waits: false, behind: Vec::new() }
     }
 
-    /// Returns the state of a cluster's node, unless it is down.
+    /// Converts one node of a cluster to this form. Returns `None` if the node is crashed.
     pub fn of(site: &Site<P>) -> Option<Self> {
         let mut state = Self::new(site.node.clone()?, site.disk.clone());
         let held = site.pending.iter().rposition(|write| !write.behind).map_or(0, |last| last + 1);
@@ -125,12 +125,12 @@ impl<P: Checked> State<P> {
         Some(state)
     }
 
-    /// Adds a write behind, with the steps that wait for it.
+    /// Adds a pending background write of `record`, with the `steps` that wait for it.
     pub fn write_behind(&mut self, record: P::Record, steps: Vec<P::Step>) {
         self.behind.push(Write { record, released: Released { steps, ..Released::default() } });
     }
 
-    /// Returns the disk after all writes.
+    /// Returns the durable state as it will be once all pending writes complete.
     pub fn written(&self) -> P::Durable {
         let mut disk = self.disk.clone();
         self.behind.iter().for_each(|write| P::apply(&mut disk, &write.record));
@@ -145,12 +145,12 @@ impl<P: Checked> Default for Released<P> {
 }
 
 impl<P: Checked> Input<P> {
-    /// The arrival of a message.
+    /// Creates the input that delivers `message` from the node `from`.
     pub fn message(from: NodeId, message: P::Message) -> Self {
         Self::Event(Event::Message { from, message })
     }
 
-    /// Returns the message that arrives, with its sender.
+    /// Returns the sender and the message if this input is a delivery, and `None` otherwise.
     pub fn arrival(&self) -> Option<(NodeId, &P::Message)> {
         match self {
             Self::Event(Event::Message { from, message }) => Some((*from, message)),
@@ -170,17 +170,17 @@ impl<P: Checked> Input<P> {
 }
 
 impl<P: Checked> Outcome<P> {
-    /// Returns the steps between the two states, in order.
+    /// Returns the recorded steps that the node released during this step, in order.
     pub fn steps(&self) -> impl Iterator<Item = &P::Step> {
         self.stages.iter().flat_map(|stage| &stage.released.steps)
     }
 
-    /// Returns the messages between the two states, each with its receiver.
+    /// Returns the messages that the node sent during this step, each with its receiver.
     pub fn sent(&self) -> impl Iterator<Item = &(NodeId, P::Message)> {
         self.stages.iter().flat_map(|stage| &stage.released.sent)
     }
 
-    /// Returns the replies between the two states.
+    /// Returns the replies that the node sent to clients during this step.
     pub fn replies(&self) -> impl Iterator<Item = &P::Reply> {
         self.stages.iter().flat_map(|stage| &stage.released.replies)
     }

@@ -12,10 +12,10 @@ use crate::cluster::{
 /// The most deliveries and writes that one timer or request may cause.
 pub(super) const MOST_EVENTS: u32 = 10_000;
 
-/// A group of nodes during calm rounds. All other nodes have crashed, and never return.
+/// A group of nodes that runs fault-free ("calm") rounds while all other nodes stay crashed.
 ///
-/// A method that gives a node an event then delivers all messages within the group, in the order in
-/// which they were sent, until none is left. Writes are durable at once.
+/// After each timer or request, all messages within the group are delivered in the order in which
+/// they were sent, until none is left. Writes become durable at once.
 #[derive(Clone)]
 pub struct Calm<'a, P: Checked> {
     /// All nodes, by their ids. Those outside the group get no event.
@@ -35,22 +35,22 @@ pub struct Calm<'a, P: Checked> {
 }
 
 impl<P: Checked> Calm<'_, P> {
-    /// Returns the nodes of the group.
+    /// Returns the ids of the nodes in the group that must recover.
     pub fn group(&self) -> Vec<NodeId> {
         self.group.clone()
     }
 
-    /// Returns the number of this round, from 1.
+    /// Returns the number of the current round, counted from 1.
     pub fn round(&self) -> u32 {
         self.round
     }
 
-    /// Returns the node whose turn this round is. The nodes of the group take turns.
+    /// Returns one node of the group, a different one each round, in round-robin order.
     pub fn in_turn(&self) -> NodeId {
         self.group[(self.round as usize - 1) % self.group.len()]
     }
 
-    /// Returns a node.
+    /// Returns the state of the node `id`.
     ///
     /// # Panics
     /// If the cluster has no such node.
@@ -63,12 +63,12 @@ impl<P: Checked> Calm<'_, P> {
         self.group.iter().map(|id| self.node(*id))
     }
 
-    /// Returns the replies of all rounds so far, in order, each with its node.
+    /// Returns the replies to clients in all rounds so far, oldest first, each with its sender.
     pub fn replies(&self) -> &[(NodeId, P::Reply)] {
         &self.replies
     }
 
-    /// Fires a timer of a node of the group, if it is armed.
+    /// Fires `timer` at the node `id`, if that node is in the group and the timer is armed.
     pub fn fire(&mut self, id: NodeId, timer: &P::Timer) {
         if self.group.contains(&id) && self.cancel(id, timer) {
             self.settle(Some((id, Event::Fired(timer.clone()))));
@@ -80,7 +80,7 @@ impl<P: Checked> Calm<'_, P> {
         self.group().into_iter().for_each(|id| self.fire(id, timer));
     }
 
-    /// Fires the timers that have run since an earlier round without being restarted.
+    /// Fires each timer in the group that was armed before this round and not re-armed since.
     pub fn fire_overdue(&mut self) {
         for id in self.group() {
             for (timer, _) in self.armed[id.0 as usize].clone() {
@@ -92,7 +92,7 @@ impl<P: Checked> Calm<'_, P> {
         }
     }
 
-    /// Makes a request to a node of the group.
+    /// Gives the node `id` a client request. Does nothing if that node is not in the group.
     pub fn request(&mut self, id: NodeId, request: P::Request) {
         if self.group.contains(&id) {
             self.settle(Some((id, Event::Request(request))));

@@ -87,11 +87,11 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
                 return self.offered(state).into_iter().find_map(|action| {
                     let panic = guarded(|| self.next_state(state, action.clone())).err()?;
                     let action = brief(&json(&action));
-                    Some(panics(panic, format!("the node panics if {action} follows the trace")))
+                    Some(panics(panic, format!("a node panics on {action} after the trace")))
                 });
             }
             Err(panic) => {
-                let when = "the node panics in the calm rounds that follow the trace";
+                let when = "a node panics in the fault-free rounds after the trace";
                 return Some(panics(panic, when.to_owned()));
             }
         };
@@ -110,12 +110,15 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
         let rounds = counted(self.0.rounds as usize, "calm round");
         let how = match death {
             Death::Panic(why) => return Some(why),
-            Death::NeverQuiet => format!("is not quiet after {MOST_EVENTS} events"),
+            Death::NeverQuiet => format!("is not quiet after {MOST_EVENTS} events (a livelock)"),
             Death::Slow(needed) => format!("does not recover within {rounds}; it needs {needed}"),
             Death::Stuck => format!("does not recover within {rounds}, nor within {patient}"),
         };
         let group: Vec<_> = group.iter().map(|id| id.0.to_string()).collect();
-        Some(format!("the last state is dead: the group of nodes {} {how}", group.join(", ")))
+        Some(format!(
+            "the last state is dead: with no further faults, the group of nodes {} {how}",
+            group.join(", ")
+        ))
     }
 
     pub(super) fn trace(&self, steps: &Steps<P, N>) -> Trace {

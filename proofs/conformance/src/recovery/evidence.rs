@@ -26,39 +26,40 @@ const QUICK: u64 = 8;
 /// The most explored states of one cluster, whatever the cases: the search keeps a level in memory.
 const MOST_EXPLORED: u64 = 200_000;
 
-/// The clusters of a target that recover.
+/// The configuration of a target's recovery check: which clusters to test, and how much.
 pub trait Recovers: 'static {
-    /// The nodes.
+    /// The protocol that each node runs.
     type Node: Checked;
-    /// The network.
+    /// The network between the nodes while faults still happen.
     type Network: Network<<Self::Node as Protocol>::Message>;
     /// The sizes and settings of a cluster.
     type Scope: Scope;
 
     /// The name of the target.
     const TARGET: &'static str;
-    /// The groups and their goal: "each bare majority commits a new command".
+    /// The claim as reports print it, such as "each bare majority commits a new command".
     const CLAIM: &'static str;
-    /// The bound on the calm rounds.
+    /// The maximum number of fault-free rounds that a group of nodes may need to recover.
     const ROUNDS: u32;
-    /// The explored states of each cluster, for 1,000 cases.
+    /// The number of states to explore in each cluster in a run of 1,000 cases. Other runs scale
+    /// it.
     const STATES: u64;
-    /// The random schedules for 1,000 cases.
+    /// The number of random schedules in a run of 1,000 cases. Other runs scale it.
     const SCHEDULES: u64;
-    /// The steps of a random schedule.
+    /// The maximum number of steps in one random schedule.
     const STEPS: usize;
 
-    /// Returns the clusters that are explored.
+    /// Returns the sizes and settings of the clusters to explore breadth-first.
     fn explored() -> Vec<Self::Scope>;
 
-    /// Draws the cluster of a random schedule.
+    /// Chooses random sizes and settings for the cluster of one random schedule.
     fn draw(rng: &mut Rng) -> Self::Scope;
 
-    /// Returns the claim about a cluster, with the bound [`ROUNDS`](Self::ROUNDS).
+    /// Builds the recovery check for the cluster `scope`, with the limit [`ROUNDS`](Self::ROUNDS).
     fn recovery(scope: Self::Scope) -> Recovery<Self::Node, Self::Network>;
 }
 
-/// The shipped nodes, or nodes with a bug, in the check for dead states.
+/// The check that the clusters of `R`, with or without a seeded bug, recover once faults stop.
 pub struct Recoveries<R: Recovers>(Option<NodeMutation<R::Node>>, PhantomData<fn() -> R>);
 
 /// A run to a dead state.
@@ -69,13 +70,13 @@ struct Dead {
 }
 
 impl<R: Recovers> Recoveries<R> {
-    /// Returns the system of the shipped nodes.
+    /// Returns the recovery check of the unmodified implementation, to add to a target.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self(None, PhantomData))
     }
 
-    /// Returns nodes with a bug, which must have a dead state. They get ten times the rounds: a
-    /// mutant that is merely slow survives.
+    /// Creates a mutant with `bug` that must reach a state from which it cannot recover. It gets
+    /// ten times the usual number of rounds, so a mutant that is merely slow survives.
     pub fn mutant(bug: NodeMutation<R::Node>) -> Mutant {
         Mutant::new(Evidence::Sampled, CHECK, Self(Some(bug), PhantomData))
     }
@@ -146,7 +147,8 @@ impl<R: Recovers> Conformance for Recoveries<R> {
         let (seed, cases) = (options.seed, u64::from(options.cases));
         let scaled =
             |full: u64| (full * cases).div_ceil(FULL * if options.quick { QUICK } else { 1 });
-        let scope = format!("{CHECK}: {} within {} calm rounds, seed {seed}", R::CLAIM, R::ROUNDS);
+        let scope =
+            format!("{CHECK}: {} within {} fault-free rounds, seed {seed}", R::CLAIM, R::ROUNDS);
         let mut report = ConformReport::new(R::TARGET, Evidence::Sampled, scope);
         let mut counts = Counts::default();
         let effort = (scaled(R::STATES).min(MOST_EXPLORED), seed, scaled(R::SCHEDULES));
@@ -170,16 +172,23 @@ impl<R: Recovers> Conformance for Recoveries<R> {
             report.verdict = Verdict::Truncated;
         } else if counts.recoveries == 0 || (cases >= FULL && !counts.missed().is_empty()) {
             (report.verdict, report.notes) = (Verdict::Vacuous, counts.missed());
-            report.notes.extend((counts.recoveries == 0).then(|| "no recovery is checked".into()));
+            report.notes.extend(
+                (counts.recoveries == 0).then(|| {
+                    "no recovery was checked: no state had a group of nodes to run".into()
+                }),
+            );
         } else {
-            report.notes.push("each checked state recovers under this schedule".to_owned());
+            report
+                .notes
+                .push("each checked state recovers under one fault-free schedule".to_owned());
         }
         vec![report]
     }
 
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let scope = R::Scope::from_params(&params_of(R::Scope::PARAMETERS, file)?);
-        let recovery = self.recovery(scope.ok_or_else(|| stale("there is no such cluster"))?);
+        let recovery = self
+            .recovery(scope.ok_or_else(|| stale("the trace's bounds describe no valid cluster"))?);
         let runs = Runs(&recovery);
         let path = replay_path(&runs, file)?;
         let why = runs.explain(path.last());

@@ -1,14 +1,14 @@
-//! No dead state: from every state that is checked, the nodes recover under a calm schedule.
+//! Checks that a cluster recovers from each tested state once faults stop.
 //!
-//! A [`Recovery`] names a cluster, a *calm round* and a bound. The check reaches states of the
-//! cluster by exploration and on random schedules. From each of them it restarts the nodes that are
-//! down, and tries every bare majority while the other nodes stay silent. The majority must reach
-//! its goal within the bound. Otherwise the state is *dead*, and the last step of the
-//! counterexample is the first step into a dead state (Killian et al., MaceMC, NSDI 2007).
+//! A [`Recovery`] consists of a cluster, a function that runs one fault-free *calm round*, and a
+//! limit on the rounds. The check reaches states by exploration and by random schedules. From each
+//! state, it restarts the crashed nodes and runs every smallest majority in isolation. If one
+//! misses its goal within the limit, the state is *dead*. The counterexample then ends with the
+//! first step into a dead state (Killian et al., MaceMC, NSDI 2007).
 //!
-//! The check shows that the nodes recover under this schedule, and says nothing about others.
-//! [`Test::recovers`](crate::Test::recovers) runs it in a test, and [`Recoveries`] makes it the
-//! evidence of a target.
+//! The result holds for this fault-free schedule only, and is no proof of liveness.
+//! [`Test::recovers`](crate::Test::recovers) runs the check in a test, and [`Recoveries`] adds it
+//! to a target.
 //!
 //! ```
 //! use bisim::consensus::{Consensus, Managed, Members, Request};
@@ -55,10 +55,10 @@ pub use evidence::{Recoveries, Recovers};
 pub(crate) use runs::Runs;
 pub(crate) use search::Counts;
 
-/// The claim that a cluster recovers from every state within some calm rounds.
+/// The claim that a cluster recovers from every state within a given number of fault-free rounds.
 ///
-/// The cluster's bounds limit the states that are checked, not the calm rounds. Its `sometimes`
-/// properties name situations: the check is vacuous unless a checked state has each of them. Its
+/// The cluster's bounds limit the states that are checked, but not the rounds that follow. Each of
+/// its `sometimes` properties must hold in some checked state, or else the check is vacuous. Its
 /// other properties are not evaluated.
 ///
 /// A second call of [`with_requests`](Self::with_requests) adds to the first. For the other
@@ -78,7 +78,7 @@ type Requests<P, N> =
     dyn Fn(&ClusterState<P, N>) -> Vec<(NodeId, <P as Protocol>::Request)> + Send + Sync;
 
 impl<P: Checked, N: Network<P::Message>> Recovery<P, N> {
-    /// Creates the claim that every bare majority recovers within so many rounds.
+    /// Creates the claim that every smallest majority of the nodes recovers within `rounds` rounds.
     ///
     /// `round` fires the timers and makes the requests of one round, and returns whether the goal
     /// is reached. The goal must be new: an earlier request of the cluster must not satisfy it.
@@ -95,8 +95,8 @@ impl<P: Checked, N: Network<P::Message>> Recovery<P, N> {
         }
     }
 
-    /// Replaces the bare majorities by other groups, each of which must recover alone. `groups`
-    /// sees all nodes, after their restarts and writes.
+    /// Sets the groups of nodes that must each recover in isolation, instead of all smallest
+    /// majorities. `groups` receives all nodes, after their restarts and pending writes.
     #[must_use]
     pub fn with_groups(
         self,
@@ -105,7 +105,7 @@ impl<P: Checked, N: Network<P::Message>> Recovery<P, N> {
         Self { groups: Box::new(groups), ..self }
     }
 
-    /// Adds requests that depend on the state, such as those that need an unused name.
+    /// Adds client requests that are computed from the state, such as those that need a fresh id.
     #[must_use]
     pub fn with_requests(
         self,
@@ -118,14 +118,14 @@ impl<P: Checked, N: Network<P::Message>> Recovery<P, N> {
         Self { requests: Box::new(both), ..self }
     }
 
-    /// Lets any node compact its log at any time before the calm rounds. Only the writes of
-    /// `compact` take effect.
+    /// Lets any node compact its log by calling `compact` at any time before the fault-free rounds.
+    /// Only the writes of `compact` are performed, and its other effects are dropped.
     #[must_use]
     pub fn with_compaction(self, compact: fn(&mut P, &mut Effects<P>)) -> Self {
         Self { compact: Some(compact), ..self }
     }
 
-    /// Sets the number of states at which the exploration of a test ends: 5,000 by default.
+    /// Sets the maximum number of states that a test explores. The default is 5,000.
     #[must_use]
     pub fn with_explored_states(self, explored_states: u64) -> Self {
         Self { explored_states, ..self }

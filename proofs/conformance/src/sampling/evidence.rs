@@ -25,7 +25,8 @@ const PATIENCE: u32 = 10_000;
 /// The number of schedules within which a bug must show.
 const CASES: u32 = 20_000;
 
-/// The shipped nodes, or nodes with a bug, on random schedules.
+/// The check that runs a cluster, with or without a seeded bug, against its model on random
+/// schedules.
 pub struct Schedules<I: Scheduled>(
     Option<(NodeMutation<I::Node>, Failure)>,
     PhantomData<fn() -> I>,
@@ -34,12 +35,12 @@ pub struct Schedules<I: Scheduled>(
 impl<I: Scheduled> Schedules<I> {
     const NAME: &'static str = I::TRACED_AS;
 
-    /// The shipped nodes.
+    /// Returns the random-schedule check of the unmodified implementation, to add to a target.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self(None, PhantomData))
     }
 
-    /// Nodes with a bug, which must fail this check.
+    /// Creates a mutant with `bug` that must fail `check` on some random schedule.
     pub fn mutant(bug: NodeMutation<I::Node>, check: Failure) -> Mutant {
         Mutant::new(Evidence::Sampled, check.name(), Self(Some((bug, check)), PhantomData))
     }
@@ -50,7 +51,7 @@ impl<I: Scheduled> Schedules<I> {
     }
 }
 
-/// Runs random schedules of the shipped nodes, or of nodes with a bug.
+/// Checks the cluster `I` against its model on random schedules, with `bug` seeded if given.
 pub fn schedules<I: Scheduled>(
     sampling: &Sampling,
     bug: Option<NodeMutation<I::Node>>,
@@ -78,7 +79,8 @@ impl<I: Scheduled> Conformance for Schedules<I> {
         let patience = if options.quick || u64::from(cases) < FULL { 0 } else { PATIENCE };
         let (outcome, reached) =
             sample_for(None, &sampling, patience, I::scopes(), |scope| I::new(*scope, None));
-        let scope = format!("{}, schedules of up to {longest} choices, seed {seed}", I::SAMPLED);
+        let scope =
+            format!("{}, schedules of up to {longest} random choices, seed {seed}", I::SAMPLED);
         let mut report = ConformReport::new(I::Abstract::NAME, Evidence::Sampled, scope);
         figures(&mut report, &outcome);
         situations::<I>(&mut report, &reached, outcome.cases, options.quick);

@@ -25,7 +25,10 @@ impl<A: Plain + Serialize> Journal<A> {
                 let step = |action| (to_value(action), None, json!({}));
                 let actions = actions.try_lock().ok()?;
                 let trace = Trace::new(Vec::new(), json!({}), actions.iter().map(step).collect());
-                Some(("the last step of the trace has not ended".to_owned(), trace))
+                Some((
+                    "the code has not returned from the last step of the trace".to_owned(),
+                    trace,
+                ))
             })
         })?;
         Some(Self { actions, _running: running })

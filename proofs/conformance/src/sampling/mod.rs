@@ -1,15 +1,13 @@
-//! Random schedules of shipped nodes: proptest picks the actions, and the nodes and their model
-//! take each step together.
+//! Checks a cluster of real protocol nodes against its model on random schedules.
 //!
-//! A schedule is a list of [`Choice`]s, each of which picks one of the actions that are possible
-//! when its turn comes: a message arrives, arrives twice or is lost, a write becomes durable, a
-//! timer fires, a node crashes. On every step the label that the implementation
-//! recorded is taken on the model, and the model must end in the image of the implementation's
-//! state. A schedule that fails shrinks to a short one. The seed decides everything.
+//! A schedule is a list of [`Choice`]s, each of which picks one enabled action: a message is
+//! delivered, duplicated or lost, a write becomes durable, a timer fires, or a node crashes. After
+//! each action, the model takes the steps that the node recorded, and must reach the state that the
+//! refinement mapping gives. A failing schedule is shrunk. The same seed gives the same schedules.
 //!
-//! Each case draws its own weights and kinds of faults, cuts nodes off for a while, and holds
-//! messages back. If the protocol names [`Situation`]s, faults also follow the critical ones, and
-//! some cases continue from a prefix that has reached a rare one.
+//! Each schedule has its own random weights and kinds of faults, isolates nodes for a while, and
+//! delays messages. If the protocol defines coverage goals ([`Situation`]s), faults are injected
+//! right after the critical ones, and some schedules continue a run that has reached a rare one.
 
 mod case;
 mod corpus;
@@ -35,40 +33,41 @@ use crate::refinement::{ConcreteAction, ConcreteState};
 /// The default of [`Scheduled::LONGEST`].
 pub(crate) const LONGEST: usize = 500;
 
-/// Shipped nodes that can be run on random schedules.
+/// A cluster of protocol nodes that can be checked against its model on random schedules.
 pub trait Scheduled: NodeRefinement {
-    /// The sampled clusters in a few words.
+    /// A short description, for reports, of the clusters that the schedules run on.
     const SAMPLED: &'static str;
-    /// The meaning of [`done`](Scheduled::done): "a client was answered".
+    /// The goal that [`done`](Scheduled::done) tests, in words, such as "a client was answered".
     const DONE: &'static str;
-    /// The kinds of actions, each with its weight: how often it is picked.
+    /// The name of each kind of action, and its weight: the relative frequency of choosing it.
     const KINDS: &'static [(&'static str, u32)];
-    /// The length of the longest schedule, in choices. A quick run keeps to the default.
+    /// The maximum length of a schedule, in choices of an action. A quick run caps it at 500.
     const LONGEST: usize = LONGEST;
-    /// The name in trace files. Two sampled systems of one target need different names.
+    /// The name of this check in trace files. It must be unique among the checks of a target.
     const TRACED_AS: &'static str = "nodes on schedules";
 
-    /// The kind of an action: an index into [`KINDS`](Scheduled::KINDS).
+    /// Returns the kind of `action`, as an index into [`KINDS`](Scheduled::KINDS).
     fn kind_of(action: &ConcreteAction<Self>) -> usize;
 
-    /// The sampled clusters.
+    /// Returns the proptest strategy that generates the cluster bounds for each schedule.
     fn scopes() -> impl Strategy<Value = Self::Scope>;
 
-    /// Returns whether the nodes have reached their purpose.
+    /// Returns whether a run has reached its goal. A sample in which no run does so is vacuous.
     fn done(&self, state: &ConcreteState<Self>) -> bool;
 
-    /// The situations that a sample must reach; none by default. They need
-    /// [`sites`](Self::sites) and [`cluster_action`](Self::cluster_action).
+    /// Returns the coverage goals: rare cases that a sample must reach. Defaults to none. To use
+    /// them, also implement [`sites`](Self::sites) and [`cluster_action`](Self::cluster_action).
     fn situations() -> Vec<Situation<Self::Node>> {
         Vec::new()
     }
 
-    /// Returns the nodes of a state with their disks, if the system is a cluster.
+    /// Returns each node of a state with its disk. Defaults to an empty slice.
     fn sites(_state: &ConcreteState<Self>) -> &[Shared<Site<Self::Node>>] {
         &[]
     }
 
-    /// Returns an action as that of a cluster. Without it, cases differ only in their weights.
+    /// Converts an action to a cluster action, or returns `None` (the default) if it is not one.
+    /// The sampler needs this to isolate nodes, delay messages and aim faults.
     fn cluster_action(_action: &ConcreteAction<Self>) -> Option<&ClusterAction<Self::Node>> {
         None
     }

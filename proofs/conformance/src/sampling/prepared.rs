@@ -25,12 +25,12 @@ enum Cue<I: Scheduled> {
     LoseAll,
 }
 
-/// A script that leads from the initial state to a prepared one, and a search from there.
+/// An exhaustive refinement check that starts from a state to which a script leads the cluster.
 ///
-/// The search takes the deliveries, the writes and the [`events`](Self::exploring) in every order.
-/// Each message arrives once or never. Every step, including those of the script, is checked
-/// against the model, and a counterexample starts at the initial state. The search is part of an
-/// exhaustive run, and of a sample of 1,000 cases or more.
+/// The search tries the deliveries, the writes and the [given events](Self::exploring) in every
+/// order. Each message arrives at most once. Every step, including those of the script, is checked
+/// against the model, and a counterexample starts at the initial state. The search runs as part of
+/// an exhaustive check, and of a sample of 1,000 cases or more.
 pub struct Prepared<I: Scheduled> {
     name: &'static str,
     title: &'static str,
@@ -63,7 +63,8 @@ impl<I: Scheduled> Prepared<I> {
     /// The most actions of a script: nodes that never become quiet must not hang it.
     const LONGEST: usize = 10_000;
 
-    /// Creates an empty script. The search is vacuous unless it reaches the `goal`.
+    /// Creates a check with an empty script for the cluster bounds `scope`. Reports call it
+    /// `title`. The check is vacuous unless the search reaches a state that satisfies `goal`.
     pub fn new(title: &'static str, scope: I::Scope, goal: fn(&ConcreteState<I>) -> bool) -> Self {
         Self {
             name: Self::NAME,
@@ -76,47 +77,47 @@ impl<I: Scheduled> Prepared<I> {
         }
     }
 
-    /// Appends an action to the script.
+    /// Appends an action of the cluster, such as a timeout or a request, to the script.
     #[must_use]
     pub fn take(mut self, action: ClusterAction<I::Node>) -> Self {
         self.script.push(Cue::Take(action));
         self
     }
 
-    /// Appends an action that the system has besides those of its cluster.
+    /// Appends to the script an action of the checked system that is not a [`ClusterAction`].
     #[must_use]
     pub fn take_own(mut self, action: ConcreteAction<I>) -> Self {
         self.script.push(Cue::TakeOwn(action));
         self
     }
 
-    /// Sets the name in trace files. Searches of different systems of a target need different ones.
+    /// Sets the name of this check in trace files. Checks of different types need different names.
     #[must_use]
     pub fn traced_as(self, name: &'static str) -> Self {
         Self { name, ..self }
     }
 
-    /// Appends the writes of these nodes and the deliveries among them, until none is left.
+    /// Extends the script: `nodes` complete writes and exchange messages until none is left.
     #[must_use]
     pub fn settle(mut self, nodes: &[NodeId]) -> Self {
         self.script.push(Cue::Settle(nodes.to_vec()));
         self
     }
 
-    /// Appends the loss of all messages in flight.
+    /// Extends the script: the network drops all messages in flight.
     #[must_use]
     pub fn lose_all(mut self) -> Self {
         self.script.push(Cue::LoseAll);
         self
     }
 
-    /// Sets the timeouts, requests and faults of the search. Each happens at most once.
+    /// Sets the timeouts, requests and faults that the search may inject, each at most once.
     #[must_use]
     pub fn exploring(self, events: impl IntoIterator<Item = ClusterAction<I::Node>>) -> Self {
         Self { events: events.into_iter().collect(), ..self }
     }
 
-    /// Seeds a bug in the nodes.
+    /// Seeds `bug` in every node, for both the script and the search.
     #[must_use]
     pub fn mutated(self, bug: NodeMutation<I::Node>) -> Self {
         Self { bug: Some(bug), ..self }
@@ -128,13 +129,17 @@ impl<I: Scheduled> Prepared<I> {
         for cue in &self.script {
             if let Some(action) = cue.single_action() {
                 if !Self::take_first(nodes, &mut walk, cue)? {
-                    return Err(Stop::Unprepared(format!("the script cannot take {action:?}")));
+                    return Err(Stop::Unprepared(format!(
+                        "the setup script's action {action:?} is not enabled"
+                    )));
                 }
                 continue;
             }
             while Self::take_first(nodes, &mut walk, cue)? {
                 if walk.actions().len() > Self::LONGEST {
-                    return Err(Stop::Unprepared("the nodes never become quiet".to_owned()));
+                    return Err(Stop::Unprepared(
+                        "the setup script exceeds 10,000 steps: the nodes keep sending".to_owned(),
+                    ));
                 }
             }
         }
@@ -227,7 +232,7 @@ impl<I: Scheduled> Conformance for Prepared<I> {
             return Vec::new();
         }
         let nodes = I::new(self.scope, self.bug).memoized();
-        let scope = format!("{}, from a prepared state: {}", nodes.name(), self.title);
+        let scope = format!("{}, from a scripted start state: {}", nodes.name(), self.title);
         let mut report = ConformReport::new(I::Abstract::NAME, Evidence::Refined, scope);
         let mut counts = Counts::default();
         let ended = self.search(&nodes, &mut counts, &options.interrupt);
@@ -239,7 +244,7 @@ impl<I: Scheduled> Conformance for Prepared<I> {
         report.verdict = match ended {
             Ok(()) if counts.goals > 0 => Verdict::Holds,
             Ok(()) => {
-                report.notes.push(format!("the goal of \"{}\" is never reached", self.title));
+                report.notes.push(format!("the search \"{}\" never reaches its goal", self.title));
                 Verdict::Vacuous
             }
             Err(Stop::Cut) => Verdict::Truncated,

@@ -19,60 +19,61 @@ use crate::cluster::Situation;
 use crate::refinement::{ConcreteAction, ConcreteState, Divergence, Failure};
 use crate::rng::Rng;
 
-/// The choice of the next action: its kind, and its number among the possible actions of that kind,
-/// counted modulo their number. A choice of a kind without a possible action is passed over.
+/// One element of a random schedule, which selects the next action among the enabled ones. It is
+/// skipped if no action of its kind is enabled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Choice {
-    /// An index into [`Scheduled::KINDS`].
+    /// The kind of action to take, as an index into [`Scheduled::KINDS`].
     pub kind: usize,
-    /// The number of the action.
+    /// The index of the action among the enabled actions of that kind, modulo their number.
     pub which: u16,
 }
 
-/// The size of a sample.
+/// The options of a check on random schedules.
 #[derive(Clone, Debug)]
 pub struct Sampling {
-    /// The seed, which decides everything.
+    /// The random seed. The same seed gives the same schedules.
     pub seed: u64,
-    /// The number of schedules.
+    /// The number of schedules to run.
     pub cases: u32,
-    /// The length of the longest schedule, in choices.
+    /// The maximum length of a schedule, in choices of an action.
     pub longest: usize,
-    /// Set from outside to end the run.
+    /// A flag that another thread can set to stop the run early.
     pub interrupt: Arc<AtomicBool>,
 }
 
-/// The result of the sampled schedules.
+/// The result of a check on random schedules: its counts, and its failure if it found one.
 pub struct Sampled<C, R: Scheduled> {
-    /// Schedules run.
+    /// The number of schedules that were run.
     pub cases: u64,
-    /// Actions that changed the state: each is an edge that was checked.
+    /// The number of steps of the implementation that were checked against the model.
     pub edges: u64,
-    /// Steps that the model took beside them.
+    /// The number of steps that the model took to match those of the implementation.
     pub steps: u64,
-    /// The same by class of the model's actions.
+    /// The number of steps that the model took, for each class of its actions.
     pub actions: Vec<ActionCount>,
-    /// For each class, whether some configuration leaves room for it.
+    /// For each element of `actions`, whether the model has that class in some tested
+    /// configuration.
     pub has: Vec<bool>,
-    /// The number of actions of each kind.
+    /// The name of each kind of action, such as "crashes", and how often the schedules took it.
     pub kinds: Vec<(&'static str, u64)>,
-    /// Schedules at whose end, in spite of the faults, the nodes had reached their purpose.
+    /// The number of schedules that ended with the goal of [`Scheduled::done`] reached.
     pub done: u64,
     /// True if the run was interrupted.
     pub interrupted: bool,
-    /// The first failure, shrunk.
+    /// The shrunk failing schedule, or `None` if all schedules passed.
     pub failed: Option<Failed<C, R>>,
 }
 
-/// A schedule that fails.
+/// A shrunk schedule on which the implementation fails a check.
 pub struct Failed<C, R: Scheduled> {
-    /// The configuration.
+    /// The generated configuration of the cluster in which the failure occurs.
     pub config: C,
-    /// Its implementation and model.
+    /// The implementation and the model that were built for `config`.
     pub refinement: R,
-    /// The actions.
+    /// The implementation's actions from the initial state to the failure.
     pub actions: Vec<ConcreteAction<R>>,
-    /// The failure at their end.
+    /// The check that failed at the last action, with its explanation and trace.
     pub divergence: Divergence<ConcreteState<R>, ConcreteAction<R>>,
 }
 
@@ -83,8 +84,8 @@ const SHRINKS: u32 = 512;
 /// The number of cases that then look for a shorter way to the failure.
 const SHORTER: u64 = 100;
 
-/// Runs random schedules of random configurations. `make` gives the implementation with its
-/// model for a configuration.
+/// Checks an implementation against its model on random schedules. `configs` generates a
+/// configuration for each schedule, and `make` builds the implementation and the model for it.
 pub fn sample<C, R>(
     sampling: &Sampling,
     configs: impl Strategy<Value = C>,

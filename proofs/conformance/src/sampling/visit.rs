@@ -29,7 +29,7 @@ pub(crate) fn visit<R: Scheduled>(
     });
     let nodes = R::new(scope.get().expect("one scope was drawn"), None);
     let situations = R::situations();
-    let diverges = |(_, why)| format!("a schedule diverges from the model: {why}");
+    let diverges = |(_, why)| format!("a random schedule diverges from the model: {why}");
     let mut case = Case::begin(&nodes, &situations, None, Rng::new(seed)).map_err(diverges)?;
     let mut before = R::sites(case.walk.state()).to_vec();
     for _ in 0..choices.min(R::LONGEST) {

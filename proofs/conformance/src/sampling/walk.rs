@@ -13,7 +13,7 @@ use crate::refinement::{
     check_edge,
 };
 
-/// An implementation and its model during a run.
+/// One run in which an implementation and its model advance in lockstep, and each step is checked.
 pub struct Walk<'r, R: Refinement> {
     refinement: &'r R,
     properties: Vec<Property<R::Concrete>>,
@@ -21,23 +21,24 @@ pub struct Walk<'r, R: Refinement> {
     image: AbstractState<R>,
     actions: Vec<ConcreteAction<R>>,
     journal: Option<Journal<ConcreteAction<R>>>,
-    /// Steps that the model took.
+    /// The number of steps that the model has taken so far.
     pub steps: u64,
-    /// The same by class of the model's actions.
+    /// The number of steps that the model has taken, indexed by the class of the action.
     pub taken: Vec<u64>,
 }
 
 impl<'r, R: Refinement> Walk<'r, R> {
-    /// At the (first) initial state.
+    /// Starts a run at the implementation's first initial state.
     ///
     /// # Errors
-    /// When its image is no initial state of the model.
+    /// Fails if the refinement mapping does not map that state to an initial state of the model.
     pub fn begin(refinement: &'r R) -> Result<Self, (Failure, String)> {
         let initial = refinement.concrete().init_states().into_iter().next();
         let state = initial.expect("a cluster has an initial state");
         let image = refinement.map(&state);
         if !refinement.specification().initial().contains(&image) {
-            return Err((Failure::Initial, "the image is no initial state of the model".into()));
+            let why = "the implementation's initial state maps to no initial state of the model";
+            return Err((Failure::Initial, why.into()));
         }
         Ok(Self {
             refinement,
@@ -51,7 +52,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
         })
     }
 
-    /// The state of the implementation.
+    /// Returns the current state of the implementation.
     pub fn state(&self) -> &ConcreteState<R> {
         &self.state
     }
@@ -69,16 +70,16 @@ impl<'r, R: Refinement> Walk<'r, R> {
         &self.actions
     }
 
-    /// The actions so far that changed the state.
+    /// Returns the actions taken so far, without those that were disabled or had no effect.
     pub fn into_actions(self) -> Vec<ConcreteAction<R>> {
         self.actions
     }
 
-    /// Takes an action on the implementation, and its label on the model. Returns whether the state
-    /// has changed.
+    /// Performs `action` on the implementation, and the corresponding actions on the model. Returns
+    /// `false` if the action is disabled or has no effect.
     ///
     /// # Errors
-    /// The check that failed, with the explanation.
+    /// Returns the check that failed and an explanation.
     pub fn take(&mut self, action: ConcreteAction<R>) -> Result<bool, (Failure, String)> {
         let refinement = self.refinement;
         heartbeat::beat();
@@ -109,7 +110,8 @@ impl<'r, R: Refinement> Walk<'r, R> {
         match violated {
             None => observed.map(|()| true).map_err(Mismatch::into_failure),
             Some(property) => {
-                let why = format!("the system's own property \"{}\" is violated", property.name);
+                let why =
+                    format!("the implementation violates its invariant \"{}\"", property.name);
                 Err((Failure::Property(property.name), why))
             }
         }

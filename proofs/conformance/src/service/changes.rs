@@ -56,10 +56,11 @@ impl Changes {
             };
             let mut new = next.voters().filter(|id| !member.configuration().members.is_voter(*id));
             if let Some(id) = new.find(|id| !is_ready(*id)) {
-                return Err(format!("outage: it proposes the voter {id}, which is not ready"));
+                return Err(format!("outage: the leader proposes voter {id} before it catches up"));
             }
             if !is_majority(next, is_ready) {
-                return Err("outage: it proposes voters of which no majority is ready".to_owned());
+                let why = "outage: the leader proposes voters of which no majority has caught up";
+                return Err(why.to_owned());
             }
         }
         Ok(())

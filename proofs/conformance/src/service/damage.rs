@@ -129,5 +129,9 @@ pub(super) fn react<D: Driver>(node: &D, event: Event<D>) -> (D, Vec<Effect<D>>)
 }
 
 fn require(holds: bool, situation: &str) -> Result<(), String> {
-    if holds { Ok(()) } else { Err(format!("it mishandles the damage when {situation}")) }
+    if holds {
+        Ok(())
+    } else {
+        Err(format!("the member mishandles corrupted or lost data when {situation}"))
+    }
 }

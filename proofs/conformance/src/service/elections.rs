@@ -87,8 +87,11 @@ impl Elections {
             if let Effect::Send { to, message, .. } = effect
                 && let Body::PreVoteGranted(_) = message.body
             {
-                require(!self.hears_leader(scene.id), "it grants a pre-vote beside a live leader")?;
-                require(is_in_step(*to), "it grants a pre-vote to a candidate that is behind")?;
+                require(
+                    !self.hears_leader(scene.id),
+                    "the member grants a pre-vote beside a live leader",
+                )?;
+                require(is_in_step(*to), "the member grants a pre-vote to a lagging candidate")?;
             }
         }
         if let Some((from, message)) = scene.message()
@@ -123,12 +126,18 @@ impl Elections {
             let is_first = *first_leader == Some(scene.id) && before.promised == Term(0);
             let is_successor = body == Some(&Body::TimeoutNow(*number, before.promised));
             let has_won = is_majority(members, |id| self.granted.contains(&id));
-            return require(is_first || is_successor || has_won, "it campaigns without a pre-vote");
+            return require(
+                is_first || is_successor || has_won,
+                "the member campaigns without winning a pre-vote",
+            );
         }
         let is_told =
             matches!(scene.event, Some(Event::Fired(Timer::Core(_)) | Event::Disconnected(_)));
         let lost = before.leader.filter(|id| *id != scene.id && now.leader != Some(*id));
-        require(is_told || lost.and_then(|id| inbox.live(id)).is_none(), "it drops a live leader")
+        require(
+            is_told || lost.and_then(|id| inbox.live(id)).is_none(),
+            "the member abandons a leader that it has recently heard from",
+        )
     }
 
     fn note_timers<D: Driver>(&mut self, scene: &Scene<'_, D>, effects: &[Effect<D>]) {
@@ -177,7 +186,7 @@ fn check_transfer<D: Driver>(
         (core.promised() <= before.promised).then(|| core.durable().log.last_index())
     };
     let lacks = last_index(successor).is_some_and(|last| Some(last) < last_index(scene.id));
-    require(!lacks, "it resigns for a successor that lacks entries")
+    require(!lacks, "the leader transfers leadership to a member that lacks log entries")
 }
 
 fn times_out<D: Driver>(scene: &Scene<'_, D>) -> bool {

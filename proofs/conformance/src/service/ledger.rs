@@ -94,14 +94,18 @@ impl Ledger {
     pub(super) fn apply(&mut self, number: u64, index: u64, entry: &Entry) -> Result<(), String> {
         let owner = self.configurations.partition_point(|(base, _)| *base < index) as u64;
         if number != owner {
-            return Err(format!("it applies index {index} in configuration {number}, not {owner}"));
+            return Err(format!(
+                "the member applies index {index} in configuration {number} instead of {owner}"
+            ));
         }
         if index == self.last_index() + 1 {
             self.append(entry);
         }
         match self.log.get((index as usize).wrapping_sub(1)) {
             Some(first) if first == entry => Ok(()),
-            first => Err(format!("Agreement: it applies {entry:?} at {index}, not {first:?}")),
+            first => Err(format!(
+                "Agreement: the member applies {entry:?} at index {index}, but the log has {first:?}"
+            )),
         }
     }
 
@@ -120,14 +124,16 @@ impl Ledger {
     pub(super) fn compare(&mut self, index: u64, state: u64) -> Result<(), String> {
         match index <= self.last_index() && *self.states.entry(index).or_insert(state) == state {
             true => Ok(()),
-            false => Err(format!("its state at index {index} differs from another member's")),
+            false => {
+                Err(format!("the member's state at index {index} differs from another member's"))
+            }
         }
     }
 
     pub(super) fn lead(&mut self, id: NodeId, number: u64, term: Term) -> Result<(), String> {
         match *self.leaders.entry((number, term)).or_insert(id) {
             first if first == id => Ok(()),
-            first => Err(format!("Election Safety: {first} has led in its term")),
+            first => Err(format!("Election Safety: {first} was already leader in the same term")),
         }
     }
 
@@ -143,9 +149,10 @@ impl Ledger {
     /// Checks that the index of a confirmed round covers all that was decided before it began.
     pub(super) fn end_round(&self, leader: NodeId, round: Ticket) -> Result<(), String> {
         match self.rounds.get(&leader) {
-            Some(&(begun, index, decided)) if begun == round && index < decided => {
-                Err(format!("stale read index {index}: {decided} was decided before its round"))
-            }
+            Some(&(begun, index, decided)) if begun == round && index < decided => Err(format!(
+                "stale read index {index}: index {decided} was decided before the leader \
+                     began to confirm its leadership"
+            )),
             _ => Ok(()),
         }
     }
@@ -156,7 +163,9 @@ impl Ledger {
 
     pub(super) fn answer(&self, read: RequestId, index: u64) -> Result<(), String> {
         match self.reads.get(&read).filter(|applied| index < **applied) {
-            Some(applied) => Err(format!("stale read at index {index}: {applied} was applied")),
+            Some(applied) => Err(format!(
+                "stale read at index {index}: index {applied} was applied before the read began"
+            )),
             None => Ok(()),
         }
     }
@@ -170,7 +179,9 @@ impl Ledger {
         });
         match has_begun {
             true => Ok(()),
-            false => Err(format!("it reports configuration {number}, which no majority stores")),
+            false => Err(format!(
+                "the member reports configuration {number} before a majority of its voters stores it"
+            )),
         }
     }
 

@@ -53,7 +53,9 @@ pub(super) fn check_history<D: Driver>(
     let kept = ledger.bytes(after, checkpoint.manifest.index);
     match kept <= 4 * interval.max(2 * proposal_bytes(settings)) {
         true => Ok(()),
-        false => Err(format!("it keeps {kept} bytes of entries before its snapshot")),
+        false => Err(format!(
+            "the member keeps too many log entries that its snapshot covers: {kept} bytes"
+        )),
     }
 }
 
@@ -72,7 +74,7 @@ fn check_sizes<D: Driver>(node: &D, settings: Settings) -> Result<(), String> {
     ];
     for (request, refusal) in cases {
         if !replies(&react(node, Event::Request(request)).1, &refusal) {
-            return Err(format!("it does not reply {refusal:?} to what exceeds a message"));
+            return Err(format!("the member does not reply {refusal:?} to an oversized request"));
         }
     }
     Ok(())
@@ -90,7 +92,7 @@ fn check_room<D: Driver>(node: &D, settings: Settings) -> Result<(), String> {
     };
     match (0..=room / LEAST_MESSAGE).position(is_busy) {
         Some(_) => Ok(()),
-        None => Err(format!("it keeps more than {room} bytes of queries")),
+        None => Err(format!("the member queues over {room} bytes of reads without replying Busy")),
     }
 }
 
@@ -100,7 +102,7 @@ fn check_founders<D: Driver>(id: NodeId, settings: Settings) -> Result<(), Strin
         let member = D::around(Member::founding(id, founders.clone(), settings), settings);
         let (member, _) = react(&member, Event::Recover(D::Durable::default()));
         if member.member().fault() != Some(Fault::InvalidFounders) {
-            return Err(format!("it founds a cluster of {founders:?}"));
+            return Err(format!("the member accepts the invalid initial membership {founders:?}"));
         }
     }
     Ok(())

@@ -38,7 +38,7 @@ const TICK: Micros = 25_000;
 /// The least `message_bytes`. Every command fits.
 const LEAST_MESSAGE: usize = 24;
 
-/// A member, or a protocol around one that has the same events and effects.
+/// A node of the simulated service: a [`Member`], or a wrapper with the same events and effects.
 pub trait Driver:
     Checked<
         Durable = Journal<<<Self as Driver>::Core as Managed>::Hard>,
@@ -51,13 +51,14 @@ pub trait Driver:
         Ignored = Ignored<<<Self as Driver>::Core as Protocol>::Ignored>,
     >
 {
-    /// The consensus algorithm.
+    /// The consensus algorithm that the member runs, such as Raft.
     type Core: Core;
 
-    /// Wraps a member that has these settings and has not recovered yet.
+    /// Creates a node that wraps `member`, which was built with `settings` and has had no event
+    /// yet.
     fn around(member: Member<Self::Core, Table>, settings: Settings) -> Self;
 
-    /// Returns the member.
+    /// Returns the wrapped member.
     fn member(&self) -> &Member<Self::Core, Table>;
 }
 
@@ -73,7 +74,7 @@ impl<C: Core<Hard: crate::spec::Value> + Checked> Driver for Member<C, Table> {
     }
 }
 
-/// A cluster of founders, and of spare nodes that wait to join it.
+/// The simulated replicated service: its initial members, and spare nodes that may join later.
 pub struct Service<D> {
     founders: Membership,
     spares: u32,
@@ -136,9 +137,9 @@ impl<D: Driver> Simulated for Service<D> {
             "message_bytes {message_bytes}, undecided_bytes {undecided_bytes}, snapshot_bytes \
              {snapshot_bytes}, answer_bytes {answer_bytes}, {} sessions{}{}{}",
             self.settings.sessions.clients,
-            if self.mixed { ", some with smaller limits" } else { "" },
-            if self.yields { ", one step in each event" } else { "" },
-            self.bandwidth.map(|rate| format!(", {rate} bytes a second")).unwrap_or_default()
+            if self.mixed { ", smaller limits on some nodes" } else { "" },
+            if self.yields { ", one state machine step per event" } else { "" },
+            self.bandwidth.map(|rate| format!(", bandwidth {rate} bytes/s")).unwrap_or_default()
         )
     }
 

@@ -27,9 +27,10 @@ const ACCUSATIONS: [&str; 4] = ["Impossible", "Malformed", "NotAPeer", "Damaged"
 /// The situation in which a member must refuse a pre-vote.
 const ASKED_IN_VAIN: &str = "a voter that hears a leader is asked for a pre-vote";
 
-/// All members apply one log and reach equal states. No read is stale, a term has one leader, and
-/// no member stops or finds fault with a peer. No member causes a needless election, hands the
-/// cluster to voters that are not ready, or overlooks damage.
+/// The safety checks of the simulated service. All members must apply the same log and reach equal
+/// states, no read may be stale, and a term may have only one leader. No member may stop, reject a
+/// peer's message as invalid, cause a needless election, propose voters that have not caught up, or
+/// overlook corrupted data.
 pub struct Checks {
     ledger: SharedLedger,
     /// The greatest limits that a member has.
@@ -130,7 +131,7 @@ impl Checks {
             limits::check_history(scene, effect, self.settings, &self.ledger.borrow())?;
             match effect {
                 Effect::Ignore(why) if scene.message().is_some() && self.blames_peer(why) => {
-                    return Err(format!("it ignores a peer's message as {why:?}"));
+                    return Err(format!("the member rejects a correct peer's message as {why:?}"));
                 }
                 Effect::Reply { reply: Reply::Reconfigured(_, number), .. } => {
                     let stored: Vec<_> = scene.disks().map(stored).collect();
@@ -188,7 +189,7 @@ impl<D: Driver> Observer<D> for Checks {
             && steps.iter().any(|taken| matches!(taken.step, Step::Confirm(..)))
         {
             return Err(format!(
-                "{} confirms a term although it has promised a later one",
+                "{} confirms a leader's term for a read although it has promised a later term",
                 scene.id
             ));
         }
@@ -212,7 +213,9 @@ impl<D: Driver> Observer<D> for Checks {
         };
         match claimed <= stored(disk) {
             true => Ok(()),
-            false => Err(format!("Durability: its disk lacks what {message:?} promises")),
+            false => Err(format!(
+                "Durability: the member sends {message:?} before its disk has the data"
+            )),
         }
     }
 
@@ -236,10 +239,13 @@ impl<D: Driver> Observer<D> for Checks {
     fn stable(&self, healed: &[&D], cut_off: &[&D]) -> Result<(), String> {
         let leader = self.members(healed).find(|it| it.role() == Role::Leader).map(Member::id);
         if leader.is_none() || self.members(healed).any(|member| member.leader() != leader) {
-            return Err("no progress: the healed members keep no common leader".to_owned());
+            return Err("no progress: the members agree on no leader after faults stop".to_owned());
         }
         match cut_off.iter().find(|node| node.member().role() == Role::Leader) {
-            Some(node) => Err(format!("no progress: {} does not step down", node.member().id())),
+            Some(node) => Err(format!(
+                "no progress: the disconnected leader {} does not step down",
+                node.member().id()
+            )),
             None => Ok(()),
         }
     }
@@ -252,15 +258,19 @@ impl<D: Driver> Invariants<D> for Checks {
         if self.shuffles {
             member.machine().begin_snapshots_at(5 * view.id.0 as usize);
         }
-        member.fault().map_or(Ok(()), |fault| Err(format!("{} has stopped: {fault}", view.id)))
+        member.fault().map_or(Ok(()), |fault| {
+            Err(format!("{} has stopped with a fatal error: {fault}", view.id))
+        })
     }
 
     fn settled(&self, nodes: &[&D]) -> Result<(), String> {
         let last = self.ledger.borrow().last_index();
         match self.members(nodes).find(|member| member.applied() < last) {
-            Some(it) => {
-                Err(format!("no progress: {} stays at {} of {last}", it.id(), it.applied()))
-            }
+            Some(it) => Err(format!(
+                "no progress: {} has applied only {} of {last} log entries",
+                it.id(),
+                it.applied()
+            )),
             None => Ok(()),
         }
     }

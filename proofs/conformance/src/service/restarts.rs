@@ -52,7 +52,9 @@ impl Restarts {
             .map(|it| (it.fault(), it.configuration().number, it.core().map(Managed::durable)));
         match kept == found && copy.member().applied() >= stored(disk) {
             true => Ok(()),
-            false => Err(format!("Durability: a restart would turn {kept:?} into {found:?}")),
+            false => Err(format!(
+                "Durability: the member has the state {kept:?}, but a restart recovers {found:?}"
+            )),
         }
     }
 }

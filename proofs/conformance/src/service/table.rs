@@ -14,8 +14,8 @@ const GET: u8 = 0;
 const PUT: u8 = 1;
 const SWAP: u8 = 2;
 
-/// The clients' keys, and further cells with checksums of all commands. So a lost or repeated
-/// command changes the state for good, and a snapshot takes several chunks.
+/// The state machine of the simulated service: a small key-value table, with checksums of all
+/// applied commands. A lost or repeated command therefore changes the state permanently.
 #[derive(Clone, Debug, Default)]
 pub struct Table {
     pub(super) cells: [u32; CELLS],

@@ -19,7 +19,8 @@ const HOPS: u32 = 4;
 /// The answers that each client needs after the healing. The first may have been in flight.
 const ANSWERS: u32 = 4;
 
-/// Clients that call at the leader and read at any member, and an operator.
+/// The workload of the simulated service: clients that send commands to the leader and read from
+/// any member, and an operator that changes the leader and the membership.
 pub struct Users {
     clients: Clients,
     operator: Operator,

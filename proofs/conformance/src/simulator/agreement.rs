@@ -10,10 +10,10 @@ use bisim::state_machine::{KeyValue, LoggedOf};
 use super::{Invariants, View};
 use crate::cluster::Checked;
 
-/// The state machine that the replicas of a simulation have.
+/// The key-value state machine that simulated replicas run.
 pub type Store = KeyValue<u32, u64>;
 
-/// All nodes decide the same commands in the same order, and no decision is taken back.
+/// The invariant that all replicas decide the same command at each index, and undo no decision.
 #[derive(Default)]
 pub struct Agreement {
     decided: BTreeMap<u64, LoggedOf<Store>>,
@@ -58,7 +58,11 @@ where
             node.machine() == nodes[0].machine()
                 && node.core().decided() == nodes[0].core().decided()
         };
-        if nodes.iter().all(same) { Ok(()) } else { Err("the replicas do not agree".to_owned()) }
+        if nodes.iter().all(same) {
+            Ok(())
+        } else {
+            Err("the replicas do not agree on their final state".to_owned())
+        }
     }
 
     fn counts(&self) -> Vec<(&'static str, u64)> {

@@ -10,10 +10,10 @@ use super::history::History;
 use super::{Rng, Workload};
 use crate::cluster::Checked;
 
-/// An operation on the replicated key-value store. Values are never used twice.
+/// An operation on the simulated key-value store. No two operations write the same value.
 pub type Operation = KeyValueCommand<u32, u64>;
 
-/// The output of an operation: the value before.
+/// The result of an [`Operation`]: the value of the key before it, or `None` if the key was absent.
 pub type Outcome = Option<u64>;
 
 /// A client with its session.
@@ -27,7 +27,7 @@ struct Client {
     session: u64,
 }
 
-/// The clients of a replicated key-value store, and the answers that they saw.
+/// A workload of key-value clients, which checks that their history is linearizable.
 #[derive(Default)]
 pub struct Clients {
     all: [Client; Self::USERS],
@@ -49,13 +49,13 @@ impl Clients {
     /// A client compares with a value of one of the last operations.
     const RECENT: u64 = 24;
 
-    /// Creates clients that also send batches, and now and then begin a new session.
+    /// Creates clients that also send batches of commands, and occasionally start a new session.
     pub fn varied() -> Self {
         Self { varied: true, ..Self::default() }
     }
 
-    /// Creates [varied](Self::varied) clients that have up to `in_flight` commands of a session
-    /// under way. These may arrive in any order.
+    /// Creates [varied](Self::varied) clients with up to `in_flight` unanswered commands in each
+    /// session. These commands may arrive in any order.
     pub fn pipelined(in_flight: u64) -> Self {
         Self { in_flight, ..Self::varied() }
     }

@@ -8,20 +8,20 @@ thread_local! {
     static NOW: Cell<Micros> = const { Cell::new(0) };
 }
 
-/// The clock of the node that handles an event. A state machine is created by its node and gets no
-/// context, so the clock belongs to the simulation's thread.
+/// The virtual clock of the simulated node that is handling an event. It is thread-local, so that a
+/// state machine can use it without access to the simulator.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Clock;
 
 impl Clock {
-    /// Returns the virtual time. Unlike the node's timers, it does not drift.
+    /// Returns the virtual time in microseconds. Unlike the node's timers, it does not drift.
     pub fn now() -> Micros {
         NOW.get()
     }
 
-    /// Lets the node compute for so long. The effects of its event happen afterwards, and its next
-    /// events wait.
+    /// Simulates a computation of `time` microseconds. This delays the effects of the current
+    /// event, and the node's next events.
     pub fn spend(time: Micros) {
         NOW.set(NOW.get().saturating_add(time));
     }

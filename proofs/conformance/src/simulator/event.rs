@@ -65,20 +65,20 @@ impl<P: Protocol> Ord for Scheduled<P> {
     }
 }
 
-/// An event of a run, written down.
+/// One line of a simulation's transcript: an event at a node, and the node's reaction.
 #[derive(Clone, Debug)]
 pub struct Moment {
-    /// The time.
+    /// The virtual time of the event, in microseconds.
     pub at: Micros,
-    /// The node.
+    /// The node that handled the event.
     pub node: NodeId,
-    /// The event.
+    /// The event, as JSON.
     pub event: serde_json::Value,
-    /// The steps that the node has taken.
+    /// The protocol steps that the node recorded while it handled the event, as text.
     pub steps: Vec<String>,
-    /// The messages that it has sent, each with sender and receiver.
+    /// The messages that the node sent, each as `sender to receiver: message`.
     pub sent: Vec<String>,
-    /// The message that has arrived, in the same form.
+    /// The delivered message as `sender to receiver: message`, or `None` for other events.
     pub received: Option<String>,
 }
 

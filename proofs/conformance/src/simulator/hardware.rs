@@ -6,20 +6,20 @@ use bisim::protocol::{NodeId, Protocol};
 
 use super::{Micros, SECOND};
 
-/// The links, disks and memory of a cluster. The simulator only asks for sizes, so payloads may
-/// share their memory, or be mere numbers.
+/// The bandwidths and size limits of a simulated cluster. `None` in a field means no limit. The
+/// simulator only asks for sizes, so a payload need not occupy the memory that it claims.
 #[non_exhaustive]
 pub struct Hardware<P: Protocol> {
-    /// The bytes a second from each node to each other. A message waits for those before it.
+    /// The bandwidth from each node to each other, in bytes per second. Messages queue for it.
     pub link: Option<u64>,
-    /// A size, and a sign of life: while a larger message crosses a link with a bandwidth, its
-    /// receiver gets the sign after each piece of that size.
+    /// A piece size in bytes, and a keep-alive message. While a larger message crosses a link of
+    /// limited bandwidth, the receiver gets the keep-alive message after each piece.
     pub pieces: Option<(u64, P::Message)>,
-    /// The bytes a second of each disk. Writes that wait together then share one sync.
+    /// The bandwidth of each disk, in bytes per second. If set, queued writes share one sync.
     pub disk: Option<u64>,
-    /// A larger message fails the run.
+    /// The maximum size of a message, in bytes. A larger message fails the run.
     pub max_message: Option<u64>,
-    /// A node that holds more bytes when one of its timers is due fails the run.
+    /// The maximum memory of a node, in bytes. A node that exceeds it at a timeout fails the run.
     pub max_held: Option<u64>,
     pub(super) message_size: fn(&P::Message) -> u64,
     record_size: fn(&P::Record) -> u64,
@@ -27,7 +27,8 @@ pub struct Hardware<P: Protocol> {
 }
 
 impl<P: Protocol> Hardware<P> {
-    /// Creates hardware without limits, for messages, records and nodes of these sizes in bytes.
+    /// Creates hardware without limits. The functions return the size in bytes of a message, of a
+    /// disk record, and of the data that a node holds in memory.
     pub fn new(
         message_size: fn(&P::Message) -> u64,
         record_size: fn(&P::Record) -> u64,
@@ -47,15 +48,15 @@ pub(super) fn duration(bytes: u64, rate: u64) -> Micros {
     bytes.saturating_mul(SECOND).div_ceil(rate.max(1))
 }
 
-/// The use that a run has made of its [`Hardware`].
+/// The network traffic and memory use that a simulation with [`Hardware`] has measured.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Usage {
-    /// The bytes that were sent to each node, whether or not they arrived.
+    /// The number of bytes that were sent to each node, whether or not they arrived.
     pub sent_to: BTreeMap<NodeId, u64>,
-    /// The size of the largest message.
+    /// The size of the largest message that was sent, in bytes.
     pub largest_message: u64,
-    /// The most bytes that a node has held. It is measured only under [`Hardware::max_held`].
+    /// The peak memory of any node, in bytes. Measured only if [`Hardware::max_held`] is set.
     pub most_held: u64,
 }
 

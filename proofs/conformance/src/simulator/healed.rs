@@ -1,15 +1,15 @@
 //! The links that work in the second phase of a simulation.
 
-/// The cluster of the second phase.
+/// The nodes and links that work after the simulator stops injecting faults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[cfg_attr(feature = "clap", derive(clap::ValueEnum))]
 pub enum Healed {
-    /// A majority is healed, and the rest is broken for good. This is what a cluster must survive.
+    /// A majority of the nodes is fully connected. The others stay crashed or disconnected.
     #[default]
     Majority,
-    /// All nodes run, in a chain: each hears its neighbours alone.
+    /// All nodes run, but each can exchange messages only with its neighbours in a chain.
     Chain,
-    /// All nodes run. One hears all others, and these hear that one alone.
+    /// All nodes run, but messages pass only between one central node and each of the others.
     Star,
 }
 

@@ -53,7 +53,9 @@ impl History {
             match search(&Machine, records, Limits::default()) {
                 Answer::Yes(_) => {}
                 Answer::Unknown(_) => {
-                    return Err(format!("the linearizability check reached its limit: key {key}"));
+                    return Err(format!(
+                        "the linearizability check of key {key} hit its search limit undecided"
+                    ));
                 }
                 Answer::No(end) => {
                     let part = smallest_part(&Machine, records, end, Limits::default());

@@ -9,8 +9,8 @@ use bisim::store::{LeaseId, Timer};
 use super::{Invariants, Micros, Observer, Rng, SECOND, Simulated, View, Workload};
 use crate::cluster::{Checked, Role};
 
-/// The timers of clients with leases, and of their store. A lease lives for a second. The clocks of
-/// two machines can differ by a fifth, so a client believes in its lease for 800 ms.
+/// Returns the range of durations, in microseconds, of a timer in a simulation of leases. The
+/// server keeps a lease for 1 s. Clocks can differ by a fifth, so a client relies on it for 800 ms.
 pub fn lease_timer(timer: &Role<Timer, LeaseId>) -> RangeInclusive<Micros> {
     match timer {
         Role::Client(Timer::Look) => 30_000..=100_000,
@@ -21,85 +21,86 @@ pub fn lease_timer(timer: &Role<Timer, LeaseId>) -> RangeInclusive<Micros> {
     }
 }
 
-/// The number of locks or tasks that a node has taken while their last holder stood still.
+/// The key in `Summary::counts` of the locks or tasks acquired while their last holder was paused.
 pub const FROM_SLEEPERS: &str = "taken from a node that stood still";
 
 type Durable<L> = <<L as Local>::Node as Protocol>::Durable;
 type Request<L> = <<L as Local>::Node as Protocol>::Request;
 type Reply<L> = <<L as Local>::Node as Protocol>::Reply;
 
-/// The replies that the users have had, each with the last request of its user.
+/// The replies that the users have received, as pairs of the user's last request and the reply.
 pub type Answers<L> = [(Request<L>, Reply<L>)];
 
-/// See [`Local::FOLLOWS`].
+/// An error message, and a test of whether a disk may go from the first state to the second.
 pub type Follows<P> =
     (&'static str, fn(&<P as Protocol>::Durable, &<P as Protocol>::Durable) -> bool);
 
-/// A cluster in which each node has a user, but for the servers at the end.
+/// A simulated protocol in which each user runs on its own node, and the last nodes are servers
+/// without users. Every such type also implements [`Simulated`].
 pub trait Local: Clone {
-    /// The node.
+    /// The protocol that each node runs.
     type Node: Checked;
 
-    /// The nodes without a user.
+    /// The number of servers: the last nodes of the cluster, which have no user.
     const SERVERS: u32 = 1;
-    /// Returns whether a disk that has held the one state may now hold the other, with the name of
-    /// the fault if it may not.
+    /// An optional invariant on each change of a node's disk: the error message for a violation,
+    /// and a function that returns whether the old durable state may be followed by the new one.
     const FOLLOWS: Option<Follows<Self::Node>> = None;
 
-    /// A cluster with so many users.
+    /// Creates a cluster for `users` users, with settings chosen at random from `rng`.
     fn draw(rng: &mut Rng, users: u32) -> Self;
 
-    /// See [`Simulated::describe`].
+    /// Describes the randomly chosen settings in one line, for the report of a failed run.
     fn describe(&self) -> String {
-        "no random features".to_owned()
+        "no randomly chosen settings".to_owned()
     }
 
-    /// See [`Simulated::node`].
+    /// Creates the node `id` for a start or restart: see [`Simulated::node`].
     fn node(&self, id: NodeId, life: u64) -> Self::Node;
 
-    /// See [`Simulated::timer`].
+    /// Returns the range of a timer's random duration, in microseconds. Defaults to 20 to 100 ms.
     fn timer(_timer: &<Self::Node as Protocol>::Timer) -> RangeInclusive<Micros> {
         20_000..=100_000
     }
 
-    /// The next request of the user at a node; `None` if it waits, or has nothing to ask for.
+    /// Returns the next request of the user at `node`, or `None` if the user sends nothing now.
     fn request(&self, node: &Self::Node, turn: Turn, rng: &mut Rng) -> Option<Request<Self>>;
 
-    /// The thing that a node believes it holds alone. Several nodes may believe so at once, if all
-    /// but one of them stand still.
+    /// Returns the name of the lock or task that a node believes it holds exclusively, if any. The
+    /// run fails if two nodes that are not paused return the same name.
     fn holds(_node: &Self::Node) -> Option<String> {
         None
     }
 
-    /// Returns whether nodes may end like this when all is quiet.
+    /// Returns whether the healed nodes agree at the end of a run. Defaults to `true`.
     fn agree(_nodes: &[&Self::Node]) -> bool {
         true
     }
 
-    /// See [`Simulated::observer`].
+    /// Returns an observer that checks the nodes' events and effects. Defaults to `None`.
     fn outputs(&self) -> Option<Box<dyn Observer<Self::Node>>> {
         None
     }
 
-    /// See [`Workload::judge`].
+    /// Checks the replies that the users received against the healed nodes at the end of a run.
     ///
     /// # Errors
-    /// The replies that should not have been.
+    /// Describes the replies that violate the protocol's guarantees.
     fn judge(&self, _: &Answers<Self>, _: &[&Self::Node]) -> Result<(), String> {
         Ok(())
     }
 }
 
-/// The turn of a user.
+/// The context in which a simulated user chooses its next request.
 #[derive(Clone, Copy, Debug)]
 pub struct Turn {
-    /// The user, who has the name of its node.
+    /// The index of the user, which is also the id of its node.
     pub user: usize,
-    /// The number of replies that the user has had.
+    /// The number of replies that this user has received so far.
     pub served: u64,
-    /// The number of turns of all users.
+    /// The number of times that any user has been asked for a request, including this time.
     pub number: u64,
-    /// See [`Workload::request`].
+    /// Whether the user has timed out while waiting for a reply, and may retry.
     pub again: bool,
 }
 
@@ -145,7 +146,7 @@ struct Seat<L: Local> {
     served: u64,
 }
 
-/// The users, and the answers that they have seen.
+/// The workload of a [`Local`] cluster: its users, and the replies that they have received.
 pub struct Users<L: Local> {
     cluster: L,
     all: Vec<Seat<L>>,
@@ -188,7 +189,7 @@ impl<L: Local> Workload<L::Node> for Users<L> {
     }
 }
 
-/// The disks of the nodes as they were last seen, and what the nodes believe that they alone have.
+/// The invariants of a [`Local`] cluster: valid changes of disks, and mutual exclusion.
 pub struct Watch<L: Local> {
     disks: BTreeMap<NodeId, Durable<L>>,
     /// Each holder comes with the end of its last pause.
@@ -234,7 +235,11 @@ impl<L: Local> Invariants<L::Node> for Watch<L> {
     }
 
     fn settled(&self, nodes: &[&L::Node]) -> Result<(), String> {
-        if L::agree(nodes) { Ok(()) } else { Err("the nodes do not agree".to_owned()) }
+        if L::agree(nodes) {
+            Ok(())
+        } else {
+            Err("the nodes do not agree on their final state".to_owned())
+        }
     }
 
     fn counts(&self) -> Vec<(&'static str, u64)> {

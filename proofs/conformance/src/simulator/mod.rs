@@ -53,96 +53,97 @@ use world::World;
 /// Virtual time, in microseconds.
 pub type Micros = u64;
 
-/// A second of virtual time.
+/// One second of virtual time, in microseconds.
 pub const SECOND: Micros = 1_000_000;
 
-/// The length of the first phase.
+/// The duration of the first phase of a run, in which the simulator injects faults.
 pub const FAULTY: Micros = 10 * SECOND;
 
-/// The time after the healing within which every user must be served, and the time after that
-/// within which the nodes must agree. Most users are served within a second. The slowest features
-/// go back through a log of hundreds of entries and send it again one by one, which takes several.
+/// The default time limit for every user to get a reply once faults stop, and then again for the
+/// nodes to agree. Most users get one within a second, but the slowest settings resend hundreds of
+/// log entries one by one, which takes several seconds.
 pub const PATIENCE: Micros = 20 * SECOND;
 
-/// A protocol that can be simulated.
+/// A protocol that the fault simulator can run: its nodes, timers, workload and invariants.
 pub trait Simulated {
-    /// The node.
+    /// The protocol that each node runs.
     type Node: Checked;
-    /// The users.
+    /// The simulated users, which send requests and check the replies.
     type Workload: Workload<Self::Node>;
-    /// The invariants.
+    /// The invariants that the simulator checks after every event.
     type Invariants: Invariants<Self::Node>;
 
-    /// True if messages go over links, which keep their order until they break.
+    /// Whether messages travel over TCP-like links, which deliver in order until they break.
     const LINKS: bool = false;
 
-    /// True to aim at stale reads. The busiest node, which is probably a leader, now and then
-    /// stands still for most of a second. Requests wait for a paused node, and reach it before its
-    /// peers can tell it that it is deposed. By default they are lost.
+    /// Whether to provoke stale reads by occasionally pausing the busiest node, probably the
+    /// leader, for 800 ms. Requests to a paused node then wait instead of being lost, and arrive
+    /// before the messages that would tell it of a new leader.
     const FREEZES_LEADERS: bool = false;
 
-    /// The share of messages that are up to 400 ms late in a calm network, in thousandths.
+    /// The number of messages in 1,000 that take up to 400 ms even when no fault is injected.
     const STRAGGLERS: u64 = 5;
 
-    /// True if safety depends on no clock, as in consensus and unlike with leases. The first phase
-    /// then also fires timers early, and some seeds heal more than a bare majority.
+    /// Whether safety is independent of timing, as in consensus but not with leases. If so, the
+    /// simulator also fires timers early, and some seeds heal more than the smallest majority.
     const ASYNCHRONOUS: bool = false;
 
-    /// A cluster of so many nodes; the rng decide which features are on.
+    /// Creates a cluster of `nodes` nodes, with features and settings chosen at random from `rng`.
     fn draw(rng: &mut Rng, nodes: u32) -> Self;
 
-    /// The random choices of the cluster, in a line.
+    /// Describes the randomly chosen settings in one line, for the report of a failed run.
     fn describe(&self) -> String {
-        "no random features".to_owned()
+        "no randomly chosen settings".to_owned()
     }
 
-    /// A node at the beginning of a life, before it recovers.
+    /// Creates the node `id` for a start or restart, before it receives `Event::Recover`. `life` is
+    /// 0 at the first start, and greater at each restart.
     fn node(&self, id: NodeId, life: u64) -> Self::Node;
 
-    /// Between which bounds a timer runs.
+    /// Returns the range from which the duration of `timer` is drawn, in microseconds.
     fn timer(timer: &<Self::Node as Protocol>::Timer) -> RangeInclusive<Micros>;
 
-    /// The users of so many nodes, before they ask for anything.
+    /// Creates the simulated users for a cluster of `nodes` nodes, including spare nodes.
     fn workload(&self, nodes: u32) -> Self::Workload;
 
-    /// The invariants, before anything happens.
+    /// Creates the invariant checker for a new run.
     fn invariants(&self) -> Self::Invariants;
 
-    /// A check of the nodes' output, before anything happens; none by default.
+    /// Creates an observer that checks the nodes' events and effects. Defaults to `None`.
     fn observer(&self) -> Option<Box<dyn Observer<Self::Node>>> {
         None
     }
 
-    /// The situations that a simulation must reach; none by default.
+    /// Returns the coverage goals: rare cases that some seed must reach. Defaults to none.
     fn situations() -> Vec<Situation<Self::Node>> {
         Vec::new()
     }
 
-    /// Fits the cluster to the second phase, and returns the number of further nodes that may join
-    /// it; none by default. [`workload`](Self::workload) counts them.
+    /// Returns the number of spare nodes, which run besides the cluster and may join it, by default
+    /// 0. May also adapt the cluster to the connectivity that it will have once faults stop.
     fn spares(&mut self, _healed: Healed) -> u32 {
         0
     }
 
-    /// The bandwidths and the bounds on sizes. By default bytes cost nothing.
+    /// Returns the bandwidths and size limits of the cluster. The default, `None`, sets no limits.
     fn hardware(&self) -> Option<Hardware<Self::Node>> {
         None
     }
 }
 
-/// The users of a cluster. Each asks for one thing at a time, and after each answer for the next.
+/// The simulated users of a cluster. Each sends one request at a time and waits for the reply.
 pub trait Workload<P: Checked> {
-    /// False if the users are outside the cluster, and ask any node over the network. True if user
-    /// `i` sits at node `i`: its requests are not lost, a pause of the node holds it up, and a
-    /// crash ends its request. The nodes without a user are then servers.
+    /// Whether user `i` runs on node `i`, and the remaining nodes are servers. If so, its requests
+    /// are never lost, it pauses with its node, and a crash cancels its request. Otherwise the
+    /// users are outside the cluster, and send their requests to any node over the network.
     const LOCAL: bool;
 
-    /// The number of users.
+    /// Returns the number of users.
     fn users(&self) -> usize;
 
-    /// The next request of a user. A local user sees its node, if that runs. If the user has waited
-    /// for a while, it is `again` the user's turn: it repeats its request, or asks for something
-    /// else, or waits on (`None`).
+    /// Returns the next request of `user`, or `None` to send nothing now. `node` is a local user's
+    /// own node, if it is running. `again` is true if the user has timed out or was redirected: it
+    /// may then repeat its request, or send a different one.
     fn request(
         &mut self,
         user: usize,
@@ -151,47 +152,48 @@ pub trait Workload<P: Checked> {
         rng: &mut Rng,
     ) -> Option<P::Request>;
 
-    /// The node that an outside user asks next. By default it stays with a node that has answered,
-    /// and asks any node `again`.
+    /// Chooses the node that gets an outside user's next request. With `None`, the default, the
+    /// user keeps its node, or picks a random one when it retries after a timeout.
     fn route(&mut self, _user: usize, _again: bool, _rng: &mut Rng) -> Option<NodeId> {
         None
     }
 
-    /// Chooses the nodes that [`Healed::Majority`] heals, if the members change.
+    /// Chooses the nodes that [`Healed::Majority`] heals, for a protocol whose membership changes.
+    /// With `None`, the default, the simulator picks a random majority.
     fn survivors(&mut self, _rng: &mut Rng) -> Option<Vec<NodeId>> {
         None
     }
 
-    /// The user whose request a reply refuses, and the node to ask instead, if it is known.
+    /// If the reply is a redirection, returns the redirected user and the node to ask, if known.
     fn refusal(&self, _reply: &P::Reply) -> Option<(usize, Option<NodeId>)> {
         None
     }
 
-    /// Takes the reply of a node. Returns the user who waited for it, and now goes on.
+    /// Handles a reply from the node `from`. Returns the user whose request it completes, if any.
     fn reply(&mut self, from: NodeId, reply: P::Reply) -> Option<usize>;
 
-    /// Judges the replies when all is quiet, with the healed nodes that run.
+    /// Checks the users' history at the end of a run, given the healed nodes that are running.
     ///
     /// # Errors
-    /// The replies that should not have been.
+    /// Describes the replies that violate the protocol's guarantees.
     fn judge(&self, _nodes: &[&P]) -> Result<(), String> {
         Ok(())
     }
 }
 
-/// A node as the invariants see it.
+/// A read-only view of one simulated node and its disk, as [`Invariants::look`] receives it.
 pub struct View<'v, P: Checked> {
-    /// The name of the node.
+    /// The id of the node.
     pub id: NodeId,
-    /// The node, while it runs.
+    /// The node's state in memory, or `None` while it is crashed.
     pub node: Option<&'v P>,
-    /// Its disk.
+    /// The node's durable state, which survives a crash.
     pub disk: &'v P::Durable,
-    /// True while the node waits for writes: its memory is ahead of the knowledge of all others.
+    /// Whether the node waits for a write, so that a crash could still undo its latest changes.
     pub pending: bool,
-    /// The time.
+    /// The current virtual time, in microseconds.
     pub now: Micros,
-    /// The end of the last pause: until then the process stands still.
+    /// The virtual time at which the node's latest pause ends. The node is paused until then.
     pub paused_until: Micros,
 }
 
@@ -200,18 +202,18 @@ pub trait Invariants<P: Checked> {
     /// Checks a node after an event, a crash, or the beginning or early end of a pause.
     ///
     /// # Errors
-    /// The violated property.
+    /// Describes the invariant that is violated.
     fn look(&mut self, view: &View<'_, P>) -> Result<(), String>;
 
-    /// Looks at the nodes that run when all is quiet: they must agree.
+    /// Checks that the healed, running nodes agree at the end of a run. Passes by default.
     ///
     /// # Errors
-    /// The difference between them.
+    /// Describes how the nodes differ.
     fn settled(&self, _nodes: &[&P]) -> Result<(), String> {
         Ok(())
     }
 
-    /// The number of events of each kind: leaders, commits, and the like.
+    /// Returns named counters for the report, such as the number of commits. Defaults to none.
     fn counts(&self) -> Vec<(&'static str, u64)> {
         Vec::new()
     }
@@ -224,23 +226,23 @@ impl<P: Checked> Invariants<P> for () {
     }
 }
 
-/// The extent of a simulation.
+/// The options of a simulation: its seeds, the size of the cluster, and the limits of each run.
 #[derive(Clone, Copy, Debug)]
 pub struct Simulation {
-    /// The first seed.
+    /// The seed of the first run. Later runs use the following numbers.
     pub first: u64,
-    /// The number of seeds.
+    /// The number of runs, each with its own seed.
     pub seeds: u64,
-    /// The nodes of the cluster.
+    /// The number of nodes in the cluster, without spare nodes.
     pub nodes: u32,
-    /// The time after the healing within which every user must be served.
+    /// The virtual time within which every user must get a reply once faults stop, in microseconds.
     pub patience: Micros,
-    /// The number of events at the end of a failed run that are reported.
+    /// The number of final events of a failed run that its transcript keeps.
     pub lines: usize,
-    /// True if the end of the first run is reported too.
+    /// Whether to keep the final events of the first run in the summary, even if the run passes.
     pub shown: bool,
-    /// The cluster of the second phase. Unless a majority is healed, the nodes need not agree in
-    /// the end: it is enough that every user is served.
+    /// The nodes and links that work once faults stop. Only [`Healed::Majority`] also checks the
+    /// final agreement of the nodes and the users' history. The others only require replies.
     pub healed: Healed,
 }
 
@@ -248,25 +250,26 @@ impl Simulation {
     /// The number of nodes that the command and the tests simulate by default.
     pub const NODES: u32 = 5;
 
-    /// Some seeds, with the usual patience and transcript.
+    /// Creates default options for `seeds` runs of `nodes` nodes, starting at the seed `first`.
     pub const fn of(first: u64, seeds: u64, nodes: u32) -> Self {
         let healed = Healed::Majority;
         Self { first, seeds, nodes, patience: PATIENCE, lines: LINES, shown: false, healed }
     }
 }
 
-/// Runs a simulation until it ends, goes wrong, or is interrupted.
+/// A function that runs a simulation until it ends, a run fails, or the interrupt flag is set.
 pub type Simulate = fn(&Simulation, &AtomicBool) -> Summary;
 
-/// The events of a transcript, unless told otherwise.
+/// The default number of final events that the transcript of a failed run keeps.
 pub const LINES: usize = 60;
 
-/// Runs the shipped nodes, one seed after the other, until one goes wrong.
+/// Simulates the unmodified implementation seed by seed, until a run fails or `interrupt` is set.
 pub fn shipped<S: Simulated>(simulation: &Simulation, interrupt: &AtomicBool) -> Summary {
     simulate::<S>(simulation, None, interrupt)
 }
 
-/// Runs the shipped nodes, or nodes with a bug.
+/// Simulates the protocol `S` seed by seed, until a run fails or `interrupt` is set. If `mutation`
+/// is given, every node has that seeded bug.
 pub fn simulate<S: Simulated>(
     simulation: &Simulation,
     mutation: Option<NodeMutation<S::Node>>,

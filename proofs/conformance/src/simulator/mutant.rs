@@ -12,7 +12,8 @@ const SEEDS: Simulation = Simulation::of(0, 2_000, Simulation::NODES);
 
 struct Broken<S: Simulated>(NodeMutation<S::Node>, &'static str, PhantomData<fn() -> S>);
 
-/// A simulated system whose nodes have a bug, which must end with this failure.
+/// Creates a mutant with `bug` that the simulator must kill within 2,000 seeds, with an error
+/// message that contains `check`.
 pub fn simulated<S: Simulated + 'static>(
     bug: NodeMutation<S::Node>,
     check: &'static str,
@@ -41,6 +42,6 @@ impl<S: Simulated + 'static> Seeded for Broken<S> {
     }
 
     fn replay(&self, _file: &TraceFile) -> Result<Replayed, TraceError> {
-        Err(stale("a simulation leaves no trace"))
+        Err(stale("a simulation has no trace file to replay; rerun it with `bisim bugs`"))
     }
 }

@@ -5,7 +5,7 @@ use bisim::protocol::{Effect, Protocol, Taken};
 use super::Sketch;
 use crate::cluster::Scene;
 
-/// A check of everything that the nodes of a simulation put out.
+/// A check of the events and effects of all nodes in a simulation.
 ///
 /// [`Invariants`](super::Invariants) see one node's state at a time. An observer also sees events,
 /// effects, and the other nodes and disks. Each method returns the violation as its error.
@@ -13,7 +13,7 @@ pub trait Observer<P: Protocol> {
     /// Checks a node right before it handles the scene's event.
     ///
     /// # Errors
-    /// The violated property.
+    /// Describes the property that is violated.
     fn arriving(&mut self, _scene: &Scene<'_, P>) -> Result<(), String> {
         Ok(())
     }
@@ -21,35 +21,36 @@ pub trait Observer<P: Protocol> {
     /// Checks a node right after it has handled the scene's event, before any effect happens.
     ///
     /// # Errors
-    /// The violated property.
+    /// Describes the property that is violated.
     fn handled(&mut self, scene: &Scene<'_, P>, effects: &[Effect<P>]) -> Result<(), String>;
 
-    /// Checks the steps that the node has taken in the event, before [`handled`](Self::handled).
+    /// Checks the steps that a node recorded for an event. Runs before [`handled`](Self::handled).
     ///
     /// # Errors
-    /// The violated property.
+    /// Describes the property that is violated.
     fn stepped(&mut self, _scene: &Scene<'_, P>, _steps: &[Taken<P::Step>]) -> Result<(), String> {
         Ok(())
     }
 
-    /// Checks a message at the moment when it leaves a node with this disk.
+    /// Checks a message as it leaves a node, given that node's durable state at that moment.
     ///
     /// # Errors
-    /// The violated property.
+    /// Describes the property that is violated.
     fn sent(&self, _node: &P, _disk: &P::Durable, _message: &P::Message) -> Result<(), String> {
         Ok(())
     }
 
-    /// Describes a node for a [`Timeline`](super::Timeline). By default it is just up.
+    /// Summarizes a node for a [`Timeline`](super::Timeline). `None`, the default, shows it as
+    /// "up".
     fn sketch(&self, _node: &P) -> Option<Sketch> {
         None
     }
 
-    /// Checks the healed nodes, and the others that run, after each event once all users are
-    /// served. The run ends when this has held for a second.
+    /// Checks that the cluster is stable, given the healed nodes and the other running ones. It is
+    /// called after each event once all users have had a reply, and must pass for a whole second.
     ///
     /// # Errors
-    /// The reason why the cluster has not settled.
+    /// Describes why the cluster is not stable. The run fails only if that persists too long.
     fn stable(&self, _healed: &[&P], _cut_off: &[&P]) -> Result<(), String> {
         Ok(())
     }

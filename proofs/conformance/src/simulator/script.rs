@@ -7,18 +7,18 @@ use super::world::World;
 use super::{Micros, Rng, Simulated, Simulation, Usage, Workload};
 use crate::cluster::Checked;
 
-/// A simulated cluster without random faults. Messages keep their order, and arrive
-/// [`LATENCY`](Self::LATENCY) after they have left. The seed decides timers, clocks and syncs.
+/// A simulated cluster in which a test chooses the requests and faults. Messages arrive in order
+/// after [`LATENCY`](Self::LATENCY). The seed decides timeouts, clock drift and disk delays.
 ///
-/// Each method that lets a node act returns a violated invariant or bound as its error. A method
-/// that names a node panics if the cluster has none of that id.
+/// A method that runs nodes returns `Err` with a description if an invariant or a hardware limit is
+/// violated. A method that takes a node id panics if the cluster has no such node.
 pub struct Script<S: Simulated>(World<S>);
 
 impl<S: Simulated> Script<S> {
-    /// The time that a message or a reply is in flight.
+    /// The default network delay of a message or reply, in microseconds.
     pub const LATENCY: Micros = 500;
 
-    /// Creates a cluster of so many nodes and its spares. They start when the run does.
+    /// Creates a cluster of `nodes` nodes, plus its spare nodes. They start once time advances.
     pub fn new(cluster: S, nodes: u32, seed: u64) -> Self {
         let mut world = World::of(cluster, Rng::new(seed), &Simulation::of(seed, 1, nodes));
         world.hashes = false;
@@ -28,22 +28,22 @@ impl<S: Simulated> Script<S> {
         Self(world)
     }
 
-    /// Returns the virtual time.
+    /// Returns the current virtual time, in microseconds.
     pub fn now(&self) -> Micros {
         self.0.now
     }
 
-    /// Returns a node, if it runs.
+    /// Returns the node `id`, or `None` if it is not running.
     pub fn node(&self, id: NodeId) -> Option<&S::Node> {
         self.0.hosts[id.0 as usize].node.as_ref()
     }
 
-    /// Returns the nodes that run.
+    /// Returns the running nodes with their ids.
     pub fn nodes(&self) -> impl Iterator<Item = (NodeId, &S::Node)> {
         (0..).zip(&self.0.hosts).filter_map(|(id, host)| Some((NodeId(id), host.node.as_ref()?)))
     }
 
-    /// Returns the disk of a node.
+    /// Returns the durable state of the node `id`.
     pub fn disk(&self, id: NodeId) -> &<S::Node as Protocol>::Durable {
         &self.0.hosts[id.0 as usize].disk
     }
@@ -53,17 +53,17 @@ impl<S: Simulated> Script<S> {
         &mut self.0.workload
     }
 
-    /// Returns the use of the hardware so far.
+    /// Returns the network traffic and memory use that have been measured so far.
     pub fn usage(&self) -> &Usage {
         &self.0.usage
     }
 
-    /// Lets time pass.
+    /// Runs the cluster for `time` microseconds of virtual time.
     pub fn run(&mut self, time: Micros) -> Result<(), String> {
         self.run_until(time, |_| false).map(drop)
     }
 
-    /// Runs event by event until a condition holds, for at most this time. Returns whether it does.
+    /// Runs until `condition` holds, for at most `time` microseconds. Returns whether it holds.
     pub fn run_until(
         &mut self,
         time: Micros,
@@ -78,7 +78,7 @@ impl<S: Simulated> Script<S> {
         Ok(true)
     }
 
-    /// Gives a node a request now. It is lost if the node is down.
+    /// Delivers a client request to the node `id` now. The request is lost if the node is down.
     pub fn request(
         &mut self,
         id: NodeId,
@@ -87,48 +87,49 @@ impl<S: Simulated> Script<S> {
         self.0.requests(id.0 as usize, request)
     }
 
-    /// Sends a node a message from outside the cluster, in the name of another node.
+    /// Sends `message` to the node `to` as if the node `from` had sent it.
     pub fn inject(&mut self, from: NodeId, to: NodeId, message: <S::Node as Protocol>::Message) {
-        assert!((to.0 as usize) < self.0.hosts.len(), "the node is in the cluster");
+        assert!((to.0 as usize) < self.0.hosts.len(), "the cluster has no node {to}");
         self.0.schedule(Self::LATENCY, What::Arrives { from, to: to.0 as usize, message });
     }
 
-    /// Sets the bytes a second in one direction, for the later messages of a cluster that has
-    /// [`Hardware`](super::Hardware).
+    /// Sets the bandwidth from `from` to `to` to `rate` bytes per second, for later messages. Has
+    /// no effect unless the cluster has [`Hardware`](super::Hardware).
     pub fn set_bandwidth(&mut self, from: NodeId, to: NodeId, rate: u64) {
-        assert!((from.max(to).0 as usize) < self.0.hosts.len(), "the nodes are in the cluster");
+        assert!((from.max(to).0 as usize) < self.0.hosts.len(), "the cluster lacks {from} or {to}");
         self.0.wires.set_rate(from, to, rate);
     }
 
-    /// Replaces [`LATENCY`](Self::LATENCY) for all later messages and replies.
+    /// Sets the network delay of all later messages and replies, in microseconds.
     pub fn set_latency(&mut self, latency: Micros) {
         self.0.network.delay = latency..=latency;
     }
 
-    /// Crashes a node. It may lose its writes in flight.
+    /// Crashes the node `id`. Its writes that are not durable yet may be lost.
     pub fn crash(&mut self, id: NodeId) -> Result<(), String> {
         self.0.crash(id.0 as usize, None)
     }
 
-    /// Starts a node from its disk, unless it runs.
+    /// Restarts the node `id` from its durable state. Does nothing if it is running.
     pub fn restart(&mut self, id: NodeId) -> Result<(), String> {
         self.0.restart(id.0 as usize)
     }
 
-    /// Loses all messages in one direction. With [`Simulated::LINKS`], the link stays broken.
+    /// Drops all messages from `from` to `to` until [`heal`](Self::heal) is called. With
+    /// [`Simulated::LINKS`], this breaks the link in both directions.
     pub fn cut(&mut self, from: NodeId, to: NodeId) {
-        assert!((from.max(to).0 as usize) < self.0.hosts.len(), "the nodes are in the cluster");
+        assert!((from.max(to).0 as usize) < self.0.hosts.len(), "the cluster lacks {from} or {to}");
         self.0.network.cut(1 << from.0, 1 << to.0);
         self.0.break_cut_links();
     }
 
-    /// Ends all cuts.
+    /// Restores every connection that [`cut`](Self::cut) has interrupted.
     pub fn heal(&mut self) {
         self.0.network.heal();
     }
 }
 
-/// A workload without users, which keeps the replies for a [`Script`].
+/// A workload without users, which collects the nodes' replies for a [`Script`] to inspect.
 pub struct Replies<R>(Vec<(NodeId, R)>);
 
 impl<R> Default for Replies<R> {

@@ -6,29 +6,29 @@ use std::sync::{Mutex, PoisonError};
 use super::{Micros, Moment};
 use crate::cluster::SITUATION;
 
-/// The result of a simulation.
+/// The combined result of all runs of a simulation.
 #[derive(Clone, Debug, Default)]
 pub struct Summary {
-    /// Runs that came to their end.
+    /// The number of runs that finished, including a failed one.
     pub runs: u64,
-    /// True if the user ended it.
+    /// Whether the interrupt flag stopped the simulation early.
     pub interrupted: bool,
-    /// The hash of all events of all runs.
+    /// A hash of all events of all runs. Repeating a simulation gives the same hash.
     pub hash: u64,
-    /// Virtual time, in all.
+    /// The total virtual time of all runs, in microseconds.
     pub virtual_time: Micros,
-    /// The longest time from the healing until all users were served.
+    /// The longest time, in microseconds, from the end of the faults until every user had a reply.
     pub slowest_recovery: Micros,
-    /// The number of events of each kind.
+    /// Counters by name, such as "crashes", summed over all runs.
     pub counts: BTreeMap<&'static str, u64>,
-    /// The last events of the first run, if they were to be shown.
+    /// The final events of the first run if `Simulation::shown` is set, and empty otherwise.
     pub transcript: Vec<Moment>,
-    /// The first run that went wrong.
+    /// The first run that failed, or `None` if none did.
     pub failed: Option<Failed>,
 }
 
 impl Summary {
-    /// Returns each named situation with the number of runs that reached it.
+    /// Returns the name of each coverage goal (situation), with the number of runs that reached it.
     pub fn situations(&self) -> impl Iterator<Item = (&'static str, u64)> {
         self.counts.iter().filter_map(|(name, runs)| Some((name.strip_prefix(SITUATION)?, *runs)))
     }
@@ -41,26 +41,26 @@ pub(crate) fn count_of(situation: &'static str) -> &'static str {
     keys.entry(situation).or_insert_with(|| format!("{SITUATION}{situation}").leak())
 }
 
-/// A run that went wrong.
+/// A simulation run that violated a check.
 #[derive(Clone, Debug)]
 pub struct Failed {
-    /// Its seed.
+    /// The seed that reproduces the run.
     pub seed: u64,
-    /// When.
+    /// The virtual time of the failure, in microseconds.
     pub at: Micros,
-    /// The violation.
+    /// A description of the violation.
     pub why: String,
-    /// The random choices of the cluster.
+    /// A description of the settings that the seed chose for the cluster.
     pub subject: String,
-    /// The last events before.
+    /// The last events before the failure, oldest first.
     pub transcript: Vec<Moment>,
 }
 
 impl Failed {
-    /// Returns the last events and the random choices of the cluster, as lines for a terminal.
+    /// Formats the last events and the cluster's settings as lines for a terminal.
     pub fn counterexample(&self) -> String {
         let events: String = self.transcript.iter().map(|event| format!("  {event}\n")).collect();
-        format!("\n{events}\n  the nodes had {}\n", self.subject)
+        format!("\n{events}\n  settings of this run: {}\n", self.subject)
     }
 }
 

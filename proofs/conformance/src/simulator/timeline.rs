@@ -14,7 +14,7 @@ thread_local! {
     pub(super) static RECORDING: RefCell<Option<Timeline>> = const { RefCell::new(None) };
 }
 
-/// The part of a node's state that a page shows.
+/// A summary of a node's state for the HTML timeline of a run: its role, term and last log entries.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Sketch {
     pub(super) role: &'static str,
@@ -40,12 +40,13 @@ impl Sketch {
     /// The most entries of a log that it keeps.
     const ENTRIES: usize = 16;
 
-    /// Sketches a node by its role alone.
+    /// Creates a summary that shows only the node's `role`, such as "learner".
     pub fn new(role: &'static str) -> Self {
         Self { role, ..Self::default() }
     }
 
-    /// Sketches a voter of a consensus algorithm.
+    /// Summarizes a consensus voter: whether it leads, its term, its last decided index and its
+    /// log.
     pub fn of_voter<C>(leads: bool, term: Term, decided: u64, log: &Log<C>) -> Self {
         let hidden = log.entries().len().saturating_sub(Self::ENTRIES);
         let entries = log.entries()[hidden..].iter().map(|entry| entry.term).collect();
@@ -60,7 +61,8 @@ impl Sketch {
     }
 }
 
-/// The outline of one run. It serializes to the form that `report::timeline_page` draws.
+/// The timeline of one simulated run: the nodes' roles, partitions, membership changes and
+/// progress. It serializes to the JSON that `report::timeline_page` draws.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Timeline {
     healed: Micros,
@@ -86,19 +88,19 @@ impl Timeline {
     /// The resolution of the network's changes.
     const BRIEF: Micros = 10_000;
 
-    /// Runs the first seed of a simulation, and returns its summary and its time line.
+    /// Runs only the first seed of the simulation `of`, and returns its summary and its timeline.
     pub fn record(simulate: Simulate, of: &Simulation, interrupt: &AtomicBool) -> (Summary, Self) {
         RECORDING.set(Some(Self::default()));
         let summary = simulate(&Simulation { seeds: 1, shown: true, ..*of }, interrupt);
         (summary, RECORDING.take().unwrap_or_default())
     }
 
-    /// Returns the number of nodes, spares included.
+    /// Returns the number of nodes, including spare nodes.
     pub fn nodes(&self) -> usize {
         self.roles.len()
     }
 
-    /// Returns the nodes after each event of the transcript.
+    /// Returns a summary of every node after each event of the run's transcript, oldest first.
     pub fn states(&self) -> impl Iterator<Item = &[Sketch]> {
         self.states.iter().map(Vec::as_slice)
     }

@@ -170,7 +170,7 @@ impl<S: Simulated> World<S> {
     /// Both phases. Returns whether the run came to its end: the user may interrupt it.
     pub(super) fn run(&mut self, interrupt: &AtomicBool) -> Result<bool, String> {
         if self.users.is_empty() {
-            return Err("no node is left for a user: the cluster needs more nodes".to_owned());
+            return Err("the cluster has no client node; simulate more nodes".to_owned());
         }
         while let Some(Reverse(Scheduled { at, what, .. })) = self.queue.pop() {
             if interrupt.load(Ordering::Relaxed) {
@@ -209,7 +209,9 @@ impl<S: Simulated> World<S> {
                 self.served = Some(self.now);
             } else if self.now > since + self.patience {
                 let seconds = self.patience as f64 / SECOND as f64;
-                return Err(format!("no progress: the cluster was healed {seconds} s ago"));
+                return Err(format!(
+                    "no progress: a user still has no reply {seconds} s after the faults stopped"
+                ));
             }
             return Ok(false);
         };
