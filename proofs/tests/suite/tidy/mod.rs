@@ -174,12 +174,11 @@ fn every_dependency_has_its_reason() {
     let manifest = text("Cargo.toml");
     let section = manifest.split("[workspace.dependencies]").nth(1).expect("the table exists");
     let section = section.split("\n[").next().expect("it ends");
-    let architecture = text("ARCHITECTURE.md");
-    for line in section.lines().filter(|line| line.contains('=')) {
-        let name = line.split(['=', ' ']).next().expect("a line has a first word");
-        assert!(
-            architecture.contains(&format!("`{name}`")),
-            "ARCHITECTURE.md gives no reason for {name}"
-        );
+    let lines: Vec<_> = section.lines().collect();
+    for pair in lines.windows(2) {
+        let (above, line) = (pair[0], pair[1]);
+        let is_foreign = line.contains(" = ") && !line.contains("path = ");
+        let has_reason = line.contains(" # ") || above.starts_with("# ");
+        assert!(!is_foreign || has_reason, "Cargo.toml: add the reason as a comment to `{line}`");
     }
 }
