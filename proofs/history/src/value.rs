@@ -70,7 +70,7 @@ impl From<serde_json::Value> for Value {
             serde_json::Value::Null => Self::Nil,
             serde_json::Value::Bool(flag) => Self::Bool(flag),
             serde_json::Value::Number(number) => {
-                crate::number::number(&number.to_string()).unwrap_or_default().plain()
+                crate::reading::number::number(&number.to_string()).unwrap_or_default().plain()
             }
             serde_json::Value::String(text) => (&*text).into(),
             serde_json::Value::Array(list) => {

@@ -1,0 +1,100 @@
+//! The object behind each key and its initial value, where the user names none.
+
+use crate::budget::Budget;
+use crate::datum::Datum;
+use crate::interpreting::request::{Conventions, Request};
+use crate::reading::entry::Verb;
+use crate::{Function, Object, ReadError};
+
+/// Returns the object of each key. A key whose operations leave it open follows the other keys.
+pub(crate) fn objects(
+    keys: &[Vec<Request>],
+    conventions: Conventions,
+    budget: &Budget<'_>,
+) -> Result<Vec<Object>, ReadError> {
+    let own = keys.iter().map(|requests| {
+        budget.spend(0).map_err(ReadError::at(1))?;
+        object(requests, conventions)
+    });
+    let own = own.collect::<Result<Vec<_>, _>>()?;
+    let [counters, sets, stores] =
+        [Object::Counter, Object::Set, Object::KeyValue].map(|object| own.contains(&object));
+    let settle = |(requests, own): (&Vec<Request>, Object)| {
+        let observers = requests.iter().filter(|request| request.function().answers());
+        let answer = observers.filter_map(|read| read.answer.as_ref()).find(|seen| !seen.is_nil());
+        let only = |is: fn(Function) -> bool| requests.iter().all(|one| is(one.function()));
+        match answer {
+            Some(Datum::Int(_)) if counters && only(Function::reads) => Object::Counter,
+            Some(Datum::List(_) | Datum::Set(_)) if sets && only(Function::reads) => Object::Set,
+            Some(Datum::Text(text)) if stores && own == Object::Register && text.is_empty() => {
+                Object::KeyValue
+            }
+            None if sets && own == Object::Counter && only(|f| f != Function::AddAndGet) => {
+                Object::Set
+            }
+            _ => own,
+        }
+    };
+    Ok(keys.iter().zip(own).map(settle).collect())
+}
+
+/// Failed operations also show the object, unless they contradict the others.
+fn object(requests: &[Request], conventions: Conventions) -> Result<Object, ReadError> {
+    let calls: Vec<_> = requests.iter().map(|request| request.plain(conventions).call).collect();
+    let of_first = |length: usize| {
+        let counted = calls[..length].iter().zip(requests).filter(|(_, of)| of.counts(conventions));
+        Object::of(counted.map(|(call, _)| call))
+    };
+    Object::of(calls.iter()).or_else(|| of_first(calls.len())).ok_or_else(|| {
+        let lengths: Vec<_> = (1..calls.len()).collect();
+        let odd = &requests[lengths.partition_point(|length| of_first(*length).is_some())];
+        let why = format!(
+            "no object has {} (line {}) and the operations before it: give each object a key, \
+             or name one with --object",
+            odd.verb, odd.begin.line
+        );
+        ReadError { line: requests[0].begin.line, why }
+    })
+}
+
+/// The answers of a key-value store for a key without a value: `nil` or the empty text.
+pub(crate) struct Missing {
+    pub(crate) initial: Datum,
+    pub(crate) deleted: Datum,
+}
+
+impl Missing {
+    /// Chooses once for all keys, by the answers that no write can explain.
+    pub(crate) fn new<'r>(keys: impl Iterator<Item = &'r Vec<Request>> + Clone) -> Self {
+        let empty = Datum::from("");
+        let [(nil_seen, nil_first), (empty_seen, empty_first)] = [&Datum::Nil, &empty].map(|it| {
+            let counts = keys.clone().map(|requests| sightings(requests, it));
+            counts.fold((0, 0), |sum, one| (sum.0 + one.0, sum.1 + one.1))
+        });
+        let nil_if = |is_nil| if is_nil { Datum::Nil } else { empty.clone() };
+        Self {
+            initial: nil_if((nil_first, nil_seen) > (empty_first, empty_seen)),
+            deleted: nil_if(nil_seen > 0 || empty_seen == 0),
+        }
+    }
+}
+
+/// Counts the operations that saw a value, and those that saw it before any could have written it.
+fn sightings(requests: &[Request], value: &Datum) -> (usize, usize) {
+    let cas = |request: &Request, at: usize| {
+        request.function() == Function::Cas && request.input.members().get(at) == Some(value)
+    };
+    let writes = |request: &&Request| {
+        let is_value = !request.function().reads() && request.input == *value;
+        let has_failed = request.end.is_some() && request.answer.is_none();
+        !has_failed && (is_value || request.verb == Verb::Delete || cas(request, 1))
+    };
+    let written = requests.iter().find(writes).map_or(usize::MAX, |write| write.begin.event);
+    let saw = requests.iter().filter(|request| match &request.answer {
+        Some(answer) if request.function().reads() => answer == value,
+        Some(answer) => *answer != Datum::Bool(false) && cas(request, 0),
+        None => request.end.is_none() && cas(request, 0),
+    });
+    let is_first = |request: &&Request| request.end.is_some_and(|end| end.event < written);
+    (saw.clone().count(), saw.filter(is_first).count())
+}

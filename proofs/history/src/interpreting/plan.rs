@@ -1,0 +1,192 @@
+//! From events to the input of the search: one subhistory for each key, and the assumptions made.
+
+use std::collections::BTreeMap;
+
+use crate::budget::Budget;
+use crate::datum::Datum;
+use crate::interpreting::infer::{self, Missing};
+use crate::interpreting::request::{Conventions, Request, fail_try_locks, join};
+use crate::interpreting::shapes::Shapes;
+use crate::interpreting::tuples;
+use crate::interpreting::written::Written;
+use crate::reading::entry::Verb;
+use crate::reading::parse::Parsed;
+use crate::{Call, Function, Object, Operation, Options, ReadError, Value};
+
+/// The bytes that one key takes, without its operations.
+const KEY: usize = 800;
+
+/// The operations on one key.
+#[derive(Debug)]
+pub(crate) struct Subhistory {
+    pub(crate) key: Datum,
+    pub(crate) object: Object,
+    /// The initial value as the user would write it, and for the search.
+    pub(crate) initial: (Datum, Option<Value>),
+    pub(crate) requests: Vec<Request>,
+    /// The same operations for the search, in which a drain is several that begin together.
+    pub(crate) operations: Vec<Operation<Call>>,
+    /// The rules by which `operations` were made from `requests`.
+    shapes: Shapes,
+}
+
+impl Subhistory {
+    /// Returns whether some read of `nil` says nothing.
+    pub(crate) fn ignores_nil(&self) -> bool {
+        self.requests.iter().any(|request| self.shapes.conventions.ignores_nil_of(request))
+    }
+
+    /// Returns a copy in which a read of `nil` says that there was no value.
+    pub(crate) fn with_strict_nil(&self, budget: &Budget<'_>) -> Result<Self, ReadError> {
+        let bytes = size_of_val(&*self.requests) + size_of_val(&*self.operations);
+        budget.spend(bytes).map_err(ReadError::at(1))?;
+        let (mut shapes, requests) = (self.shapes.clone(), self.requests.clone());
+        shapes.conventions.strict_nil = true;
+        let operations = shapes.operations(&requests, &self.initial.0, budget)?;
+        let (key, initial) = (self.key.clone(), self.initial.clone());
+        Ok(Self { key, object: self.object, initial, requests, operations, shapes })
+    }
+
+    /// Turns places among the operations into places among the requests. A drain stands where its
+    /// last step does.
+    pub(crate) fn requests_of(&self, ids: Vec<usize>) -> Vec<usize> {
+        let mut is_new = vec![true; self.requests.len()];
+        let begins = ids.into_iter().rev().map(|id| self.operations[id].begin);
+        let places = begins.map(|at| self.requests.partition_point(|it| it.begin.event < at));
+        let mut places: Vec<_> = places.filter(|at| std::mem::take(&mut is_new[*at])).collect();
+        places.reverse();
+        places
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct Plan {
+    pub(crate) subhistories: Vec<Subhistory>,
+    /// The name of the format; `None` if a limit ended the reading.
+    pub(crate) format: Option<&'static str>,
+    pub(crate) has_tuples: bool,
+    /// True if two records with times begin in the same line.
+    pub(crate) shares_lines: bool,
+    /// The numbers of operations that succeeded, that failed, and whose outcome is unknown. Each
+    /// invocation counts in exactly one, whether or not the search needs it.
+    pub(crate) successes: usize,
+    pub(crate) failures: usize,
+    pub(crate) unknown_outcomes: usize,
+    pub(crate) written: Written,
+    /// Assumptions that may hide a violation.
+    pub(crate) lenient: Vec<String>,
+    /// Assumptions that may cause one.
+    pub(crate) strict: Vec<String>,
+}
+
+impl Plan {
+    pub(crate) fn new(
+        Parsed { layout, entries, notes, shares_lines, .. }: Parsed,
+        options: &Options,
+        initial: Option<&Datum>,
+        budget: &Budget<'_>,
+    ) -> Result<Self, ReadError> {
+        let conventions = Conventions::new(layout, options);
+        let mut plan = Self { format: Some(layout.name()), shares_lines, ..Self::default() };
+        (plan.lenient, plan.strict) = (notes.clone(), notes);
+        let timed = || entries.iter().filter(|entry| entry.time.is_some());
+        if let Some((_, late)) = timed().zip(timed().skip(1)).find(|(a, b)| a.time > b.time) {
+            let line = late.line;
+            let note = format!("the lines give the order, although time goes back in line {line}");
+            plan.lenient.push(note.clone());
+            plan.strict.push(note);
+        }
+        let mut requests = join(entries)?;
+        plan.has_tuples = options.key_tuples.map_or_else(|| tuples::detect(&requests), Ok)?;
+        if plan.has_tuples {
+            requests.iter_mut().try_for_each(tuples::split)?;
+        }
+        if fail_try_locks(&mut requests) {
+            let note = "an acquire that answers false did not take the lock, and says nothing else";
+            plan.lenient.push(note.to_owned());
+            plan.strict.push(note.to_owned());
+        }
+        plan.successes = requests.iter().filter(|request| request.answer.is_some()).count();
+        plan.unknown_outcomes = requests.iter().filter(|request| request.end.is_none()).count();
+        plan.failures = requests.len() - plan.successes - plan.unknown_outcomes;
+        plan.written = Written::by(&requests);
+        let mut keys = BTreeMap::<_, Vec<_>>::new();
+        for request in requests {
+            let all = keys.entry(request.key.clone()).or_default();
+            budget.spend(if all.is_empty() { KEY } else { 0 }).map_err(ReadError::at(1))?;
+            all.push(request);
+        }
+        let keys: Vec<_> = keys.into_values().collect();
+        let objects = match options.object {
+            Some(object) => vec![object; keys.len()],
+            None => infer::objects(&keys, conventions, budget)?,
+        };
+        let stores = keys.iter().zip(&objects).filter(|(_, object)| **object == Object::KeyValue);
+        let missing = Missing::new(stores.map(|(requests, _)| requests));
+        for (mut requests, object) in keys.into_iter().zip(objects) {
+            let key = requests[0].key.clone();
+            requests.retain(|request| request.counts(conventions));
+            requests.shrink_to_fit();
+            let (own, deleted) = match object {
+                Object::KeyValue => (missing.initial.clone(), missing.deleted.clone()),
+                Object::Counter => (Datum::Int(0), Datum::Int(0)),
+                _ => (Datum::Nil, Datum::Nil),
+            };
+            let initial = initial.unwrap_or(&own);
+            let shapes = Shapes::new(object, &requests, conventions, deleted);
+            let operations = shapes.operations(&requests, initial, budget)?;
+            shapes.check_range(initial, &requests)?;
+            let initial = (initial.clone(), shapes.initial(initial, &requests)?);
+            let subhistory = Subhistory { key, object, initial, requests, operations, shapes };
+            plan.subhistories.push(subhistory);
+        }
+        plan.note(conventions, &missing);
+        Ok(plan)
+    }
+
+    /// Notes the assumptions that touch some operation.
+    fn note(&mut self, conventions: Conventions, missing: &Missing) {
+        let all = || {
+            let keys = self.subhistories.iter();
+            keys.flat_map(|of| of.requests.iter().map(|request| (of.object, request)))
+        };
+        let mut note = |is_strict, text: &str, applies: &dyn Fn(Object, &Request) -> bool| {
+            if all().any(|(object, request)| applies(object, request)) {
+                if is_strict { &mut self.strict } else { &mut self.lenient }.push(text.to_owned());
+            }
+        };
+        let text = "a read of nil says nothing, as in Knossos (--strict-nil true checks it)";
+        note(false, text, &|_, request| conventions.ignores_nil_of(request));
+        let text = "acquire answers fencing tokens, which must grow; mutual exclusion is not \
+                    checked (--object mutex checks it)";
+        note(false, text, &|object, _| object == Object::Tokens);
+        let text = "the numbers that acquire answers are fencing tokens (or --object mutex)";
+        note(true, text, &|object, _| object == Object::Tokens);
+        let text = "the values of acquire are neither keys nor tokens (or --object tokens)";
+        note(true, text, &|object, request| object == Object::Mutex && !request.input.is_nil());
+        let text = "a cas that fails without an error saw another value (or --strict-cas false)";
+        note(true, text, &|_, request| request.is_mismatch);
+        let text = "a pair is one value (--key-tuples true reads it as [key value])";
+        note(true, text, &|_, request| {
+            let stores = !matches!(request.function(), Function::Cas | Function::Txn);
+            !self.has_tuples && stores && request.input.pair().is_some()
+        });
+        let text = "a drain dequeues its elements in their order, and then finds the queue empty";
+        note(true, text, &|_, request| request.verb == Verb::Drain);
+        let text = "a drain without an answer may have taken any elements";
+        note(false, text, &|_, request| request.verb == Verb::Drain && request.end.is_none());
+        let text = format!("a deleted key reads as {}", missing.deleted);
+        for is_strict in [false, true] {
+            note(is_strict, "the answer of an update says only that it succeeded", &|of, it| {
+                let says_more = |answer: &Datum| {
+                    !answer.is_acknowledgement()
+                        && ![&it.input, &Datum::Bool(false)].contains(&answer)
+                };
+                !matches!(of, Object::Tokens | Object::Registers)
+                    && !it.function().answers()
+                    && it.answer.as_ref().is_some_and(says_more)
+            });
+            note(is_strict, &text, &|of, it| of == Object::KeyValue && it.verb == Verb::Delete);
+        }
+    }
+}

@@ -1,0 +1,202 @@
+//! Operations as a file states them: an invocation, joined with its completion.
+
+use std::fmt;
+
+use rustc_hash::FxHashMap;
+
+use crate::datum::Datum;
+use crate::reading::entry::{Entry, Verb};
+use crate::reading::parse::Layout;
+use crate::{Call, Function, Kind, Operation, Options, Output, ReadError};
+
+/// The meaning of the events on which tools disagree.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Conventions {
+    pub(crate) strict_nil: bool,
+    /// The same for `[:r key nil]`. That is Elle's spelling, and Elle means the initial value.
+    strict_r: bool,
+    pub(crate) strict_cas: bool,
+}
+
+impl Conventions {
+    pub(crate) fn new(layout: Layout, options: &Options) -> Self {
+        Self {
+            strict_nil: options.strict_nil.unwrap_or(layout != Layout::Edn),
+            strict_r: options.strict_nil.unwrap_or(true),
+            strict_cas: options.strict_cas.unwrap_or(layout == Layout::EarlyLog),
+        }
+    }
+
+    /// Returns whether an operation has read a `nil` that says nothing.
+    pub(crate) fn ignores_nil_of(self, request: &Request) -> bool {
+        match (request.function(), &request.answer) {
+            (Function::Txn, Some(steps)) => steps.members().iter().any(|step| self.ignores(step)),
+            _ => request.reads_nil() && !self.strict_nil,
+        }
+    }
+
+    /// Returns whether a step of a transaction is a read that says nothing.
+    pub(crate) fn ignores(self, step: &Datum) -> bool {
+        let [name, _, Datum::Nil] = step.members() else { return false };
+        match name.text() {
+            Some("read") => !self.strict_nil,
+            Some("r") => !self.strict_r,
+            _ => false,
+        }
+    }
+}
+
+/// The place of an event among all events, and its line.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Place {
+    pub(crate) event: usize,
+    pub(crate) line: usize,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Request {
+    pub(crate) process: Datum,
+    pub(crate) verb: Verb,
+    pub(crate) key: Datum,
+    pub(crate) input: Datum,
+    /// The value of an `ok`.
+    pub(crate) answer: Option<Datum>,
+    /// True if the file omits the answer of a success. The answer is then `nil`.
+    pub(crate) omits_answer: bool,
+    /// True for a `cas` that failed without an error.
+    pub(crate) is_mismatch: bool,
+    pub(crate) begin: Place,
+    /// The `ok` or the `fail`.
+    pub(crate) end: Option<Place>,
+    /// The place of the operation's record in a file of records with times, from 0.
+    pub(crate) record: Option<usize>,
+}
+
+/// Joins invocations with their completions, in the order of the invocations.
+pub(crate) fn join(entries: impl IntoIterator<Item = Entry>) -> Result<Vec<Request>, ReadError> {
+    let (mut requests, mut open) = (Vec::<Request>::new(), FxHashMap::default());
+    for (event, entry) in entries.into_iter().enumerate() {
+        let Entry {
+            line, process, kind, verb, key, value, has_error, omits_answer, record, ..
+        } = entry;
+        let wrong = |why: &str| Err(ReadError { line, why: format!("process {process} {why}") });
+        let place = Place { event, line };
+        if kind == Kind::Invoke {
+            if let Some(last) = open.insert((process.clone(), record), requests.len()) {
+                return wrong(&format!(
+                    "begins an operation before its last one has ended, that of line {}",
+                    requests[last].begin.line
+                ));
+            }
+            requests.push(Request {
+                process,
+                verb,
+                key,
+                input: value,
+                answer: None,
+                omits_answer,
+                is_mismatch: false,
+                begin: place,
+                end: None,
+                record,
+            });
+            continue;
+        }
+        let Some(request) = open.remove(&(process.clone(), record)).map(|at| &mut requests[at])
+        else {
+            return wrong(match process.text() {
+                Some("nemesis") => "injects faults: give this client another name",
+                _ => "ends an operation that it has not begun",
+            });
+        };
+        if request.verb != verb {
+            return wrong(&format!("has begun {}, and ends {verb}", request.verb));
+        }
+        if !key.is_nil() && key != request.key {
+            return wrong(&format!("has begun with the key {}, and ends with {key}", request.key));
+        }
+        // Early logs have the error in place of the value.
+        request.is_mismatch = (kind, verb) == (Kind::Fail, Verb::Call(Function::Cas))
+            && !has_error
+            && (value.is_nil() || value == request.input);
+        request.omits_answer = omits_answer;
+        request.end = (kind != Kind::Info).then_some(place);
+        request.answer = (kind == Kind::Ok).then_some(value);
+    }
+    Ok(requests)
+}
+
+/// Turns each `acquire` that answers `false` into a failure, and returns whether there was one. If
+/// no `acquire` has another answer, `false` may not mean a failure, so nothing changes.
+pub(crate) fn fail_try_locks(requests: &mut [Request]) -> bool {
+    let acquires = requests.iter_mut().filter(|it| it.function() == Function::Acquire);
+    let (refused, granted): (Vec<_>, Vec<_>) = acquires
+        .filter(|it| it.answer.is_some())
+        .partition(|it| it.answer == Some(Datum::Bool(false)) && it.input != Datum::Bool(false));
+    let applies = !refused.is_empty() && !granted.is_empty();
+    if applies {
+        refused.into_iter().for_each(|request| request.answer = None);
+    }
+    applies
+}
+
+impl Request {
+    pub(crate) fn function(&self) -> Function {
+        self.verb.function()
+    }
+
+    /// Returns whether the operation may have changed or observed its object.
+    pub(crate) fn counts(&self, conventions: Conventions) -> bool {
+        match self.end {
+            None => !self.function().reads(),
+            Some(_) => self.answer.is_some() || (self.is_mismatch && conventions.strict_cas),
+        }
+    }
+
+    pub(crate) fn reads_nil(&self) -> bool {
+        self.function() == Function::Read && self.answer == Some(Datum::Nil)
+    }
+
+    /// Returns the operation with [plain](Datum::plain) values.
+    pub(crate) fn plain(&self, conventions: Conventions) -> Operation<Call> {
+        let output = match (self.function(), &self.answer) {
+            (_, None) if self.end.is_none() => Output::Unknown,
+            (_, None) | (Function::Cas, Some(Datum::Bool(false))) => Output::Failed,
+            _ if self.reads_nil() && !conventions.strict_nil => Output::Unknown,
+            (Function::Txn, Some(Datum::List(steps))) => {
+                let steps = steps.iter().filter(|step| !conventions.ignores(step));
+                Output::Value(steps.map(Datum::plain).collect::<Vec<_>>().into())
+            }
+            (_, Some(answer)) => Output::Value(answer.plain()),
+        };
+        let call = Call { function: self.function(), input: self.input.plain(), output };
+        Operation { call, begin: self.begin.event, end: self.end.map(|end| end.event) }
+    }
+
+    /// Returns an error about the invocation.
+    pub(crate) fn wrong_input(&self, why: &str) -> ReadError {
+        ReadError { line: self.begin.line, why: format!("{} {}: {why}", self.verb, self.input) }
+    }
+
+    /// Returns an error about the completion.
+    pub(crate) fn wrong_answer(&self, why: &str) -> ReadError {
+        ReadError { line: self.end.unwrap_or(self.begin).line, why: format!("{self}: {why}") }
+    }
+}
+
+impl fmt::Display for Request {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.verb.fmt(f)?;
+        if !self.input.is_nil() {
+            write!(f, " {}", self.input)?;
+        }
+        match &self.answer {
+            None if self.end.is_none() => f.write_str(" → ?"),
+            None => f.write_str(" → failed"),
+            Some(_) if self.omits_answer => f.write_str(" → no value"),
+            Some(Datum::Nil) if !self.function().answers() => Ok(()),
+            Some(answer) if *answer == self.input && !self.function().answers() => Ok(()),
+            Some(answer) => write!(f, " → {answer}"),
+        }
+    }
+}

@@ -1,0 +1,277 @@
+//! The functions, arguments and answers that each object takes.
+//!
+//! To the search, an operation that the object cannot apply is a violation. So this module refuses
+//! every such operation first, with its line.
+
+use std::iter::repeat_n;
+use std::mem::take;
+
+use crate::Function::{
+    Acquire, Add, AddAndGet, Append, Cas, Dequeue, Enqueue, Get, Put, Read, Release, Txn, Write,
+};
+use crate::Object::{Counter, KeyValue, Mutex, Queue, Register, Registers, Set, Tokens};
+use crate::budget::Budget;
+use crate::datum::Datum;
+use crate::interpreting::request::{Conventions, Request};
+use crate::reading::entry::Verb;
+use crate::reading::status::Status;
+use crate::{Call, Object, Operation, Output, ReadError, Value};
+
+/// The bytes that one dequeue of a drain takes in all phases together.
+const STEP: usize = 320;
+
+/// The rules for the operations on one key.
+#[derive(Clone, Debug)]
+pub(crate) struct Shapes {
+    object: Object,
+    pub(crate) conventions: Conventions,
+    deleted: Datum,
+    /// True if the value must stay a whole number.
+    adds: bool,
+    /// True if the value must stay a text.
+    appends: bool,
+}
+
+impl Shapes {
+    pub(crate) fn new(
+        object: Object,
+        requests: &[Request],
+        conventions: Conventions,
+        deleted: Datum,
+    ) -> Self {
+        let has = |function| requests.iter().any(|request| request.function() == function);
+        let is_scalar = matches!(object, Register | KeyValue);
+        let adds = object == Counter || (is_scalar && (has(Add) || has(AddAndGet)));
+        Self { object, conventions, deleted, adds, appends: is_scalar && has(Append) }
+    }
+
+    /// Converts the initial value; `None` stands for the object's own.
+    pub(crate) fn initial(
+        &self,
+        initial: &Datum,
+        requests: &[Request],
+    ) -> Result<Option<Value>, ReadError> {
+        // A first write that ends before the next operation begins hides the initial value.
+        let is_hidden = matches!(requests, [first, second, ..] if first.function().overwrites()
+            && first.end.is_some_and(|end| end.event < second.begin.event));
+        let state = match (self.object, initial) {
+            (Register | KeyValue, _) if is_hidden => Ok(initial.exact()),
+            (Register | KeyValue | Registers, _) => self.stored(initial),
+            (_, Datum::Nil) => return Ok(None),
+            (Mutex, Datum::Bool(_)) | (Counter | Tokens, Datum::Int(_)) => Ok(initial.exact()),
+            (Mutex, _) => Err("expected true or false"),
+            (Counter | Tokens, _) => Err(WHOLE),
+            (Queue | Set, _) => self.observed(initial),
+        };
+        state.map(Some).map_err(|why| ReadError {
+            line: requests.first().map_or(1, |first| first.begin.line),
+            why: format!(
+                "the {} with these operations cannot begin as {initial}: {why}; \
+                 change --initial or --object",
+                self.object.name()
+            ),
+        })
+    }
+
+    /// Refuses adds that could leave the range of the counter.
+    pub(crate) fn check_range(&self, initial: &Datum, all: &[Request]) -> Result<(), ReadError> {
+        let mut bounds = [if let Datum::Int(first) = initial { *first } else { 0 }; 2];
+        for request in all.iter().filter(|_| self.adds) {
+            if let (Add | AddAndGet, Datum::Int(amount)) = (request.function(), &request.input) {
+                let bound = &mut bounds[usize::from(*amount > 0)];
+                let sum = bound.checked_add(*amount);
+                *bound = sum.ok_or_else(|| request.wrong_input("the sum may exceed 64 bits"))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Converts the operations for the search. A drain becomes its dequeues, which all have its
+    /// times: the last finds the queue empty, and an unfinished drain may take every element.
+    pub(crate) fn operations(
+        &self,
+        requests: &[Request],
+        initial: &Datum,
+        budget: &Budget<'_>,
+    ) -> Result<Vec<Operation<Call>>, ReadError> {
+        let enqueues = requests.iter().filter(|request| request.function() == Enqueue);
+        let (mut elements, mut all) = (enqueues.count() + initial.members().len(), Vec::new());
+        all.reserve_exact(requests.len());
+        refuse_failures_as_answers(requests, initial)?;
+        for request in requests {
+            let (operation, before) = (self.operation(request)?, all.len());
+            match (request.verb, &request.answer) {
+                (Verb::Drain, Some(answer)) => {
+                    let answers = answer.members().iter().map(Datum::exact).chain([Value::Nil]);
+                    all.extend(answers.map(|answer| {
+                        let call = Call { output: Output::Value(answer), ..operation.call.clone() };
+                        Operation { call, ..operation }
+                    }));
+                }
+                // The first unfinished drain can do all that the later ones can.
+                (Verb::Drain, None) => all.extend(repeat_n(operation, take(&mut elements))),
+                _ => all.push(operation),
+            }
+            let added = (all.len() - before).saturating_sub(1);
+            budget.spend(added * STEP).map_err(ReadError::at(1))?;
+        }
+        Ok(all)
+    }
+
+    fn operation(&self, request: &Request) -> Result<Operation<Call>, ReadError> {
+        let function = request.function();
+        let is_known = match self.object {
+            Register | KeyValue => !matches!(function, Acquire | Release | Enqueue | Dequeue | Txn),
+            Counter => matches!(function, Read | Get | Write | Put | Cas | Add | AddAndGet),
+            Mutex => matches!(function, Acquire | Release | Read),
+            Tokens => matches!(function, Acquire | Release),
+            Queue => matches!(function, Enqueue | Dequeue | Read),
+            Set => matches!(function, Add | Read | Get),
+            Registers => function == Txn,
+        };
+        if !is_known {
+            let (object, verb) = (self.object.name(), request.verb);
+            let why = format!("the object {object} has no function {verb}: change --object");
+            return Err(ReadError { line: request.begin.line, why });
+        }
+        let input = self.input(request).map_err(|why| request.wrong_input(why))?;
+        let output = match &request.answer {
+            None if request.end.is_none() => Output::Unknown,
+            None => Output::Failed,
+            Some(answer) => {
+                self.output(request, answer).map_err(|why| request.wrong_answer(why))?
+            }
+        };
+        let (begin, end) = (request.begin.event, request.end.map(|end| end.event));
+        Ok(Operation { call: Call { function, input, output }, begin, end })
+    }
+
+    fn input(&self, request: &Request) -> Result<Value, &'static str> {
+        let input = &request.input;
+        match request.function() {
+            _ if request.verb == Verb::Delete => match input.is_nil() || !request.key.is_nil() {
+                true => self.stored(&self.deleted),
+                false => Err("a delete has no argument: put a key in the field key"),
+            },
+            Read | Get | Dequeue | Acquire | Release => Ok(Value::Nil),
+            Append if input.text().is_none() => Err(TEXT),
+            Write | Put | Append | Add | AddAndGet | Enqueue => self.stored(input),
+            Cas => {
+                let [old, new] = input.pair().ok_or("expected [old new]")?;
+                Ok(vec![old.exact(), self.stored(new)?].into())
+            }
+            Txn => self.steps(request.answer.as_ref().filter(|_| input.is_nil()).unwrap_or(input)),
+        }
+    }
+
+    fn output(&self, request: &Request, answer: &Datum) -> Result<Output, &'static str> {
+        let input = &request.input;
+        let says_done = answer.is_acknowledgement() || answer == input;
+        match (request.function(), answer) {
+            (Read, Datum::Nil) if !self.conventions.strict_nil => Ok(Output::Unknown),
+            (Read | Get, _) => self.observed(answer).map(Output::Value),
+            (_, Datum::Nil | Datum::List(_)) if request.verb == Verb::Drain => Ok(Output::Unknown),
+            _ if request.verb == Verb::Drain => {
+                Err("expected a list of the elements in their order")
+            }
+            (Dequeue, _) => Ok(Output::Value(answer.exact())),
+            (AddAndGet, _) => self.stored(answer).map(Output::Value),
+            (Txn, _) => self.transaction(input, answer),
+            (Acquire, Datum::Int(token)) => Ok(Output::Value(Value::Int(*token))),
+            (Acquire, _) if self.object == Tokens => Err("expected a whole number as the token"),
+            (Cas, Datum::Bool(false)) => Ok(Output::Failed),
+            (Cas, _) if !says_done && !input.members().contains(answer) => {
+                Err("expected the argument, true or false as the answer")
+            }
+            _ if says_done => Ok(Output::Unknown),
+            (_, Datum::Bool(false)) => Err(
+                "ok with the answer false is ambiguous: use the type fail if the operation took no \
+                 effect, or omit the answer if it did",
+            ),
+            (Write | Put | Add | Enqueue, _) if input.is_nil() && request.verb != Verb::Delete => {
+                Err("only the completion has a value: put the argument in the invocation")
+            }
+            _ => Ok(Output::Unknown),
+        }
+    }
+
+    /// Converts a value that goes into the object.
+    fn stored(&self, value: &Datum) -> Result<Value, &'static str> {
+        match value {
+            _ if self.adds && !matches!(value, Datum::Int(_)) => Err(WHOLE),
+            _ if self.appends && !matches!(value, Datum::Nil | Datum::Text(_)) => Err(TEXT),
+            _ => Ok(value.exact()),
+        }
+    }
+
+    /// Converts the answer of a read. A missing counter is 0, and a missing collection is empty.
+    fn observed(&self, answer: &Datum) -> Result<Value, &'static str> {
+        match (self.object, answer) {
+            (Set, Datum::Set(_)) | (Set | Queue, Datum::Nil | Datum::List(_)) => {
+                let mut elements: Vec<_> = answer.members().iter().map(Datum::exact).collect();
+                if self.object == Set {
+                    elements.sort_unstable();
+                }
+                Ok(elements.into())
+            }
+            (Set | Queue, _) => Err("expected a list of the elements"),
+            (Counter, Datum::Nil) => Ok(0.into()),
+            (Counter, Datum::Number(_)) | (Mutex, Datum::Bool(_)) => Ok(answer.exact()),
+            (Mutex, _) => Err("expected true or false from a mutex"),
+            (_, Datum::Nil) => Ok(Value::Nil),
+            _ => self.stored(answer),
+        }
+    }
+
+    fn steps(&self, steps: &Datum) -> Result<Value, &'static str> {
+        const STEPS: &str = "expected a list of the steps [r key value] and [w key value]; \
+                             Elle checks other transactions";
+        let steps = steps.list().ok_or(STEPS)?.iter();
+        let steps = steps.filter(|step| !self.conventions.ignores(step)).map(|step| {
+            let Some([name, key, value]) = step.list() else { return Err(STEPS) };
+            let is_known = matches!(name.text(), Some("r" | "read" | "w" | "write"));
+            is_known.then(|| Value::List([name, key, value].map(Datum::exact).into())).ok_or(STEPS)
+        });
+        steps.collect::<Result<Vec<_>, _>>().map(Value::from)
+    }
+
+    fn transaction(&self, input: &Datum, answer: &Datum) -> Result<Output, &'static str> {
+        let reads = |step: &Datum| matches!(step.members()[0].text(), Some("r" | "read"));
+        if answer.is_acknowledgement() {
+            return match input.members().iter().any(reads) {
+                true => Err("the answer lacks the values that the transaction read"),
+                false => Ok(Output::Unknown),
+            };
+        }
+        let steps = self.steps(answer)?;
+        let asked = |step: &Datum| step.members()[1..if reads(step) { 2 } else { 3 }].to_vec();
+        let is_same = input.members().iter().map(asked).eq(answer.members().iter().map(asked));
+        match is_same || input.is_nil() {
+            true => Ok(Output::Value(steps)),
+            false => Err("the answer has other steps than the invocation"),
+        }
+    }
+}
+
+/// Refuses an update that succeeded with an answer such as `"timeout"`. An update may answer the
+/// value that it replaced, so a key that holds such texts is exempt.
+fn refuse_failures_as_answers(requests: &[Request], initial: &Datum) -> Result<(), ReadError> {
+    fn is_failure(value: &Datum) -> bool {
+        value.text().and_then(Status::of_word).is_some_and(Status::is_trouble)
+    }
+    let mut updates = requests.iter().filter(|request| !request.function().answers());
+    let differs =
+        |it: &&Request| it.answer.as_ref().is_some_and(|a| *a != it.input && is_failure(a));
+    let Some(request) = updates.find(differs) else { return Ok(()) };
+    let inputs = requests.iter().map(|request| &request.input).chain([initial]);
+    if inputs.flat_map(|input| input.members().iter().chain([input])).any(is_failure) {
+        return Ok(());
+    }
+    Err(request.wrong_answer(
+        "ok with this value is ambiguous: use the type fail if the operation took no effect, or \
+         info if its outcome is unknown",
+    ))
+}
+
+const WHOLE: &str = "expected a whole number of 64 bits";
+const TEXT: &str = "expected a text, since append joins texts";

@@ -1,0 +1,218 @@
+//! The facts about all records of a file that the meaning of a single record depends on.
+//!
+//! The text `timeout` in a field `result` may be a status or a value. Only the other records can
+//! tell, so the reader collects a [`Context`] before it decides any outcome.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use rustc_hash::FxHashSet;
+
+use crate::Function;
+use crate::datum::Datum;
+use crate::reading::entry::Verb;
+use crate::reading::fields::Field;
+use crate::reading::status::{CODES, RESULTS, STATUS, Status, code, flag, is_http_code, is_none};
+
+/// The facts about a whole file that decide the meaning of a record.
+#[derive(Default)]
+pub(crate) struct Context {
+    /// The texts, booleans and whole numbers that the object may hold.
+    stored: FxHashSet<Datum>,
+    /// The lengths of the stored texts, without 0.
+    lengths: BTreeSet<usize>,
+    has_appends: bool,
+    /// True if a stored text is a word for a status, such as `pending`.
+    stores_words: bool,
+    /// True if a stored text is such a word, or looks like the message of an error.
+    stores_messages: bool,
+    /// The fields in which some record states a success, by [`Context::place`].
+    affirmed: FxHashSet<(String, Option<Function>)>,
+    /// The updates of which some record states a success.
+    confirmed: Vec<Verb>,
+    /// True if an update states its success in a field that all updates would share.
+    confirms_all_updates: bool,
+    /// The fields of status codes that hold a code of HTTP, and whether one of those is a success.
+    http_fields: BTreeMap<String, bool>,
+    /// The results of updates that may be codes of HTTP, and how often each occurs.
+    result_codes: BTreeMap<i64, usize>,
+    /// True if the result of an update is a number that is no code of HTTP.
+    has_numeric_results: bool,
+    /// True if a record has no length of time in a field `timeout`.
+    pub(crate) lacks_time_limit: bool,
+    /// True if a read has a field `value` beside its answer, as writes have for their argument.
+    pub(crate) has_unused_values: bool,
+}
+
+impl Context {
+    /// Notes a value that the object may hold: an argument or the initial value.
+    pub(crate) fn store(&mut self, value: &Datum) {
+        value.members().iter().for_each(|member| self.store(member));
+        let may_be_status = matches!(value, Datum::Text(_) | Datum::Bool(_) | Datum::Int(_));
+        if may_be_status
+            && self.stored.insert(value.clone())
+            && let Some(text) = value.text().filter(|text| !text.is_empty())
+        {
+            self.lengths.insert(text.len());
+            self.stores_words = self.stores_words || Status::of_word(text).is_some();
+            self.stores_messages = self.stores_messages || Status::of_text(text).is_some();
+        }
+    }
+
+    /// Notes the function of a record, and the fields in which it states a success.
+    pub(crate) fn observe<'f>(
+        &mut self,
+        function: Function,
+        successes: impl Iterator<Item = &'f Field>,
+    ) {
+        self.has_appends |= function == Function::Append;
+        if function == Function::Acquire {
+            // A read of a mutex answers a boolean.
+            self.stored.extend([false, true].map(Datum::Bool));
+        }
+        self.affirmed.extend(successes.map(|field| Self::place(field, function)));
+    }
+
+    /// Notes a field in which an update states that it succeeded or got a response.
+    pub(crate) fn confirm(&mut self, verb: Verb, field: &Field) {
+        if !self.confirmed.contains(&verb) {
+            self.confirmed.push(verb);
+        }
+        // The flag of these functions may be their answer.
+        let has_own_flag = matches!(verb, Verb::Delete | Verb::Call(Function::Acquire));
+        self.confirms_all_updates |= verb.function() != Function::Cas
+            && (field.is(STATUS) || field.is(CODES) || !(has_own_flag || field.is(RESULTS)));
+    }
+
+    /// Returns whether other records state the success of such an update. `has_result` is true if
+    /// the update has an answer, which may stand where other records have `ok`.
+    pub(crate) fn expects_confirmation(&self, verb: Verb, has_result: bool) -> bool {
+        let answers_codes = self.results_are_codes() && self.has_successful_code();
+        self.confirms_all_updates
+            || (!has_result && (self.confirmed.contains(&verb) || answers_codes))
+    }
+
+    /// Notes the value of a field that holds a status code.
+    pub(crate) fn observe_code(&mut self, field: &Field) {
+        if let Some(code @ 100..=599) = code(&field.value) {
+            *self.http_fields.entry(field.name.clone()).or_default() |= code / 100 == 2;
+        }
+    }
+
+    /// Returns the meaning of the code 0 in a field; `None` if it is the usual success. Clients of
+    /// HTTP report 0 if no response came.
+    pub(crate) fn status_of_zero(&self, field: &Field) -> Option<Status> {
+        match self.http_fields.get(&field.name) {
+            _ if field.name.starts_with("http") => Some(Status::Unknown),
+            Some(true) => Some(Status::Unknown),
+            Some(false) => Some(Status::Unrecognized),
+            None => None,
+        }
+    }
+
+    /// Notes the result of an update.
+    pub(crate) fn observe_result(&mut self, result: &Datum) {
+        match code(result) {
+            Some(code) if is_http_code(code) => *self.result_codes.entry(code).or_default() += 1,
+            Some(_) => self.has_numeric_results = true,
+            None => {}
+        }
+    }
+
+    /// Returns whether the numbers that updates answer look like codes of HTTP, and neither like
+    /// revisions nor like the values that the updates replaced.
+    fn results_are_codes(&self) -> bool {
+        let is_replaced = |(code, count): (&i64, &usize)| {
+            let spellings = [Datum::Int(*code), Datum::from(&*code.to_string())];
+            *code == 0 || (*count == 1 && spellings.iter().any(|it| self.stored.contains(it)))
+        };
+        !self.has_numeric_results && !self.result_codes.iter().all(is_replaced)
+    }
+
+    fn has_successful_code(&self) -> bool {
+        self.result_codes.range(200..300).next().is_some()
+    }
+
+    /// Returns whether some record states a success in a field of this name.
+    pub(crate) fn is_affirmed(&self, field: &Field, function: Function) -> bool {
+        self.affirmed.contains(&Self::place(field, function))
+    }
+
+    /// Returns the name of a field, and the function if each may use the field differently.
+    fn place(field: &Field, function: Function) -> (String, Option<Function>) {
+        let is_own = field.is(RESULTS) || (function == Function::Cas && !field.is(STATUS));
+        (field.name.clone(), is_own.then_some(function))
+    }
+
+    /// Returns whether the history stores texts of the same sort as a result that looks like a
+    /// status. A wrong answer could then look like one too.
+    fn stores_the_like_of(&self, result: &Datum) -> bool {
+        match result.text().and_then(Status::of_word) {
+            Some(_) => self.stores_words,
+            None => self.stores_messages,
+        }
+    }
+
+    /// Returns whether the object may hold a value, or a text that appends have joined.
+    pub(crate) fn may_hold(&self, value: &Datum) -> bool {
+        let is_stored = |piece: &str| self.stored.contains(&piece.into());
+        let is_joined = |text: &str| {
+            let cuts = || self.lengths.range(..text.len());
+            let mut starts = cuts().filter_map(|length| text.get(..*length));
+            let mut ends = cuts().filter_map(|length| text.get(text.len() - length..));
+            starts.any(is_stored) && ends.any(is_stored)
+        };
+        self.stored.contains(value) || (self.has_appends && value.text().is_some_and(is_joined))
+    }
+
+    /// Returns the status in the result of a read or a dequeue; `None` if the result is its answer.
+    /// `has_answer` is true if another field holds an answer.
+    pub(crate) fn status_of_read(&self, result: &Datum, has_answer: bool) -> Option<Status> {
+        match (result, Status::of_result(result)) {
+            (_, Some(status @ (Status::Ok | Status::Returned))) if has_answer => Some(status),
+            _ if self.may_hold(result) => None,
+            (Datum::Bool(true), _) if has_answer => Some(Status::Ok),
+            (Datum::Bool(false), _) => Some(Status::Unclear),
+            (_, status) => status.filter(|_| has_answer || !self.stores_the_like_of(result)),
+        }
+    }
+
+    /// Returns the status in the result of an update; `None` if the result is an answer, such as a
+    /// revision or the value that the update replaced.
+    pub(crate) fn status_of_update(&self, field: &Field, function: Function) -> Option<Status> {
+        let result = &field.value;
+        if let Some(code) = code(result)
+            && function != Function::Acquire
+            && !matches!(code, 200 | 201 | 204)
+            && self.results_are_codes()
+        {
+            return Some(Status::Unrecognized);
+        }
+        let is_identifier = |text: &str| {
+            text.contains(|next: char| next.is_ascii_digit()) && !text.contains(char::is_whitespace)
+        };
+        let of_flag = || flag(result).map(|flag| if flag { Status::Ok } else { Status::Unclear });
+        match (result, Status::of_result(result)) {
+            (Datum::Nil, _) => Some(Status::Blank),
+            (Datum::Bool(_), _) => of_flag(),
+            // This may be the status, or the value that the update replaced.
+            (_, Some(status)) if status.is_trouble() && self.may_hold(result) => {
+                Some(Status::Unrecognized)
+            }
+            (_, Some(status)) => Some(status),
+            _ if is_none(result) || self.may_hold(result) => None,
+            (Datum::Text(text), _) if !is_identifier(text) || is_error_code(text) => {
+                of_flag().or(Some(Status::Unrecognized))
+            }
+            (Datum::Int(..0), _) if function != Function::Add => Some(Status::Unrecognized),
+            // Other records of this function answer a word such as `ok` here.
+            _ if self.is_affirmed(field, function) => Some(Status::Unrecognized),
+            _ => None,
+        }
+    }
+}
+
+/// Returns whether a text looks like `E1001` or `ORA-00060`.
+fn is_error_code(text: &str) -> bool {
+    let prefix = text.trim_end_matches(|next: char| next.is_ascii_digit());
+    ["E", "ER", "ORA", "SQL", "HTTP"].contains(&prefix.trim_end_matches(['-', '_']))
+}

@@ -1,0 +1,199 @@
+//! One event of a client, from its fields.
+
+use crate::datum::Datum;
+use crate::reading::fields::{Field, Fields};
+use crate::reading::reply::FOUND;
+use crate::reading::status::{Status, claims, is_no_error};
+use crate::reading::workloads;
+use crate::{Event, Function, Kind};
+
+/// Names under which other tools write an answer.
+const ANSWERS: [&str; 9] =
+    ["result", "output", "response", "return", "ret", "answer", "val", "v", "Value"];
+
+/// The fields of an event.
+const NAMES: [&str; 7] = ["process", "type", "f", "key", "value", "error", "time"];
+
+/// A function of a history: one of [`Function`], delete, or drain.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Verb {
+    Call(Function),
+    Delete,
+    /// Dequeues until the queue is empty, and answers the list of the elements.
+    Drain,
+}
+
+impl Verb {
+    pub(crate) fn parse(name: &str) -> Option<Self> {
+        match name {
+            "delete" => Some(Self::Delete),
+            "drain" => Some(Self::Drain),
+            _ => Function::parse(name).map(Self::Call),
+        }
+    }
+
+    /// Returns the verb of a name, or the error that lists all verbs.
+    pub(crate) fn named(name: &Datum) -> Result<Self, String> {
+        name.text().and_then(Self::parse).ok_or_else(|| {
+            let known = Function::NAMES.map(|(name, _)| name).join(", ");
+            format!("{} is no known function: valid are {known}, delete, drain", name.name())
+        })
+    }
+
+    /// Returns the function that the search applies. A delete writes the missing value.
+    pub(crate) fn function(self) -> Function {
+        match self {
+            Self::Call(function) => function,
+            Self::Delete => Function::Write,
+            Self::Drain => Function::Dequeue,
+        }
+    }
+}
+
+impl std::fmt::Display for Verb {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Call(function) => function.fmt(f),
+            Self::Delete => f.write_str("delete"),
+            Self::Drain => f.write_str("drain"),
+        }
+    }
+}
+
+/// An [`Event`] with everything that a file can say.
+#[derive(Clone, Debug)]
+pub(crate) struct Entry {
+    pub(crate) line: usize,
+    pub(crate) process: Datum,
+    pub(crate) kind: Kind,
+    pub(crate) verb: Verb,
+    pub(crate) key: Datum,
+    pub(crate) value: Datum,
+    pub(crate) has_error: bool,
+    /// True if an operation that answers a value succeeded, and the file does not give the value.
+    pub(crate) omits_answer: bool,
+    pub(crate) time: Option<i64>,
+    /// The place of the event's record in the file, from 0. The records of a process may overlap.
+    pub(crate) record: Option<usize>,
+}
+
+pub(crate) fn kind(name: &str) -> Option<Kind> {
+    match name {
+        "invoke" => Some(Kind::Invoke),
+        "ok" => Some(Kind::Ok),
+        "fail" => Some(Kind::Fail),
+        "info" => Some(Kind::Info),
+        _ => None,
+    }
+}
+
+/// Returns the kind for another word than Jepsen's, such as `failed` or `timeout`. Only Jepsen's
+/// `fail` promises that an operation with an error took no effect.
+fn other_kind(name: &str, has_error: bool) -> Option<Kind> {
+    kind(&name.to_ascii_lowercase()).or_else(|| match Status::of_word(name)? {
+        Status::Ok | Status::Fail if has_error => Some(Kind::Info),
+        Status::Ok => Some(Kind::Ok),
+        Status::Fail => Some(Kind::Fail),
+        Status::Unknown => Some(Kind::Info),
+        _ => None,
+    })
+}
+
+/// Returns whether an event comes from a nemesis, which injects the faults. A process of another
+/// name counts only if it does nothing that a client could do.
+pub(crate) fn is_nemesis(process: &Datum, kind_of: &Datum, function: &Datum) -> bool {
+    let kind = kind_of.text().and_then(kind);
+    let is_known = || function.text().and_then(Verb::parse).is_some();
+    match process.text() {
+        Some("nemesis" | ":nemesis") => !(kind == Some(Kind::Ok) && is_known()),
+        Some(_) => kind == Some(Kind::Info) && !is_known(),
+        None => false,
+    }
+}
+
+impl Entry {
+    /// Creates an event without a key and a value.
+    pub(crate) fn bare(line: usize, process: Datum, kind: Kind, verb: Verb) -> Self {
+        let (key, value, time, record) = (Datum::Nil, Datum::Nil, None, None);
+        let (has_error, omits_answer) = (false, false);
+        Self { line, process, kind, verb, key, value, has_error, omits_answer, time, record }
+    }
+
+    /// Builds the event from names and values in turn; `None` for an event of the nemesis.
+    pub(crate) fn new(line: usize, fields: &[Datum]) -> Result<Option<Self>, String> {
+        let (mut found, mut answer) = ([None; NAMES.len()], None);
+        for [name, value] in fields.as_chunks().0 {
+            let name = name.text().unwrap_or_default();
+            match NAMES.iter().position(|known| *known == name) {
+                Some(at) if found[at].replace(value).is_some_and(|first| first != value) => {
+                    return Err(format!("the field {name} has two values: remove one"));
+                }
+                None if ANSWERS.contains(&name) && !value.is_nil() => answer = Some(name),
+                _ => {}
+            }
+        }
+        let [process, kind_of, f, key, value, error, time] =
+            found.map(|field| field.unwrap_or(&Datum::Nil));
+        if is_nemesis(process, kind_of, f) {
+            return Ok(None);
+        }
+        // Elle also takes transactions without an invocation, and without a function.
+        if f.is_nil() {
+            workloads::refuse(&"txn".into(), value)?;
+        } else if f.text() == Some("txn") || kind_of.text() == Some("invoke") {
+            workloads::refuse(f, value)?;
+        }
+        if let Some(at) = found[..3].iter().position(Option::is_none) {
+            return Err(format!("an event has a field {}, and this one has none", NAMES[at]));
+        }
+        let named = |name| kind(name).or_else(|| other_kind(name, !is_no_error(error)));
+        let kind = kind_of.text().and_then(named).ok_or_else(|| {
+            format!("the type of an event is invoke, ok, fail or info, not {kind_of}")
+        })?;
+        let verb = Verb::named(f)?;
+        if found[4].is_none() {
+            may_omit_value(kind, verb, answer)?;
+        }
+        let [process, key, value] = [process, key, value].map(Datum::clone);
+        let time = if let Datum::Int(time) = time { Some(*time) } else { None };
+        let has_error = !error.is_nil();
+        let omits_answer = (kind, found[4]) == (Kind::Ok, None)
+            && verb.function().answers()
+            && Fields::new(fields).take(FOUND) != Ok(Some(Datum::Bool(false)));
+        let bare = Self::bare(line, process, kind, verb);
+        Ok(Some(Self { key, value, has_error, omits_answer, time, ..bare }))
+    }
+
+    /// Returns the assumption that the type `ok` overrides a field that reports a failure.
+    pub(crate) fn contradiction(&self, fields: &[Datum]) -> Option<String> {
+        let is_extra = |[name, _]: &&[Datum; 2]| {
+            name.text().is_some_and(|name| name == "error" || !NAMES.contains(&name))
+        };
+        let extras = fields.as_chunks().0.iter().filter(|_| self.kind == Kind::Ok).filter(is_extra);
+        let mut extras = Fields(extras.map(Field::new).collect());
+        let claims = claims(&mut extras, !self.verb.function().answers());
+        let (line, field) = (self.line, &claims.iter().find(|it| it.status.is_trouble())?.field);
+        Some(format!("the type ok means success, although line {line} also has {field}"))
+    }
+}
+
+/// A missing value is `nil`, unless it must be under another name.
+fn may_omit_value(kind: Kind, verb: Verb, answer: Option<&str>) -> Result<(), String> {
+    use Function::{Add, Cas, Dequeue, Enqueue, Get, Put, Read, Write};
+    match (kind, verb, answer) {
+        (Kind::Invoke, Verb::Call(Write | Put | Add | Enqueue), _) => {
+            Err(format!("{verb} has no field value: put the argument there"))
+        }
+        (Kind::Ok, Verb::Call(Read | Get | Dequeue | Cas) | Verb::Drain, Some(name)) => {
+            Err(format!("{verb} has no field value: if {name} is the answer, call it value"))
+        }
+        _ => Ok(()),
+    }
+}
+
+impl From<&Event> for Entry {
+    fn from(Event { line, process, kind, function, key, value }: &Event) -> Self {
+        let [process, key, value] = [process, key, value].map(Datum::from);
+        Self { key, value, ..Self::bare(*line, process, *kind, Verb::Call(*function)) }
+    }
+}

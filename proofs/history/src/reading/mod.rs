@@ -1,0 +1,18 @@
+//! The first phase of a check: from the bytes of a file to the events of its clients.
+
+mod comments;
+mod context;
+pub(crate) mod edn;
+pub(crate) mod entry;
+pub(crate) mod events;
+mod fields;
+mod ignored;
+pub(crate) mod number;
+pub(crate) mod parse;
+pub(crate) mod read;
+mod reply;
+mod rows;
+pub(crate) mod source;
+pub(crate) mod status;
+mod timed;
+mod workloads;

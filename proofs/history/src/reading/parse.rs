@@ -1,0 +1,218 @@
+//! From text to events: the detection of the format, and the formats that consist of maps.
+
+use std::io::Read;
+
+use crate::budget::Budget;
+use crate::datum::Datum;
+use crate::reading::edn::Edn;
+use crate::reading::entry::Entry;
+use crate::reading::source::text_within;
+use crate::reading::timed::{Records, is_call, is_record};
+use crate::reading::{comments, rows};
+use crate::{Format, ReadError};
+
+/// The bytes that one event takes in all phases together, without its values.
+const EVENT: usize = 320;
+
+/// The layout of a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Layout {
+    Json,
+    Edn,
+    /// One map of JSON or EDN for each operation, with the times of its call and its return.
+    Records,
+    /// Jepsen's `history.txt`.
+    Table,
+    /// Jepsen's log, from its file or its console.
+    Log,
+    /// The log of early Jepsen versions, as Porcupine reads it: `jepsen.util - 3 :ok :read 4`.
+    EarlyLog,
+}
+
+impl Layout {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Json => "JSON",
+            Self::Edn => "EDN",
+            Self::Records => "records with times of call and return",
+            Self::Table => "history.txt",
+            Self::Log | Self::EarlyLog => "jepsen.log",
+        }
+    }
+}
+
+impl From<Format> for Layout {
+    fn from(format: Format) -> Self {
+        match format {
+            Format::Log => Self::EarlyLog,
+            Format::Edn => Self::Edn,
+            Format::Json => Self::Json,
+        }
+    }
+}
+
+/// The events of a file.
+pub(crate) struct Parsed {
+    pub(crate) layout: Layout,
+    pub(crate) entries: Vec<Entry>,
+    /// The number of events of the nemesis.
+    pub(crate) nemesis: usize,
+    /// The assumptions that the reader has made.
+    pub(crate) notes: Vec<String>,
+    /// True if two records with times begin in the same line.
+    pub(crate) shares_lines: bool,
+    /// True if a note already names a field that contradicts the type of its event.
+    pub(crate) has_contradiction: bool,
+}
+
+impl Parsed {
+    pub(crate) fn new(layout: Layout) -> Self {
+        let (entries, notes) = (Vec::new(), Vec::new());
+        Self { layout, entries, nemesis: 0, notes, shares_lines: false, has_contradiction: false }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.entries.is_empty() && self.nemesis == 0
+    }
+
+    /// Adds the events of a map. The first map of a client decides whether all are records.
+    fn add(
+        &mut self,
+        line: usize,
+        fields: &[Datum],
+        records: &mut Records,
+        budget: &Budget<'_>,
+    ) -> Result<(), String> {
+        let entry = Entry::new(line, fields);
+        if matches!(entry, Ok(None)) && !is_call(fields) {
+            return self.push(None, budget);
+        }
+        if self.entries.is_empty() && is_record(fields) {
+            self.layout = Layout::Records;
+        }
+        if self.layout == Layout::Records {
+            return self.push(Some(records.add(line, fields, budget)?), budget);
+        }
+        let entry = entry?;
+        if !self.has_contradiction
+            && let Some(note) = entry.as_ref().and_then(|entry| entry.contradiction(fields))
+        {
+            self.notes.push(note);
+            self.has_contradiction = true;
+        }
+        self.push(entry, budget)
+    }
+
+    /// Adds the event of a client, or counts one of the nemesis.
+    pub(crate) fn push(&mut self, entry: Option<Entry>, budget: &Budget<'_>) -> Result<(), String> {
+        match &entry {
+            None => self.nemesis += 1,
+            // The search has its own copy of the value.
+            Some(Entry { process, key, value, .. }) => {
+                budget.spend(EVENT + process.weight() + key.weight() + 2 * value.weight())?;
+            }
+        }
+        self.entries.extend(entry);
+        Ok(())
+    }
+}
+
+/// Reads the events of a file. The `initial` value of the object is never taken for a status.
+pub(crate) fn parse(
+    input: impl Read,
+    initial: Option<&Datum>,
+    budget: &Budget<'_>,
+) -> Result<Parsed, ReadError> {
+    let (mut text, damage) = text_within(input, budget)?;
+    for end in ["\r\n", "\r"] {
+        if text.contains('\r') {
+            text = text.replace(end, "\n");
+        }
+    }
+    budget.spend(text.len()).map_err(ReadError::at(1))?;
+    let read_maps = |start: usize| {
+        let (title, rest) = text.split_at(start);
+        let edn = Edn::new(rest, 1 + title.lines().count(), budget);
+        let layout = layout_of_maps(rest)?;
+        Some(damage.clone().map_or_else(|| maps(edn, layout, initial, budget), Err))
+    };
+    // Every line of a log may begin as a comment does.
+    let parsed = read_maps(0).filter(|parsed| !parsed.as_ref().is_ok_and(Parsed::is_empty));
+    // Java writes a log in the encoding of its machine.
+    let mut parsed = parsed.unwrap_or_else(|| rows::parse(&text, damage.is_some(), budget))?;
+    // A log also has maps under other lines, so only a text without rows can have a title.
+    if parsed.is_empty()
+        && let Some(start) = comments::title(&text)
+        && let Some(below) = read_maps(start)
+    {
+        parsed = below?;
+        parsed.notes.push(comments::title_note(text[..start].lines().count()));
+    }
+    budget.refund(text.len());
+    if parsed.is_empty() {
+        let first = text.trim_start().lines().next().map(|line| {
+            format!("begins with {}", Datum::from(&line[..line.floor_char_boundary(40)]))
+        });
+        let why = format!(
+            "there is no event in the history, which {}: expected events in JSON or EDN, or \
+             Jepsen's rows such as `0 :ok :read 1`",
+            first.as_deref().unwrap_or("is empty")
+        );
+        return Err(ReadError { line: 1, why });
+    }
+    Ok(parsed)
+}
+
+/// Tells JSON from EDN; `None` if the text is neither. A log may also begin with a bracket.
+fn layout_of_maps(text: &str) -> Option<Layout> {
+    let inner = comments::skip_opening(text);
+    match inner.as_bytes() {
+        [b'{', ..] if inner[1..].trim_start().starts_with(['"', '\'']) => Some(Layout::Json),
+        [] | [b'{' | b'#', ..] => Some(Layout::Edn),
+        _ => None,
+    }
+}
+
+/// Reads maps, or sequences of maps.
+fn maps(
+    mut edn: Edn<'_>,
+    layout: Layout,
+    initial: Option<&Datum>,
+    budget: &Budget<'_>,
+) -> Result<Parsed, ReadError> {
+    let (mut parsed, mut open) = (Parsed::new(layout), None);
+    let (mut records, mut number) = (Records::default(), 0);
+    edn.is_json = layout == Layout::Json;
+    while let Some(next) = edn.peek(0).map_err(ReadError::at(edn.line))? {
+        if let Some(length) = comments::length(edn.text) {
+            let (comment, rest) = edn.text.split_at(length);
+            (edn.text, edn.line) = (rest, edn.line + comment.matches('\n').count());
+            continue;
+        }
+        if (open.is_none() && "[(".contains(next)) || open == Some(next) {
+            open = match next {
+                '[' => Some(']'),
+                '(' => Some(')'),
+                _ => None,
+            };
+            edn.skip(next);
+            continue;
+        }
+        let line = edn.line;
+        number += 1;
+        let added = edn.fields().and_then(|fields| parsed.add(line, &fields, &mut records, budget));
+        added.map_err(|mut why| {
+            if parsed.entries.last().is_some_and(|last| last.line == line) {
+                why += &format!(" (event {number})");
+            }
+            ReadError { line, why }
+        })?;
+    }
+    if let Some(end) = open {
+        return Err(ReadError { line: edn.line, why: format!("{end} is missing") });
+    }
+    if parsed.layout == Layout::Records {
+        records.finish(&mut parsed, initial, budget)?;
+    }
+    Ok(parsed)
+}

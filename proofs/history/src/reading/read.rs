@@ -1,0 +1,117 @@
+//! A history as a list of [`Event`]s.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Read;
+
+use crate::budget::Budget;
+use crate::datum::Datum;
+use crate::reading::entry::{Entry, Verb};
+use crate::reading::parse::{Layout, Parsed, parse};
+use crate::{Event, Function, Kind, ReadError, Value};
+
+/// A format, in which some events have a meaning of their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    /// Lines of Jepsen's log, such as `INFO  jepsen.util - 3 :ok :read 4`. A failed `cas` says that
+    /// the comparison has failed, and a `read` of `nil` that there was no value.
+    Log,
+    /// Maps in EDN, one after the other or in one sequence, as Jepsen stores them and Knossos reads
+    /// them. What has failed did not happen, and a `read` of `nil` says nothing.
+    Edn,
+    /// Objects of JSON with the same fields. What has failed did not happen.
+    Json,
+}
+
+/// A history as it was read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct History {
+    /// Its format.
+    pub format: Format,
+    /// Its events, in the order of time.
+    pub events: Vec<Event>,
+    /// The first value of each object, or of each register if an object has several. Without it
+    /// they begin as [`Object`](crate::Object) says.
+    pub initial: Option<Value>,
+}
+
+/// Reads a history in any format. In [`Format::Log`] a failed `cas` is a failed comparison, so the
+/// result omits each `cas` of a log that merely did not happen.
+///
+/// # Errors
+/// The first line that is no event, or that an [`Event`] cannot represent: a delete, a drain, a
+/// record with times, or a value that would become equal to a different one.
+/// [`check`](crate::check()) takes them all.
+pub fn read(input: impl Read) -> Result<History, ReadError> {
+    let Parsed { layout, entries, .. } = parse(input, None, &Budget::unlimited())?;
+    if entries.is_empty() {
+        return Err(ReadError { line: 1, why: "there is no event of a client".to_owned() });
+    }
+    let (format, omitted) = match layout {
+        Layout::Json => (Format::Json, BTreeSet::new()),
+        Layout::Edn => (Format::Edn, BTreeSet::new()),
+        Layout::Records => {
+            let why = "an `Event` cannot represent a record with times: call `check`".to_owned();
+            return Err(ReadError { line: entries[0].line, why });
+        }
+        _ => (Format::Log, without_effect(&entries, layout)),
+    };
+    refuse_collisions(&entries)?;
+    let kept = entries.iter().enumerate().filter(|(at, _)| !omitted.contains(at));
+    let events = kept.map(|(_, entry)| event(entry)).collect::<Result<Vec<_>, _>>()?;
+    Ok(History { format, events, initial: None })
+}
+
+fn event(Entry { line, process, kind, verb, key, value, .. }: &Entry) -> Result<Event, ReadError> {
+    let wrong = |why: &str| Err(ReadError { line: *line, why: why.to_owned() });
+    match (*verb, kind, value) {
+        (Verb::Delete | Verb::Drain, ..) => {
+            wrong(&format!("an `Event` cannot represent {verb}: call `check`"))
+        }
+        (Verb::Call(Function::Cas), Kind::Invoke, Datum::Map(_) | Datum::Set(_)) => {
+            wrong("the argument of cas is [old new]")
+        }
+        (Verb::Call(function), ..) => {
+            let [process, key, value] = [process, key, value].map(Datum::plain);
+            Ok(Event { line: *line, process, kind: *kind, function, key, value })
+        }
+    }
+}
+
+/// Returns the events of each failed `cas` that says nothing about its comparison.
+fn without_effect(entries: &[Entry], layout: Layout) -> BTreeSet<usize> {
+    let (mut last, mut found) = (BTreeMap::new(), BTreeSet::new());
+    let is_cas = |of: &Entry, kind| (of.verb, of.kind) == (Verb::Call(Function::Cas), kind);
+    for (at, entry) in entries.iter().enumerate() {
+        if let Some(begin) = last.insert(&entry.process, at)
+            && is_cas(&entries[begin], Kind::Invoke)
+            && is_cas(entry, Kind::Fail)
+            && (entry.has_error || layout != Layout::EarlyLog)
+        {
+            found.extend([begin, at]);
+        }
+    }
+    found
+}
+
+/// Refuses two different values that are the same [`Value`], such as `1.5` and `"1.5"`.
+fn refuse_collisions(entries: &[Entry]) -> Result<(), ReadError> {
+    // The read of a set may be a list or a set.
+    let has_sets = entries.iter().any(|entry| entry.verb == Verb::Call(Function::Add));
+    let mut seen = BTreeMap::new();
+    for entry in entries {
+        let mut left = vec![(true, &entry.key), (false, &entry.value)];
+        while let Some((is_key, datum)) = left.pop() {
+            left.extend(datum.members().iter().map(|member| (is_key, member)));
+            let is_read = has_sets && entry.verb.function().reads() && !is_key;
+            if datum.weight() == 0 || (is_read && matches!(datum, Datum::List(_) | Datum::Set(_))) {
+                continue;
+            }
+            let first = *seen.entry((is_key, datum.plain())).or_insert(datum);
+            if first != datum {
+                let why = format!("a `Value` cannot tell {datum} from {first}: call `check`");
+                return Err(ReadError { line: entry.line, why });
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,353 @@
+//! The outcome and the answer of a record with times.
+
+use crate::datum::Datum;
+use crate::reading::context::Context;
+use crate::reading::entry::Verb;
+use crate::reading::fields::{Field, Fields, Names, is_set};
+use crate::reading::ignored::Hint;
+use crate::reading::status::{
+    APPLIED, CODES, Claim, ERRORS, RESULTS, STATUS, SUCCESS, Status, claims, code, flag,
+    is_duration, is_none,
+};
+use crate::{Function, Kind};
+
+const VALUE: Names = &["value", "val"];
+pub(crate) const FOUND: Names = &["found", "exists"];
+pub(crate) const SWAPPED: Names = &["swapped"];
+
+const CURE: &str = "write the status ok, fail if the operation took no effect, or info if its \
+                    outcome is unknown";
+
+/// The way in which an operation ended.
+pub(crate) enum Ending {
+    /// It succeeded with this answer.
+    Answered(Datum),
+    /// It succeeded, and the record omits the answer.
+    AnswerOmitted,
+    /// It succeeded with an output that holds only zero values.
+    EmptyOutput,
+    /// It took no effect.
+    Failed { has_error: bool },
+    /// The record says that the outcome is unknown.
+    Unknown,
+    /// The record reports an error.
+    Error,
+    /// The record has neither an answer nor a status.
+    NoResponse,
+    /// The record of an update lacks the field in which other records state their success.
+    Unconfirmed,
+}
+
+/// Everything that a record says about the end of its operation.
+pub(crate) struct Reply {
+    verb: Verb,
+    /// A `status` or `type` in Jepsen's words. Its `fail` and `info` override all other fields.
+    kind: Option<(Kind, Field)>,
+    claims: Vec<Claim>,
+    /// The output, if it is no map.
+    result: Option<Field>,
+    /// The field `value` of the output.
+    value: Option<Datum>,
+    /// The field `value` of the record itself, unless it is the argument.
+    flat_value: Option<Datum>,
+    /// The names of the unknown fields of the output; `None` if the output is no map.
+    unread: Option<Vec<String>>,
+    found: Option<bool>,
+    swapped: Option<bool>,
+    /// The unknown fields that may state the outcome. Empty if `kind` states it.
+    hints: Vec<Hint>,
+}
+
+impl Reply {
+    /// Reads the output of a record, and removes the other fields of the reply from the record.
+    pub(crate) fn new(
+        verb: Verb,
+        kind: Option<(Kind, Field)>,
+        output: Option<Field>,
+        record: &mut Fields,
+    ) -> Result<Self, String> {
+        let is_update = !verb.function().answers();
+        let inner = output.as_ref().and_then(|output| Fields::within(&output.value));
+        let (is_map, result) = (inner.is_some(), output.filter(|_| inner.is_none()));
+        let mut inner = inner.unwrap_or_default();
+        let value = match &inner.0[..] {
+            // Serde writes a `Result` as `{"Ok": answer}`. Go writes a flag in the same way.
+            [ok] if !is_update
+                && ok.spelling.text() == Some("Ok")
+                && !matches!(ok.value, Datum::Bool(_)) =>
+            {
+                inner.take(&["ok"])?
+            }
+            _ => inner.take(VALUE)?,
+        };
+        let has_output = is_map || result.is_some();
+        let flat_value = if is_update && has_output { None } else { record.take(VALUE)? };
+        let mut flag_of = |names| match (inner.take_field(names)?, record.take_field(names)?) {
+            (Some(one), Some(other)) if flag(&one.value) != flag(&other.value) => {
+                Err(conflict(&one, &other))
+            }
+            (one, other) => Ok(one.or(other).and_then(|field| flag(&field.value))),
+        };
+        let (found, swapped) = (flag_of(FOUND)?, flag_of(SWAPPED)?);
+        let mut all = claims(&mut inner, is_update);
+        all.extend(claims(record, is_update));
+        all.shrink_to_fit();
+        let unread = is_map.then(|| inner.names().collect());
+        let unknown = [&inner, &*record].into_iter().filter(|_| kind.is_none());
+        let hints = unknown.flat_map(|fields| Hint::find(fields, is_update)).collect();
+        let claims = all;
+        Ok(Self { verb, kind, claims, result, value, flat_value, unread, found, swapped, hints })
+    }
+
+    /// Adds what this record shows about the file's conventions to the context.
+    pub(crate) fn add_to(&self, context: &mut Context) {
+        let (function, result) = (self.verb.function(), self.result.as_ref());
+        let status = result.and_then(|result| Status::of_word(result.value.text()?));
+        context.has_unused_values |= function.answers()
+            && self.flat_value.is_some()
+            && (self.value.is_some() || (result.is_some() && status.is_none()));
+        if let Some(result) = result.filter(|_| !function.answers()) {
+            context.observe_result(&result.value);
+        }
+        context.lacks_time_limit |= !self.claims.iter().any(|claim| is_time_limit(&claim.field));
+        let codes = self.claims.iter().map(|claim| &claim.field).filter(|field| is_code(field));
+        codes.for_each(|field| context.observe_code(field));
+        let result = result.filter(|result| {
+            matches!(status, Some(Status::Ok | Status::Returned))
+                || result.value == Datum::Bool(true)
+        });
+        let claims = self.claims.iter().filter(|claim| claim.status == Status::Ok);
+        let kind = self.kind.iter().filter(|(kind, _)| *kind == Kind::Ok).map(|(_, field)| field);
+        if !function.answers() {
+            let responses = self.claims.iter().filter(|claim| {
+                matches!(claim.status, Status::Ok | Status::Returned) && !claim.field.is(ERRORS)
+            });
+            let fields = responses.map(|claim| &claim.field).chain(result).chain(kind.clone());
+            fields.for_each(|field| context.confirm(self.verb, field));
+        }
+        context.observe(function, claims.map(|claim| &claim.field).chain(result).chain(kind));
+    }
+
+    /// Returns the names of the unknown fields of the output.
+    pub(crate) fn unread(&self) -> &[String] {
+        self.unread.as_deref().unwrap_or_default()
+    }
+
+    /// Estimates the bytes that the reply takes.
+    pub(crate) fn weight(&self) -> usize {
+        let fields = self.claims.iter().map(|claim| &claim.field).chain(&self.result);
+        let fields = fields.chain(self.kind.iter().map(|(_, field)| field)).map(Field::weight);
+        let values = self.value.iter().chain(&self.flat_value).map(Datum::weight);
+        let hints = self.hints.iter().map(Hint::weight);
+        size_of::<Self>() + fields.chain(values).chain(hints).sum::<usize>()
+    }
+
+    /// Removes the unknown fields that may state the outcome.
+    pub(crate) fn take_hints(&mut self) -> Vec<Hint> {
+        std::mem::take(&mut self.hints)
+    }
+
+    /// Decides how an operation with this argument ended, given that it has a time of return.
+    pub(crate) fn resolve(mut self, argument: &Datum, context: &Context) -> Result<Ending, String> {
+        self.classify_result(argument, context);
+        let has_state = self.claims.iter().any(|claim| claim.field.is(&["state"]));
+        self.drop_false_alarms(context);
+        self.reconsider_numbers(context);
+        let function = self.verb.function();
+        match self.kind.take() {
+            Some((Kind::Fail, field)) => {
+                return match self.stated_success() {
+                    Some(success) => Err(conflict(&field, success)),
+                    None => Ok(Ending::Failed { has_error: self.says(Status::Unknown).is_some() }),
+                };
+            }
+            Some((Kind::Ok, field)) => {
+                if let Some(error) = self.says(Status::Unknown) {
+                    return Err(conflict(&field, error));
+                }
+                self.claims.push(Claim { status: Status::Ok, field });
+            }
+            Some(_) => return Ok(Ending::Unknown),
+            None if self.says(Status::Unknown).is_some() => return Ok(Ending::Error),
+            None if self.withholds_success(context) => return Ok(Ending::Unknown),
+            None if !has_state && self.omits_success(context) => return Ok(Ending::Unconfirmed),
+            None => {}
+        }
+        match (self.says(Status::Ok), self.says(Status::Fail)) {
+            (Some(success), Some(failure)) => Err(conflict(success, failure)),
+            (None, Some(_)) => Ok(Ending::Failed { has_error: false }),
+            _ if function == Function::Cas => self.comparison(),
+            _ if function.answers() => self.answer(context),
+            _ => self.refuse_ambiguity().map(|()| self.acknowledgement()),
+        }
+    }
+
+    /// Turns the result into a claim if it is a status, and else into the answer.
+    fn classify_result(&mut self, argument: &Datum, context: &Context) {
+        let Some(field) = self.result.take() else { return };
+        let status = match self.verb.function() {
+            function if function.answers() => {
+                let has_answer = self.flat_value.as_ref().is_some_and(is_set);
+                match context.status_of_read(&field.value, has_answer) {
+                    _ if self.found == Some(true) && !has_answer => None,
+                    // Nothing shows whether the word is a status or a wrong answer.
+                    Some(Status::Ok | Status::Returned)
+                        if self.flat_value.is_none() && self.found.is_none() =>
+                    {
+                        Some(Status::Unclear)
+                    }
+                    status => status,
+                }
+            }
+            _ if field.value == *argument && !argument.is_nil() => None,
+            function => context.status_of_update(&field, function),
+        };
+        match status {
+            Some(status) => self.claims.push(Claim { status, field }),
+            None => self.value = Some(field.value),
+        }
+    }
+
+    /// Removes the claims of fields that have another meaning in this record.
+    fn drop_false_alarms(&mut self, context: &Context) {
+        let is_ok = matches!(self.kind, Some((Kind::Ok, _))) || self.stated_success().is_some();
+        self.claims.retain(|Claim { field, .. }| {
+            let is_number = matches!(field.value, Datum::Int(_) | Datum::Number(_));
+            let is_limit = (is_ok && field.is(&["timeout"]) && is_number)
+                || (is_time_limit(field) && (is_ok || !context.lacks_time_limit));
+            let is_no_error = is_ok && field.is(ERRORS) && is_none(&field.value);
+            let is_object_state = field.is(&["state"]) && context.may_hold(&field.value);
+            !(is_limit || is_no_error || is_object_state)
+        });
+    }
+
+    /// Corrects the claims of numbers whose meaning depends on the other records.
+    fn reconsider_numbers(&mut self, context: &Context) {
+        for Claim { status, field } in &mut self.claims {
+            if is_time_limit(field) && self.kind.is_none() {
+                // This is either the limit of the call, or the time after which it gave up.
+                *status = Status::Unclear;
+            } else if is_code(field) && code(&field.value) == Some(0) && self.kind.is_none() {
+                *status = context.status_of_zero(field).unwrap_or(*status);
+            }
+        }
+    }
+
+    /// Returns whether an update says nothing, although other records state their success. Go's
+    /// `omitempty` writes a failure in this way.
+    fn omits_success(&self, context: &Context) -> bool {
+        let function = self.verb.function();
+        let has_result = self.value.as_ref().is_some_and(|value| !is_none(value));
+        !function.answers()
+            && function != Function::Cas
+            && self.claims.iter().all(|claim| claim.status == Status::Blank)
+            && self.found != Some(true)
+            && context.expects_confirmation(self.verb, has_result)
+    }
+
+    /// Returns a field `status` or `outcome` that states a success.
+    fn stated_success(&self) -> Option<&Field> {
+        let successes = self.claims.iter().filter(|claim| claim.status == Status::Ok);
+        successes.map(|claim| &claim.field).find(|field| field.is(STATUS))
+    }
+
+    /// Returns whether the reply says nothing, and has null in a field in which other records
+    /// state their success.
+    fn withholds_success(&self, context: &Context) -> bool {
+        let is_affirmed = |claim: &Claim| context.is_affirmed(&claim.field, self.verb.function());
+        self.claims.iter().all(|claim| claim.status == Status::Blank)
+            && self.claims.iter().any(is_affirmed)
+            && self.value.iter().chain(&self.flat_value).all(Datum::is_nil)
+            && self.found.or(self.swapped).is_none()
+    }
+
+    /// Returns the first field with this status.
+    fn says(&self, status: Status) -> Option<&Field> {
+        self.claims.iter().find(|claim| claim.status == status).map(|claim| &claim.field)
+    }
+
+    fn refuse_ambiguity(&self) -> Result<(), String> {
+        let is_stated = match self.verb.function() {
+            // A `cas` may succeed as a request and still report a mismatch in its own words.
+            Function::Cas => self.swapped.is_some(),
+            _ => self.says(Status::Ok).is_some() || self.found.is_some(),
+        };
+        let unrecognized = self.says(Status::Unrecognized).filter(|_| !is_stated);
+        let Some(field) = self.says(Status::Unclear).or(unrecognized) else { return Ok(()) };
+        let other = match self.verb.function().answers() {
+            true => "; write found false for a missing value",
+            false => "",
+        };
+        Err(format!("{} with {field} is ambiguous: in its place {CURE}{other}", self.verb))
+    }
+
+    /// Returns the ending of a `cas`, whose flags say whether it swapped.
+    fn comparison(mut self) -> Result<Ending, String> {
+        let is_flag = |Claim { field, .. }: &mut Claim| {
+            (field.is(SUCCESS) || field.is(APPLIED) || field.is(RESULTS))
+                && flag(&field.value).is_some()
+        };
+        let flags: Vec<_> = self.claims.extract_if(.., is_flag).collect();
+        if let (None, [first, rest @ ..]) = (self.swapped, &flags[..]) {
+            if let Some(other) = rest.iter().find(|other| other.status != first.status) {
+                return Err(conflict(&first.field, &other.field) + ", and write swapped");
+            }
+            self.swapped = Some(first.status == Status::Ok);
+        }
+        if let (None, Some(Datum::Bool(flag))) = (self.swapped, &self.value) {
+            self.swapped = Some(*flag);
+        }
+        self.refuse_ambiguity()?;
+        match (self.swapped, self.says(Status::Ok)) {
+            (Some(swapped), _) => Ok(Ending::Answered(Datum::Bool(swapped))),
+            (None, Some(_)) => Ok(self.acknowledgement()),
+            (None, None) => Err("the output of cas has no field ok: set it to true or false, or \
+                                 write the status info if there was no response"
+                .to_owned()),
+        }
+    }
+
+    /// Returns the ending of an update. Its answer may be a fencing token, or a `false` that the
+    /// object refuses later.
+    fn acknowledgement(self) -> Ending {
+        let answer = self.value.or(self.flat_value);
+        Ending::Answered(
+            answer.filter(|it| is_set(it) || *it == Datum::Bool(false)).unwrap_or_default(),
+        )
+    }
+
+    /// Returns the ending of an operation that answers a value of the object.
+    fn answer(mut self, context: &Context) -> Result<Ending, String> {
+        if self.found.is_some() {
+            // Go writes the flag of a `cas` for the other functions too.
+            self.claims.retain(|it| !(it.field.is(SUCCESS) && it.status == Status::Unclear));
+        }
+        self.refuse_ambiguity()?;
+        let has_status = self.says(Status::Ok).or(self.says(Status::Returned)).is_some();
+        let is_unused = self.unread.is_some() || context.has_unused_values;
+        let flat_value = self.flat_value.filter(|value| is_set(value) || !is_unused);
+        Ok(match (self.value.or(flat_value), self.unread.as_deref()) {
+            _ if self.found == Some(false) => Ending::Answered(Datum::Nil),
+            (Some(value), _) => Ending::Answered(value),
+            (None, Some([name, ..])) => {
+                let verb = self.verb;
+                return Err(format!("{verb} has no value: if {name} is the answer, call it value"));
+            }
+            _ if has_status || self.found.is_some() => Ending::AnswerOmitted,
+            (None, Some([])) => Ending::EmptyOutput,
+            (None, None) => Ending::NoResponse,
+        })
+    }
+}
+
+fn is_time_limit(field: &Field) -> bool {
+    field.is(&["timeout"]) && is_duration(&field.value)
+}
+
+fn is_code(field: &Field) -> bool {
+    field.is(STATUS) || field.is(CODES)
+}
+
+fn conflict(one: &Field, other: &Field) -> String {
+    format!("{one} contradicts {other}: remove the field that is wrong")
+}

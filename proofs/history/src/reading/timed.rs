@@ -1,0 +1,300 @@
+//! Records with the times of call and return, as Porcupine's `Operation` has them.
+//!
+//! Each program names the fields of its input and output itself. The reader knows the usual names,
+//! in any case and with or without `_`. The report lists the fields that it has ignored.
+
+use std::collections::BTreeSet;
+
+use crate::budget::Budget;
+use crate::datum::Datum;
+use crate::reading::context::Context;
+use crate::reading::entry::{Entry, Verb, kind};
+use crate::reading::fields::{Field, Fields, Names, normalize};
+use crate::reading::ignored::{Hints, Keys};
+use crate::reading::number::number;
+use crate::reading::parse::Parsed;
+use crate::reading::reply::{Ending, FOUND, Reply, SWAPPED};
+use crate::reading::status::{ERRORS, SUCCESS, Status, is_none};
+use crate::reading::workloads;
+use crate::{Function, Kind, ReadError};
+
+const CALL: Names = &["call", "start", "begin", "invoke", "invoked"];
+const RETURN: Names = &["return", "ret", "end", "finish", "complete", "completed", "returned"];
+/// The endings that the name of a time may have.
+const UNITS: Names = &["", "time", "timestamp", "at", "ts", "ns", "us", "ms"];
+/// The texts that stand for a return that never came, beside those for an unknown outcome.
+const NEVER: Names = &["never", "inf", "+inf", "##inf", "infinity", "nan", "n/a"];
+const PROCESS: Names = &["clientid", "client", "process", "thread"];
+const FUNCTION: Names = &["f", "op", "operation", "function", "method", "kind", "type"];
+const ARGUMENT: Names = &["value", "val", "amount", "delta", "new", "newvalue", "to"];
+const OLD: Names = &["old", "oldvalue", "expected", "from"];
+
+/// The most ignored fields that a message lists.
+const LISTED: usize = 8;
+
+/// A time: its whole part, and the digits of its fraction.
+type Time = (i128, String);
+
+/// Returns the place of the time with the first of these names that occurs.
+fn find_time(fields: &Fields, names: Names) -> Option<usize> {
+    let is_time = |field: &Field, name: &str| {
+        field.name.strip_prefix(name).is_some_and(|unit| UNITS.contains(&unit))
+    };
+    names.iter().find_map(|name| fields.0.iter().position(|field| is_time(field, name)))
+}
+
+/// Removes a `status` or a `type` that has one of Jepsen's words. A `type` may also be a function.
+fn take_kind(fields: &mut Fields) -> Result<Option<(Kind, Field)>, String> {
+    let of = |(at, field): (usize, &Field)| {
+        let word = field.value.text().filter(|_| field.is(&["status", "type"]))?;
+        Some((at, kind(&word.to_ascii_lowercase())?))
+    };
+    let Some((at, kind)) = fields.0.iter().enumerate().find_map(of) else { return Ok(None) };
+    Ok(Some((kind, fields.remove(at)?)))
+}
+
+/// Returns whether the first map of a file is a whole operation. An event would be an invocation.
+pub(crate) fn is_record(fields: &[Datum]) -> bool {
+    let mut fields = Fields::new(fields);
+    find_time(&fields, CALL).is_some()
+        && !matches!(take_kind(&mut fields), Ok(Some((Kind::Invoke, _))))
+}
+
+/// Returns whether a map is the record of a client, even if it resembles an event of a nemesis.
+pub(crate) fn is_call(all: &[Datum]) -> bool {
+    let mut fields = Fields::new(all);
+    let function = fields.take(FUNCTION).unwrap_or_default();
+    let has_input = matches!(fields.take(&["input"]), Ok(Some(_)));
+    is_record(all) && (has_input || verb(function.as_ref(), &fields).is_ok())
+}
+
+/// The part of a record that its invocation does not hold.
+struct Record {
+    call: Time,
+    /// The time of the return and the reply; `None` if the operation never returned.
+    end: Option<(Time, Box<Reply>)>,
+    has_ignored_fields: bool,
+}
+
+/// The records of a file so far.
+#[derive(Default)]
+pub(crate) struct Records {
+    /// One element for each invocation that [`add`](Self::add) has returned.
+    records: Vec<Record>,
+    context: Context,
+    ignored: BTreeSet<String>,
+    keys: Keys,
+}
+
+impl Records {
+    /// Reads a record, and returns its invocation. [`finish`](Self::finish) adds the completion.
+    pub(crate) fn add(
+        &mut self,
+        line: usize,
+        all: &[Datum],
+        budget: &Budget<'_>,
+    ) -> Result<Entry, String> {
+        let mut record = Fields::new(all);
+        let (call, end) = times(&mut record)?;
+        let (kind, process) = (take_kind(&mut record)?, record.take(PROCESS)?.unwrap_or_default());
+        if matches!(kind, Some((Kind::Invoke, _))) {
+            return Err("a record is a whole operation, no invoke".to_owned());
+        }
+        let (input, output) = (record.take(&["input"])?, record.take_field(&["output", "result"])?);
+        // The function and its key stand in the input, or beside it.
+        let (function, key) = (record.take(FUNCTION)?, record.take(&["key"])?);
+        let mut nested = input.map(|input| {
+            let fields = Fields::within(&input).filter(|_| function.is_none() || key.is_none());
+            fields.unwrap_or_else(|| Fields::new(&["value".into(), input]))
+        });
+        let is_nested = nested.is_some();
+        let input = nested.as_mut().unwrap_or(&mut record);
+        if input.0.iter().any(|field| field.name == "leasegrant") {
+            return Err("this is a report of etcd's robustness tests, with revisions and leases: \
+                        use etcd's tests/robustness/validate"
+                .to_owned());
+        }
+        let function = if is_nested { function.or(input.take(FUNCTION)?) } else { function };
+        let key = key.or(input.take(&["key"])?).unwrap_or_default();
+        let verb = verb(function.as_ref(), input)?;
+        let value = argument(verb, input)?;
+        let mut input = nested.unwrap_or_default();
+        let is_outcome =
+            |it: &mut Field| [FOUND, SWAPPED, SUCCESS, ERRORS].iter().any(|n| it.is(n));
+        record.0.extend(input.0.extract_if(.., is_outcome));
+        let reply = Reply::new(verb, kind, output, &mut record)?;
+        if key.is_nil() {
+            self.keys.add(&input)?;
+            self.keys.add(&record)?;
+        }
+        let ignored: Vec<_> = input.names().chain(record.names()).collect();
+        let has_ignored_fields = !ignored.is_empty();
+        self.ignored.extend(ignored.into_iter().chain(reply.unread().iter().cloned()));
+        self.context.store(&value);
+        reply.add_to(&mut self.context);
+        budget.spend(if end.is_some() { reply.weight() } else { 0 })?;
+        let end = end.map(|end| (end, Box::new(reply)));
+        let record = Some(self.records.len());
+        self.records.push(Record { call, end, has_ignored_fields });
+        Ok(Entry { key, value, record, ..Entry::bare(line, process, Kind::Invoke, verb) })
+    }
+
+    /// Adds the completions to the invocations, and sorts all events by time. At equal times the
+    /// calls come first, so those operations overlap, as in Porcupine.
+    pub(crate) fn finish(
+        mut self,
+        parsed: &mut Parsed,
+        initial: Option<&Datum>,
+        budget: &Budget<'_>,
+    ) -> Result<(), ReadError> {
+        initial.inspect(|initial| self.context.store(initial));
+        let ignored: Vec<_> = self.ignored.into_iter().take(LISTED).collect();
+        let ignored = ignored.join(", ");
+        parsed.shares_lines = parsed.entries.windows(2).any(|two| two[0].line == two[1].line);
+        let (mut times, mut ends, mut notes) = (Vec::new(), Vec::new(), BTreeSet::new());
+        // The first operation whose answer may stand in an ignored field.
+        let (mut suspect, mut has_answers) = (None, false);
+        let mut all_hints = Hints::default();
+        for (at, Record { call, end, has_ignored_fields }) in self.records.into_iter().enumerate() {
+            times.push(call);
+            let Some((end, mut reply)) = end else { continue };
+            let begin = &parsed.entries[at];
+            let (line, verb) = (begin.line, begin.verb);
+            let place =
+                if parsed.shares_lines { format!(" (record {})", at + 1) } else { String::new() };
+            let wrong = |why: String| ReadError { line, why: why + &place };
+            budget.refund(reply.weight());
+            let hints = reply.take_hints();
+            let ending = reply.resolve(&begin.value, &self.context).map_err(wrong)?;
+            all_hints.add(hints, (verb, &ending), &self.context, wrong)?;
+            notes.extend(note(&ending, verb));
+            has_answers |= verb.function().answers() && matches!(ending, Ending::Answered(_));
+            if matches!(ending, Ending::NoResponse) && has_ignored_fields && suspect.is_none() {
+                suspect = Some(wrong(format!(
+                    "{verb} has no result: if an ignored field ({ignored}) holds the answer, call \
+                     it result; if there was no response, write the status info"
+                )));
+            }
+            if let Some(completion) = completion(begin, ending) {
+                parsed.push(Some(completion), budget).map_err(wrong)?;
+                ends.push(end);
+            }
+        }
+        all_hints.finish()?;
+        if let Some(error) = suspect.filter(|_| !has_answers) {
+            return Err(error);
+        }
+        let mut timed: Vec<_> =
+            times.into_iter().chain(ends).zip(parsed.entries.drain(..)).collect();
+        // The sort is stable, and all invocations precede the completions.
+        timed.sort_by(|(one, _), (other, _)| one.cmp(other));
+        parsed.entries.extend(timed.into_iter().map(|(_, entry)| entry));
+        let ignored = (!ignored.is_empty()).then(|| format!("ignored fields: {ignored}"));
+        parsed.notes.extend(ignored.into_iter().chain(notes.into_iter().map(str::to_owned)));
+        Ok(())
+    }
+}
+
+/// Returns the event that completes an invocation; `None` if the outcome is unknown.
+fn completion(begin: &Entry, ending: Ending) -> Option<Entry> {
+    let ok = Entry { kind: Kind::Ok, value: Datum::Nil, ..begin.clone() };
+    match ending {
+        Ending::Answered(value) => Some(Entry { value, ..ok }),
+        Ending::AnswerOmitted => Some(Entry { omits_answer: true, ..ok }),
+        Ending::EmptyOutput => Some(ok),
+        Ending::Failed { has_error } => Some(Entry { kind: Kind::Fail, has_error, ..ok }),
+        Ending::Unknown | Ending::Error | Ending::NoResponse | Ending::Unconfirmed => None,
+    }
+}
+
+/// Returns the assumption behind an ending.
+fn note(ending: &Ending, verb: Verb) -> Option<&'static str> {
+    Some(match ending {
+        Ending::Error => "an operation with an error may take effect at any later time, or never",
+        Ending::NoResponse => {
+            "an operation without a result got no response (write null if it found no value)"
+        }
+        Ending::Unconfirmed => {
+            "an update that does not state its success, as others do, has an unknown outcome"
+        }
+        Ending::EmptyOutput => {
+            "an empty output is the answer nil (omit it if there was no response)"
+        }
+        Ending::Failed { .. } if !verb.function().reads() => {
+            "an operation that failed took no effect (write the status info if it may have)"
+        }
+        _ => return None,
+    })
+}
+
+/// Returns the time of the call, and that of the return if there was one.
+fn times(record: &mut Fields) -> Result<(Time, Option<Time>), String> {
+    let at = find_time(record, CALL);
+    let at = at.ok_or("the first record has the time of its call, and this none")?;
+    let time_in = |field: Field| {
+        time(&field.value).ok_or_else(|| {
+            format!("{field} is no time: write a number from 0, such as nanoseconds")
+        })
+    };
+    let call = time_in(record.remove(at)?)?;
+    let end = find_time(record, RETURN).map(|at| record.remove(at)).transpose()?;
+    let end = end.filter(|end| !is_never(&end.value)).map(time_in).transpose()?;
+    let end = end.filter(|(whole, _)| ![-1, i64::MAX.into()].contains(whole));
+    if end.as_ref().is_some_and(|end| *end < call) {
+        return Err("the return is before the call: omit it if there was none".to_owned());
+    }
+    Ok((call, end))
+}
+
+/// Returns whether a value in place of the time of return says that there was none.
+fn is_never(value: &Datum) -> bool {
+    match value {
+        Datum::Text(text) | Datum::Number(text) if !is_none(value) => {
+            NEVER.contains(&&*normalize(text)) || Status::of_word(text) == Some(Status::Unknown)
+        }
+        _ => is_none(value) || *value == Datum::Bool(false),
+    }
+}
+
+fn time(value: &Datum) -> Option<Time> {
+    // JSON often has numbers of 64 bits as texts.
+    let number = value.text().and_then(number);
+    match number.as_ref().unwrap_or(value) {
+        Datum::Int(whole) => Some((i128::from(*whole), String::new())),
+        Datum::Number(text) if !text.starts_with('-') => {
+            let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+            whole.parse().ok().map(|whole| (whole, fraction.to_owned()))
+        }
+        _ => None,
+    }
+}
+
+fn verb(function: Option<&Datum>, input: &Fields) -> Result<Verb, String> {
+    const FORMAT: &str = "a record with times of call and return, as Porcupine's Operation,";
+    let function = function.ok_or_else(|| {
+        format!("{FORMAT} needs a function: add a field op, such as \"get\", to its input")
+    })?;
+    let name = function.text().map(str::to_ascii_lowercase).ok_or_else(|| {
+        format!("{FORMAT} names its function: replace {function} by a text such as \"get\"")
+    })?;
+    let value = input.0.iter().find(|field| field.name == "value").map(|field| &field.value);
+    workloads::refuse(&(&*name).into(), value.unwrap_or(&Datum::Nil))?;
+    Verb::named(&match &*name {
+        "set" => "put".into(),
+        "del" => "delete".into(),
+        name => name.into(),
+    })
+}
+
+fn argument(verb: Verb, input: &mut Fields) -> Result<Datum, String> {
+    use Function::{Acquire, Cas, Dequeue, Get, Read, Release};
+    let Verb::Call(function) = verb else { return Ok(Datum::Nil) };
+    if matches!(function, Read | Get | Dequeue | Acquire | Release) {
+        return Ok(Datum::Nil);
+    }
+    let value = input.take(ARGUMENT)?;
+    let value =
+        value.ok_or_else(|| format!("{verb} has no field value: put the argument there"))?;
+    let old = if function == Cas { input.take(OLD)? } else { None };
+    Ok(old.map_or(value.clone(), |old| Datum::List([old, value].into())))
+}

@@ -1,0 +1,122 @@
+//! The linearizability check of a file, from its bytes to the report.
+//!
+//! A history is parsed, its events are paired, its object is inferred, and then it is searched and
+//! explained. An operation that the object cannot apply is refused before the search, which would
+//! call it a violation.
+//!
+//! Counters with timeouts and queues of distinct elements first try a quicker method that may give
+//! up. That method can only find an order, which a debug build replays. A violation always comes
+//! from a search.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
+
+use crate::budget::Budget;
+use crate::interpreting::plan::Plan;
+use crate::interpreting::written::refuse_other_shapes;
+use crate::reading::edn::Edn;
+use crate::reading::parse::parse;
+use crate::reading::source::Pipe;
+use crate::searching::decide::{Decision, decide, decide_briefly};
+use crate::searching::search::Effort;
+use crate::{Options, Outcome, ReadError, Report};
+
+/// Reads a history in any format, checks it, and explains a violation.
+///
+/// # Errors
+/// An event that is unknown or ambiguous, with its line. A limit is no error: the outcome
+/// is then [`Unknown`](crate::Outcome::Unknown).
+pub fn check(input: impl Read, options: &Options) -> Result<Report, ReadError> {
+    check_until(input, options, &AtomicBool::new(false))
+}
+
+/// Does what [`check`] does, and ends soon after `interrupt` is set. The file may be a pipe: if
+/// that is silent at a limit, the thread that waits for it stays behind.
+///
+/// # Errors
+/// The file cannot be opened, or a [`ReadError`] of the kind [`io::ErrorKind::InvalidData`].
+pub fn check_file(path: &Path, options: &Options, interrupt: &AtomicBool) -> io::Result<Report> {
+    let report = match path.metadata()? {
+        kind if kind.is_dir() => {
+            let why = "this is a directory: name a file in it, such as history.edn";
+            return Err(io::Error::new(io::ErrorKind::IsADirectory, why));
+        }
+        kind if kind.is_file() => check_until(File::open(path)?, options, interrupt),
+        _ => check_until(Pipe::open(path)?, options, interrupt),
+    };
+    report.map_err(|why| io::Error::new(io::ErrorKind::InvalidData, why))
+}
+
+fn check_until(
+    input: impl Read,
+    options: &Options,
+    interrupt: &AtomicBool,
+) -> Result<Report, ReadError> {
+    let start = Instant::now();
+    let stop = || interrupt.load(Ordering::Relaxed) || start.elapsed() >= options.time;
+    let budget = Budget::new(options.memory, &stop);
+    let initial = options.initial.as_deref().map(Edn::argument).transpose();
+    let initial = initial.map_err(|why| ReadError { line: 1, why: format!("--initial: {why}") })?;
+    let plan = parse(input, initial.as_ref(), &budget)
+        .and_then(|parsed| Plan::new(parsed, options, initial.as_ref(), &budget));
+    let plan = if budget.is_exhausted() { Plan::default() } else { plan? };
+    let effort =
+        Effort { situations: usize::MAX, bytes: budget.left(), work: usize::MAX, stop: &stop };
+    let decisions = decide(&plan.subhistories, effort);
+    let limit = match () {
+        () if interrupt.load(Ordering::Relaxed) => "the check was interrupted",
+        () if stop() => "the time ran out: raise --seconds",
+        () => "the memory ran out: raise --memory",
+    };
+    let mut report = Report { plan, decisions, limit, with_strict_nil: None };
+    if options.strict_nil != Some(true) {
+        refuse_omitted_answers(&report)?;
+    }
+    for key in report.keys() {
+        if let Decision::Conflict(conflict) = key.decision {
+            refuse_other_shapes(&report.plan, key.of, conflict)?;
+        }
+    }
+    if options.strict_nil.is_none() && report.outcome() == Outcome::Linearizable {
+        report.with_strict_nil = with_strict_nil(&report.plan, effort);
+    }
+    Ok(report)
+}
+
+/// Returns the verdict that `--strict-nil true` would give a linearizable history, unless that is
+/// the same. Each key gets only a short search, because the history already has its verdict.
+fn with_strict_nil(plan: &Plan, effort: Effort<'_>) -> Option<Outcome> {
+    let mut outcome = None;
+    for key in plan.subhistories.iter().filter(|key| key.ignores_nil()) {
+        let budget = Budget::new(effort.bytes, effort.stop);
+        let strict = budget.poll().ok().and_then(|()| key.with_strict_nil(&budget).ok());
+        match strict.map(|key| decide_briefly(&key, Effort { bytes: budget.left(), ..effort })) {
+            Some(Decision::Order(_)) => {}
+            Some(Decision::Conflict(_)) => return Some(Outcome::NotLinearizable),
+            Some(Decision::Unknown(_)) | None => outcome = Some(Outcome::Unknown),
+        }
+    }
+    outcome
+}
+
+/// Refuses a violation that may depend on reading an omitted answer as `nil`. Many programs omit
+/// null fields, but the answer may also just be missing. A history that is linearizable with `nil`
+/// is linearizable with an unknown answer too, so only a violation is in doubt.
+fn refuse_omitted_answers(report: &Report) -> Result<(), ReadError> {
+    for key in report.keys().filter(|key| key.outcome() == Outcome::NotLinearizable) {
+        // A dequeue with another answer changes the queue, so it matters outside the witness too.
+        let dequeues = key.operations().filter(|span| !span.0.function().reads());
+        if let Some(span) = key.witness().into_iter().chain(dequeues).find(|it| it.0.omits_answer) {
+            let why = format!(
+                "{} succeeded but has no field value, and the verdict may depend on it: write its \
+                 answer, or info if that is unknown; --strict-nil true reads it as nil",
+                span.0.verb
+            );
+            return Err(ReadError { line: span.0.end.unwrap_or(span.0.begin).line, why });
+        }
+    }
+    Ok(())
+}

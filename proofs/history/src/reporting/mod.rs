@@ -1,0 +1,6 @@
+//! The entry points that run all phases of a check, and the results that they return.
+
+pub(crate) mod check;
+pub(crate) mod judge;
+mod render;
+pub(crate) mod report;

@@ -1,0 +1,255 @@
+//! A report as text and as JSON.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde_json::json;
+
+use crate::datum::Datum;
+use crate::reading::entry::Verb;
+use crate::reading::number::number;
+use crate::searching::decide::Decision;
+use crate::searching::explain::accesses;
+use crate::{Call, Function, KeyReport, Object, Operation, Outcome, Report, Span, Value};
+
+/// The most operations, and the most undecided keys, that the text lists.
+const LISTED: usize = 12;
+
+impl Report {
+    /// Returns the assumptions behind the verdict. The first line names the format, the objects,
+    /// their initial values and the keys.
+    pub fn assumptions(&self) -> Vec<String> {
+        let Some(format) = self.plan.format else { return Vec::new() };
+        let object = |key: KeyReport<'_>| {
+            format!("object {}, initial value {}", key.object().name(), initial(key))
+        };
+        let objects: BTreeSet<_> = self.keys().map(object).collect();
+        let keys = match self.keys().filter(|key| !key.of.key.is_nil()).count() {
+            0 => "no keys".to_owned(),
+            keys if self.plan.has_tuples => format!("{} from [key value]", count(keys, "key")),
+            keys => format!("{} from the field key", count(keys, "key")),
+        };
+        let first = [format!("format {format}")].into_iter().chain(objects).chain([keys]);
+        let mut lines = vec![first.collect::<Vec<_>>().join(" · ")];
+        match self.keys().find(|key| key.outcome() == Outcome::NotLinearizable) {
+            None => lines.extend(self.plan.lenient.iter().cloned()),
+            Some(key) => {
+                lines.extend(self.plan.strict.iter().cloned());
+                let witness = key.witness();
+                if witness.iter().any(|span| span.0.reads_nil()) {
+                    lines.push("a read of nil found no value (or --strict-nil false)".to_owned());
+                }
+                lines.extend(text_and_number(key));
+                if may_show_initial_value(key) {
+                    lines.push("the history begins at the initial value (or --initial)".to_owned());
+                }
+            }
+        }
+        lines
+    }
+
+    /// Returns the report as `bisim history --json` prints it for a file of this name.
+    pub fn to_json(&self, file: &str) -> serde_json::Value {
+        let object = |key: KeyReport<'_>| {
+            let is_violated = key.outcome() == Outcome::NotLinearizable;
+            let part = if is_violated { key.witness() } else { Vec::new() };
+            json!({
+                "key": key.of.key.plain().to_string(), "object": key.object().name(),
+                "verdict": word(key.outcome()), "operations": key.of.requests.len(),
+                "part": part.into_iter().map(|span| self.row(span)).collect::<Vec<_>>(),
+                "initial": initial(key),
+            })
+        };
+        let (mut objects, verdict) =
+            (self.keys().map(object).collect::<Vec<_>>(), word(self.outcome()));
+        if objects.is_empty() {
+            // A program that asks whether all objects hold must not hear yes.
+            objects.push(json!({
+                "key": "nil", "object": "", "verdict": verdict, "operations": 0, "part": [],
+                "initial": "",
+            }));
+        }
+        json!({
+            "file": file, "objects": objects, "verdict": verdict, "format": self.plan.format,
+            "assumed": self.assumptions(), "unknown_outcomes": self.unknown_outcomes(),
+            "succeeded": self.plan.successes, "failed": self.plan.failures,
+            "depends_on_nil_default": self.with_strict_nil.is_some(),
+        })
+    }
+
+    /// Prints an operation with its place in the file, and with its process if it has one.
+    fn row(&self, span: Span<'_>) -> String {
+        let lines = match span.lines() {
+            (begin, Some(end)) if end != begin => format!("lines {begin}..{end}"),
+            (begin, _) => format!("line {begin}"),
+        };
+        let process = match span.0.process.is_nil() {
+            true => String::new(),
+            false => format!("process {:<4} ", span.process()),
+        };
+        // A JSON array often stands in one line.
+        let place = match (span.0.record, span.0.end) {
+            (Some(record), _) if self.plan.shares_lines => format!(" (record {})", record + 1),
+            (None, Some(end)) if end.line == span.0.begin.line => {
+                format!(" (client events {}..{})", span.begin() + 1, end.event + 1)
+            }
+            _ => String::new(),
+        };
+        format!("{lines:<18} {process}{span}{place}")
+    }
+}
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let outcome = self.outcome();
+        f.write_str(match outcome {
+            Outcome::Linearizable => "linearizable",
+            Outcome::NotLinearizable => "not linearizable",
+            Outcome::Vacuous => "vacuous: no operation succeeded",
+            Outcome::Unknown => "unknown within the limits",
+        })?;
+        if let Some(strict) = self.with_strict_nil {
+            let doubt = if strict == Outcome::Unknown { ", perhaps" } else { "" };
+            write!(f, "{doubt} only if a read of nil says nothing (the default for EDN)")?;
+        }
+        let mut operations = count(self.plan.successes, "operation");
+        if self.plan.failures + self.unknown_outcomes() > 0 {
+            operations += " succeeded";
+        }
+        match &self.plan.subhistories[..] {
+            _ if self.plan.format.is_none() => f.write_str(" · the reading did not finish"),
+            _ if outcome == Outcome::Vacuous => Ok(()),
+            [one] => write!(f, " · {}, {operations}", one.object.name()),
+            all => write!(f, " · {}, {operations}", count(all.len(), "object")),
+        }?;
+        if self.plan.failures > 0 {
+            write!(f, " · {} failed", grouped(self.plan.failures))?;
+        }
+        if self.unknown_outcomes() > 0 {
+            write!(f, " · {}", count(self.unknown_outcomes(), "unknown outcome"))?;
+        }
+        self.assumptions().iter().try_for_each(|line| write!(f, "\n  assumed: {line}"))?;
+        for key in self.keys().filter(|key| key.outcome() == outcome).take(LISTED) {
+            let name = key.key().map(|_| format!("{} {}: ", key.object().name(), key.of.key));
+            let name = name.unwrap_or_default();
+            match key.decision {
+                Decision::Order(_) => {}
+                Decision::Unknown(length) => {
+                    write!(f, "\n  {name}there is an order for {}", count(*length, "operation"))?;
+                }
+                Decision::Conflict(ids) => {
+                    write!(f, "\n  {name}no order explains these answers, ")?;
+                    f.write_str("whether or not the other operations took effect")?;
+                    if ids.len() > LISTED {
+                        let more = count(ids.len() - LISTED, "earlier operation");
+                        write!(f, "\n    {more} (listed by --json), and")?;
+                    }
+                    key.excerpt(LISTED)
+                        .iter()
+                        .try_for_each(|it| write!(f, "\n    {}", self.row(*it)))?;
+                    odd_element(key)
+                        .or_else(|| lost_element(key))
+                        .iter()
+                        .try_for_each(|line| write!(f, "\n  {line}"))?;
+                }
+            }
+        }
+        if outcome == Outcome::Unknown {
+            write!(f, "\n  {}", self.limit)?;
+        }
+        Ok(())
+    }
+}
+
+fn word(outcome: Outcome) -> &'static str {
+    match outcome {
+        Outcome::Linearizable => "holds",
+        Outcome::NotLinearizable => "violated",
+        Outcome::Vacuous => "vacuous",
+        Outcome::Unknown => "truncated",
+    }
+}
+
+fn initial(key: KeyReport<'_>) -> String {
+    match (key.object(), &key.of.initial) {
+        (Object::Mutex, (_, None)) => "unlocked".to_owned(),
+        (Object::Counter, (_, None)) => "0".to_owned(),
+        (Object::Queue | Object::Set, (_, None)) => "[]".to_owned(),
+        (_, (initial, _)) => initial.to_string(),
+    }
+}
+
+/// Returns whether another initial value may explain a conflict: it is one operation that no write
+/// precedes, or its last answer is the first that concerns some register.
+fn may_show_initial_value(key: KeyReport<'_>) -> bool {
+    let witness = key.witness();
+    let mut writes = key.operations().filter(|span| span.0.function().overwrites());
+    if let [only] = witness[..] {
+        return writes.all(|write| write.end().is_none_or(|end| end > only.begin()));
+    }
+    let is_shown = |one: &&Operation<Call>| {
+        witness.binary_search_by_key(&one.begin, |span| span.begin()).is_ok()
+    };
+    let all = &key.of.operations;
+    let reads = all.iter().filter(is_shown).filter(|one| !accesses(&one.call, false).is_empty());
+    let Some(last) = reads.max_by_key(|one| one.end) else { return false };
+    let earlier = all.iter().filter(|one| one.end.is_some_and(|end| end < last.begin));
+    let known = earlier.flat_map(|one| [true, false].map(|writes| accesses(&one.call, writes)));
+    let known: BTreeSet<_> = known.flatten().map(|access| &access[..access.len() - 1]).collect();
+    let is_first = |access: &&[Value]| !known.contains(&access[..access.len() - 1]);
+    !matches!(key.object(), Object::Queue | Object::Set)
+        && accesses(&last.call, false).iter().any(is_first)
+}
+
+/// Names an answer of a conflict that differs from an argument only in being a text or a number.
+fn text_and_number(key: KeyReport<'_>) -> Option<String> {
+    let witness = key.witness();
+    let mut answers = witness.iter().rev().filter_map(|span| span.0.answer.as_ref()).take(LISTED);
+    answers.find_map(|answer| {
+        let is_twin =
+            |text: &Datum, other: &Datum| text.text().and_then(number).as_ref() == Some(other);
+        let mut inputs = key.of.requests.iter().map(|request| &request.input);
+        let input = inputs.find(|input| is_twin(input, answer) || is_twin(answer, input))?;
+        Some(format!("a text is no number, so {answer} differs from {input}"))
+    })
+}
+
+/// Names an element of a conflict that a queue has lost before its drain.
+fn lost_element(key: KeyReport<'_>) -> Option<String> {
+    let witness = key.witness();
+    witness.iter().find(|span| span.0.verb == Verb::Drain)?;
+    let taken: BTreeSet<_> = key.of.operations.iter().filter_map(|it| it.call.expects()).collect();
+    let mut enqueues = witness.iter().filter(|span| span.0.function() == Function::Enqueue);
+    let lost = enqueues.rfind(|span| !taken.contains(&span.0.input.exact()))?;
+    Some(format!("no dequeue and no drain answers {}", lost.0.input))
+}
+
+/// Names an element that is wrong in the read of a set, which may be too long to print.
+fn odd_element(key: KeyReport<'_>) -> Option<String> {
+    let read = key.excerpt(1).pop().filter(|_| key.object() == Object::Set)?;
+    let seen: BTreeSet<_> = read.0.answer.as_ref()?.members().iter().collect();
+    let before = key.witness().into_iter().filter(|span| span.end() < Some(read.begin()));
+    let mut present = before.flat_map(|Span(request)| match &request.answer {
+        Some(answer) if request.function().reads() => answer.members(),
+        _ => std::slice::from_ref(&request.input),
+    });
+    if let Some(lost) = present.find(|element| !seen.contains(element)) {
+        return Some(format!("the last read lacks {lost}"));
+    }
+    let begun = key.operations().filter(|span| Some(span.begin()) < read.end());
+    let added = begun.map(|span| &span.0.input).chain(key.of.initial.0.members()).collect();
+    let invented = seen.difference(&added).next()?;
+    Some(format!("the last read has {invented}, which no operation had added"))
+}
+
+/// Prints a number of things: `1 key`, `10,000 keys`.
+fn count(number: usize, thing: &str) -> String {
+    format!("{} {thing}{}", grouped(number), if number == 1 { "" } else { "s" })
+}
+
+/// Prints a number with its digits in groups of three.
+fn grouped(number: usize) -> String {
+    let mut digits = number.to_string();
+    (1..digits.len().saturating_sub(2)).rev().step_by(3).for_each(|at| digits.insert(at, ','));
+    digits
+}

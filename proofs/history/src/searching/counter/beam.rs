@@ -1,0 +1,343 @@
+//! A beam search for a linearization that takes few adds out of the pool.
+//!
+//! A depth-first search would pay for each misplaced answer, and miss those adds much later. This
+//! one goes through time. At the end of each operation it extends the orders that lack it (Lowe
+//! 2017, just-in-time linearization), and keeps those that have taken the fewest adds.
+
+use std::cmp::Reverse;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::rc::Rc;
+
+use rustc_hash::FxHashMap;
+
+use super::Step;
+use super::subsets::subsets;
+use crate::Operation;
+use crate::searching::search::Effort;
+
+/// The most subsets of the running adds that may come before an answer.
+const SUBSETS: usize = 4_096;
+
+/// The number of amounts from which a gap is paid first.
+const RECENT: usize = 12;
+
+/// The orders that a search keeps.
+#[derive(Clone, Copy)]
+pub(super) struct Beam {
+    /// The most adds that an order may have taken beyond those of the best.
+    slack: u32,
+    /// The most orders.
+    width: usize,
+    /// The most orders that differ only in the adds that they have taken.
+    ways: usize,
+}
+
+/// The attempts, from the quickest on.
+pub(super) const BEAMS: [Beam; 4] = [
+    Beam { slack: 0, width: 16, ways: 1 },
+    Beam { slack: 1, width: 256, ways: 1 },
+    Beam { slack: 2, width: 1_024, ways: 4 },
+    Beam { slack: 4, width: 4_096, ways: 32 },
+];
+
+/// An operation that has begun and not ended.
+#[derive(Clone, Copy)]
+struct Running {
+    id: usize,
+    /// Its bit, which no other running operation has.
+    bit: u128,
+    sees: Option<i128>,
+    adds: i64,
+}
+
+/// The last operations of an order.
+struct Trail {
+    earlier: Option<Rc<Trail>>,
+    /// The adds that the order has taken from the pool up to here, for each amount.
+    taken: Rc<[u32]>,
+    placed: Vec<usize>,
+    /// All trails of a search share this, so its count of references tells their memory.
+    alive: Rc<()>,
+}
+
+/// Frees a long trail without recursion.
+impl Drop for Trail {
+    fn drop(&mut self) {
+        while let Some(mut earlier) = self.earlier.take().and_then(Rc::into_inner) {
+            self.earlier = earlier.earlier.take();
+        }
+    }
+}
+
+/// An order of all operations that have ended, and of some that are running.
+#[derive(Clone)]
+struct Order {
+    /// The bits of the running operations in it.
+    done: u128,
+    count: i128,
+    trail: Rc<Trail>,
+}
+
+impl Order {
+    /// Returns the order after a payment, some running adds, and one more operation.
+    fn then(&self, taken: Rc<[u32]>, adds: u128, last: &Running, all: &[Running]) -> Self {
+        let adds = all.iter().filter(|add| adds & add.bit != 0);
+        let (mut done, mut count, mut placed) = (self.done, self.count, Vec::new());
+        for one in adds.chain([last]) {
+            (done, count) = (done | one.bit, one.sees.unwrap_or(count) + i128::from(one.adds));
+            placed.push(one.id);
+        }
+        let (earlier, alive) = (Some(Rc::clone(&self.trail)), Rc::clone(&self.trail.alive));
+        Self { done, count, trail: Rc::new(Trail { earlier, taken, placed, alive }) }
+    }
+
+    fn taken(&self) -> Rc<[u32]> {
+        Rc::clone(&self.trail.taken)
+    }
+
+    fn cost(&self) -> u32 {
+        self.trail.taken.iter().sum()
+    }
+}
+
+struct Search<'s> {
+    beam: Beam,
+    /// The different amounts of the offers, without 0. The largest in size is first: small adds
+    /// can pay more gaps, so they are the last to go.
+    amounts: Vec<i64>,
+    /// The offers so far, for each amount.
+    offers: Vec<VecDeque<usize>>,
+    /// The running operations, by their ends.
+    running: Vec<Running>,
+    /// The sign of all adds, if they have the same; otherwise 0.
+    direction: i128,
+    /// The number of answers still to begin, by their count times `direction`.
+    ahead: BTreeMap<i128, usize>,
+    /// The limits, with the work that is left.
+    effort: Effort<'s>,
+}
+
+impl Beam {
+    pub(super) fn search(
+        self,
+        steps: &[Operation<Step>],
+        initial: i64,
+        effort: Effort<'_>,
+    ) -> Option<Vec<usize>> {
+        let mut search = Search::new(self, steps, effort);
+        let taken = vec![0; search.amounts.len()].into();
+        let trail = Rc::new(Trail { earlier: None, taken, placed: Vec::new(), alive: Rc::new(()) });
+        let mut orders = vec![Order { done: 0, count: initial.into(), trail }];
+        let times = steps.iter().enumerate().map(|(id, it)| [(Some(it.begin), id), (it.end, id)]);
+        for (time, id) in times.flatten().collect::<BTreeSet<_>>() {
+            match (steps[id].call, time == steps[id].end) {
+                (Step::Offer(_), true) => {}
+                (Step::Offer(amount), false) => {
+                    let at = search.amounts.iter().position(|known| *known == amount);
+                    at.into_iter().for_each(|at| search.offers[at].push_back(id));
+                }
+                (Step::Call { .. }, true) => orders = search.complete(orders)?,
+                (Step::Call { sees, adds }, false) => {
+                    let used = search.running.iter().fold(0_u128, |all, one| all | one.bit);
+                    let bit = 1_u128.checked_shl(used.trailing_ones())?;
+                    let at = search.running.partition_point(|it| steps[it.id].end < steps[id].end);
+                    search.running.insert(at, Running { id, bit, sees, adds });
+                    sees.into_iter().for_each(|seen| search.pass(seen));
+                }
+            }
+        }
+        Some(search.linearization(&orders.first()?.trail))
+    }
+}
+
+impl<'s> Search<'s> {
+    fn new(beam: Beam, steps: &[Operation<Step>], effort: Effort<'s>) -> Self {
+        let (mut amounts, mut signs) = (BTreeSet::new(), BTreeSet::new());
+        for step in steps {
+            let (Step::Offer(adds) | Step::Call { adds, .. }) = step.call;
+            signs.insert(i128::from(adds.signum()));
+            amounts.extend((adds != 0 && step.call == Step::Offer(adds)).then_some(adds));
+        }
+        let mut amounts = Vec::from_iter(amounts);
+        amounts.sort_by_key(|amount| Reverse(amount.unsigned_abs()));
+        let (offers, direction) = (vec![VecDeque::new(); amounts.len()], signs.into_iter().sum());
+        let mut ahead = BTreeMap::new();
+        for step in steps {
+            if let Step::Call { sees: Some(seen), .. } = step.call {
+                *ahead.entry(seen * direction).or_default() += 1;
+            }
+        }
+        Self { beam, amounts, offers, running: Vec::new(), direction, ahead, effort }
+    }
+
+    /// Notes that an operation with this answer has begun.
+    fn pass(&mut self, seen: i128) {
+        if let Entry::Occupied(mut left) = self.ahead.entry(seen * self.direction) {
+            *left.get_mut() -= 1;
+            if *left.get() == 0 {
+                left.remove();
+            }
+        }
+    }
+
+    /// Returns the first answer that an order lacks, times `direction`. A counter that only grows
+    /// must not pass it.
+    fn ceiling(&self, order: &Order) -> i128 {
+        let left = self.running.iter().filter(|one| order.done & one.bit == 0);
+        let running = left.filter_map(|one| Some(one.sees? * self.direction));
+        running.chain(self.ahead.keys().next().copied()).min().unwrap_or(i128::MAX)
+    }
+
+    /// Ends the first running operation. Returns the best orders that have it; `None` if there is
+    /// none, or at a limit.
+    fn complete(&mut self, orders: Vec<Order>) -> Option<Vec<Order>> {
+        let (ended, mut kept, mut most) = (self.running[0], Vec::new(), u32::MAX);
+        // The orders by their cost. One that is to pay next comes again, at the least new cost.
+        let mut queue = BTreeMap::<_, VecDeque<_>>::new();
+        for order in orders {
+            queue.entry(order.cost()).or_default().push_back((order, false));
+        }
+        let (mut seen, mut tried) = (FxHashMap::<_, Vec<_>>::default(), 0);
+        while let Some(mut first) = queue.first_entry().filter(|first| *first.key() <= most) {
+            let cost = *first.key();
+            let Some((order, pays)) = first.get_mut().pop_front() else {
+                first.remove();
+                continue;
+            };
+            let Some(order) = self.with_fitting_reads(order) else { continue };
+            if !pays {
+                let ways = seen.entry((order.done, order.count)).or_default();
+                if ways.len() == self.beam.ways || ways.contains(&order.trail.taken) {
+                    continue;
+                }
+                ways.push(order.taken());
+                if order.done & ended.bit != 0 {
+                    kept.push(order.clone());
+                } else if ended.sees.is_none() {
+                    let last = order.then(order.taken(), 0, &ended, &self.running);
+                    kept.extend(self.with_fitting_reads(last));
+                }
+                if !kept.is_empty() {
+                    most = most.min(cost + self.beam.slack);
+                }
+            }
+            tried += 1;
+            if kept.len() >= 8 * self.beam.width || tried > 64 * self.beam.width {
+                break;
+            }
+            if order.done & ended.bit == 0 {
+                for next in self.answers(&order, pays)? {
+                    let cost = if pays { next.cost() } else { cost };
+                    queue.entry(cost).or_default().push_back((next, false));
+                }
+                if !pays {
+                    queue.entry(cost + 1).or_default().push_back((order, true));
+                }
+            }
+        }
+        // An answer that an order still lacks may cost it more.
+        let answers = self.running.iter().filter(|one| one.sees.is_some());
+        let answers = answers.fold(0, |all, one| all | one.bit);
+        kept.sort_by_cached_key(|order| (order.cost(), (answers & !order.done).count_ones()));
+        kept.truncate(self.beam.width);
+        self.running.remove(0);
+        kept.iter_mut().for_each(|order| order.done &= !ended.bit);
+        (!kept.is_empty()).then_some(kept)
+    }
+
+    /// Adds the reads that fit now; `None` if the count has passed an answer for ever.
+    fn with_fitting_reads(&self, mut order: Order) -> Option<Order> {
+        for one in &self.running {
+            if order.done & one.bit == 0 && (one.sees, one.adds) == (Some(order.count), 0) {
+                order = order.then(order.taken(), 0, one, &[]);
+            }
+        }
+        (order.count * self.direction <= self.ceiling(&order)).then_some(order)
+    }
+
+    /// Returns the orders that go on with some running adds and one answer: those that leave a gap
+    /// and pay it, or else those without one. `None` stands for a limit.
+    fn answers(&mut self, order: &Order, pays: bool) -> Option<Vec<Order>> {
+        let left = || self.running.iter().filter(|one| order.done & one.bit == 0);
+        let ceiling = self.ceiling(order);
+        let is_next = |seen: &i128| seen * self.direction == ceiling;
+        let answers = || left().filter_map(|one| Some((one, one.sees.filter(is_next)?)));
+        let mut sums = vec![(0_u128, order.count)];
+        // The add that is ending can be the last of an order: a running answer can still follow it.
+        let adds = || left().filter(|one| one.sees.is_none() && one.id != self.running[0].id);
+        for add in adds().take_while(|_| answers().next().is_some()) {
+            // Of two equal adds, the one that ends first goes first.
+            let equal =
+                adds().take_while(|one| one.id != add.id).filter(|one| one.adds == add.adds);
+            let needed = equal.fold(0, |all, one| all | one.bit);
+            for at in 0..sums.len().min(SUBSETS.saturating_sub(sums.len())) {
+                let (bits, sum) = sums[at];
+                sums.extend(
+                    (bits & needed == needed).then(|| (bits | add.bit, sum + i128::from(add.adds))),
+                );
+            }
+        }
+        let (mut payments, mut orders) = (FxHashMap::default(), Vec::new());
+        for (answer, seen) in answers() {
+            for &(bits, sum) in sums.iter().filter(|(_, sum)| pays == (*sum != seen)) {
+                let all = payments.entry(seen - sum).or_insert_with(|| self.pay(order, seen - sum));
+                let then =
+                    |taken: &Rc<[u32]>| order.then(Rc::clone(taken), bits, answer, &self.running);
+                orders.extend(all.iter().map(then));
+            }
+        }
+        let work = 1 + sums.len() + orders.len() + payments.len() * self.amounts.len();
+        self.effort.work = self.effort.work.checked_sub(work)?;
+        let bytes = Rc::strong_count(&order.trail.alive) * (256 + size_of_val(&*order.trail.taken));
+        (bytes <= self.effort.bytes && !(self.effort.stop)()).then_some(orders)
+    }
+
+    /// Returns the adds that an order may have taken after it has paid a gap, the fewest first.
+    fn pay(&self, order: &Order, gap: i128) -> Vec<Rc<[u32]>> {
+        if gap == 0 {
+            return vec![order.taken()];
+        }
+        let before = &order.trail.taken;
+        let left = self.offers.iter().zip(&**before).map(|(all, taken)| all.len() as u32 - taken);
+        let pool: Vec<_> = left.collect();
+        let mut found = match self.amounts.iter().position(|amount| i128::from(*amount) == gap) {
+            // One add is the least, and with mixed signs not the first that the search would find.
+            Some(at) if pool[at] > 0 => {
+                vec![(0..pool.len()).map(|it| u32::from(it == at)).collect()]
+            }
+            _ => self.subsets(&pool, gap),
+        };
+        found.sort_by_key(|subset| subset.iter().sum::<u32>());
+        let after = |subset: &Vec<u32>| subset.iter().zip(&**before).map(|(a, b)| a + b).collect();
+        found.iter().take(self.beam.ways).map(after).collect()
+    }
+
+    /// Returns some subsets of a pool that pay a gap. Among many amounts that is a hard search, so
+    /// it first tries the latest offers: most adds that time out take effect soon, or never.
+    fn subsets(&self, pool: &[u32], gap: i128) -> Vec<Vec<u32>> {
+        let within = |pool: &[u32]| subsets(&self.amounts, pool, gap, 3 + self.beam.ways);
+        let mut places: Vec<_> = (0..pool.len()).filter(|at| pool[*at] > 0).collect();
+        if places.len() <= RECENT {
+            return within(pool);
+        }
+        places.select_nth_unstable_by_key(RECENT, |at| Reverse(self.offers[*at].back()));
+        let mut recent = pool.to_vec();
+        places[RECENT..].iter().for_each(|at| recent[*at] = 0);
+        Some(within(&recent)).filter(|found| !found.is_empty()).unwrap_or_else(|| within(pool))
+    }
+
+    /// Returns the operations of a trail, with the earliest offers of each amount as its payments.
+    fn linearization(mut self, last: &Trail) -> Vec<usize> {
+        let trails: Vec<_> =
+            std::iter::successors(Some(last), |it| it.earlier.as_deref()).collect();
+        let mut order = Vec::new();
+        for [trail, earlier] in trails.array_windows().rev() {
+            for (at, offers) in self.offers.iter_mut().enumerate() {
+                order.extend(offers.drain(..(trail.taken[at] - earlier.taken[at]) as usize));
+            }
+            order.extend(&trail.placed);
+        }
+        order
+    }
+}

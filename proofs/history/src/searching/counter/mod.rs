@@ -1,0 +1,122 @@
+//! Counters with many unfinished adds.
+//!
+//! Adds commute, so an unfinished add matters only just before an answer that needs it. Here it
+//! joins a *pool* when it begins. An answer that differs from the count takes adds out of the pool
+//! whose sum is the difference, the *gap*. [`Bounds`] forgets which adds are left, and so can only
+//! refute. The [`beam`] follows some of the possibilities, and so can only find linearizations.
+
+mod beam;
+mod subsets;
+
+use crate::searching::search::{Effort, Rules, Searched, run};
+use crate::{Answer, Call, Function, Operation, Output, Specification, Value};
+
+use beam::BEAMS;
+
+/// An operation of the search.
+#[derive(Clone, Copy, PartialEq)]
+enum Step {
+    /// An add of this amount joins the pool.
+    Offer(i64),
+    /// A completed operation. It may have seen a count, and then adds an amount.
+    Call { sees: Option<i128>, adds: i64 },
+}
+
+/// A history of adds and reads. Times are doubled, so that an offer ends before the next event.
+pub(crate) struct Counter {
+    steps: Vec<Operation<Step>>,
+}
+
+impl Counter {
+    /// Returns `None` unless the history has an unfinished add, and only adds and reads. An
+    /// `optional` add counts as unfinished.
+    pub(crate) fn new(history: &[Operation<Call>], optional: &[bool]) -> Option<Self> {
+        let step = |(id, Operation { call, begin, end }): (usize, &Operation<Call>)| {
+            let adds = match (call.function, &call.input) {
+                (Function::Add | Function::AddAndGet, Value::Int(amount)) => *amount,
+                (Function::Read | Function::Get, _) => 0,
+                _ => return None,
+            };
+            let sees = match &call.output {
+                Output::Unknown => None,
+                Output::Value(Value::Int(count)) => Some(i128::from(*count) - i128::from(adds)),
+                _ => return None,
+            };
+            let (call, end) = match end.filter(|_| optional.get(id) != Some(&true)) {
+                Some(end) => (Step::Call { sees, adds }, 2 * end),
+                None => (Step::Offer(adds), 2 * begin + 1),
+            };
+            Some(Operation { call, begin: 2 * begin, end: Some(end) })
+        };
+        let steps = history.iter().enumerate().map(step).collect::<Option<_>>()?;
+        Some(Self { steps })
+    }
+
+    /// Searches with [`Bounds`], from a count or from any. Only a "no" holds for the history.
+    pub(crate) fn refute(&self, initial: Option<i64>, effort: Effort<'_>) -> Searched {
+        let rules = Rules { reads_may_act: true, ..Rules::default() };
+        let mut searched = run(&Bounds(initial), &self.steps, rules, effort, |_| 0);
+        searched.stuck /= 2;
+        if let Answer::No(end) = &mut searched.answer {
+            *end /= 2;
+        }
+        searched
+    }
+
+    /// Looks for a linearization, and may miss it.
+    pub(crate) fn linearize(&self, initial: i64, effort: Effort<'_>) -> Option<Vec<usize>> {
+        BEAMS.into_iter().find_map(|beam| beam.search(&self.steps, initial, effort))
+    }
+}
+
+/// A counter that pays every gap within the range of the adds so far. It holds the initial count,
+/// if that is known.
+struct Bounds(Option<i64>);
+
+#[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
+struct Range {
+    count: Option<i128>,
+    /// The sum of the gaps so far. It is between `least` and `most`.
+    paid: i128,
+    /// The sums of the negative and of the positive offers.
+    least: i128,
+    most: i128,
+    /// The greatest common divisor of the offers.
+    unit: u64,
+}
+
+impl Specification for Bounds {
+    type Operation = Step;
+    type State = Range;
+
+    fn initial(&self) -> Range {
+        Range { count: self.0.map(i128::from), ..Range::default() }
+    }
+
+    fn step(&self, &(mut state): &Range, step: &Step) -> Option<Range> {
+        match *step {
+            Step::Offer(amount) => {
+                *if amount < 0 { &mut state.least } else { &mut state.most } += i128::from(amount);
+                let mut rest = amount.unsigned_abs();
+                while rest > 0 {
+                    (state.unit, rest) = (rest, state.unit % rest);
+                }
+            }
+            Step::Call { sees, adds } => {
+                let gap = sees.zip(state.count).map_or(0, |(seen, count)| seen - count);
+                state.paid += gap;
+                let range = state.least..=state.most;
+                let is_whole = state.unit <= 1 || gap % i128::from(state.unit) == 0;
+                if !is_whole || !range.contains(&gap) || !range.contains(&state.paid) {
+                    return None;
+                }
+                state.count = sees.or(state.count).map(|count| count + i128::from(adds));
+            }
+        }
+        Some(state)
+    }
+
+    fn unanswered(&self, step: &Step) -> Option<Step> {
+        (!matches!(step, Step::Call { adds: 0, .. })).then_some(*step)
+    }
+}

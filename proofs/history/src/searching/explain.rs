@@ -1,0 +1,213 @@
+//! A few operations that show why a history is not linearizable.
+//!
+//! A *conflict* is a set of completed operations that has no linearization, whichever of the other
+//! operations join it. Those keep their recorded intervals and answers. A search proves each
+//! conflict: this module only chooses what to try, so a poor choice costs length, never truth.
+
+use crate::interpreting::plan::Subhistory;
+use crate::searching::counter::Counter;
+use crate::searching::part::shrink;
+use crate::searching::project::{Projection, projections};
+use crate::searching::search::{Effort, Rules, run};
+use crate::{Answer, Call, Function, Object, Observed, Operation, Output, Specification, Value};
+
+/// The work for one projection, and for one search in it.
+const WORK: usize = 8_000_000;
+const TRIAL: usize = 500_000;
+/// The length up to which every trial may also begin at the initial state.
+const SHORT: usize = 200;
+/// The most writes that a conflict shows only as the sources of values.
+const SOURCES: usize = 3;
+
+/// Returns a conflict of a history in which no order gets past the event `end`.
+pub(crate) fn explain(key: &Subhistory, end: usize, effort: Effort<'_>) -> Vec<usize> {
+    refute(key, end, effort).unwrap_or_else(|| completed(&key.operations, end))
+}
+
+/// Looks for a small conflict around the operation that completes at `end`.
+pub(crate) fn refute(key: &Subhistory, end: usize, effort: Effort<'_>) -> Option<Vec<usize>> {
+    let begun = &key.operations[..key.operations.partition_point(|one| one.begin < end)];
+    let last = begun.iter().rfind(|operation| operation.end == Some(end))?;
+    let mut views = projections(key, begun, last).take_while(|_| !(effort.stop)());
+    let mut conflict = views.find_map(|view| {
+        let find = |by_bounds| Trials::new(&view, by_bounds, effort).find(end);
+        let has_pool = view.initial_count().is_some()
+            && begun.iter().any(|one| one.end.is_none())
+            && Counter::new(begun, &[]).is_some();
+        let conflict = has_pool.then(|| find(true)).flatten().or_else(|| find(false))?;
+        Some(conflict.into_iter().map(|at| view.ids[at]).collect::<Vec<_>>())
+    })?;
+    // A conflict stays one when it grows, and a reader wants to see where a stale value came from.
+    for seen in accesses(&last.call, false).into_iter().take(SOURCES) {
+        let writes = |one: &Operation<Call>| accesses(&one.call, true).contains(&seen);
+        conflict.extend(begun.iter().rposition(|one| one.end.is_some() && writes(one)));
+    }
+    conflict.sort_unstable();
+    conflict.dedup();
+    Some(conflict)
+}
+
+/// Returns a conflict in a part of a queue's history, if a search proves one.
+pub(crate) fn confirm(part: &Projection, effort: Effort<'_>) -> Option<Vec<usize>> {
+    let rules = Rules { has_drains: true, ..Rules::default() };
+    let limited = Effort { work: effort.work.min(16 * WORK), ..effort };
+    let searched = run(&part.object, &part.operations, rules, limited, Value::weight);
+    let Answer::No(end) = searched.answer else { return None };
+    let conflict = Trials::new(part, false, effort).find(end);
+    let conflict = conflict.unwrap_or_else(|| completed(&part.operations, end));
+    Some(conflict.into_iter().map(|at| part.ids[at]).collect())
+}
+
+/// Returns the values that a call writes, or else those that it reads, each after its register.
+pub(crate) fn accesses(call: &Call, writes: bool) -> Vec<&[Value]> {
+    if call.function != Function::Txn {
+        let value = if writes { call.stores() } else { call.expects() };
+        return value.into_iter().map(std::slice::from_ref).collect();
+    }
+    let steps = if let Output::Value(steps) = &call.output { steps } else { &call.input };
+    let steps = steps.list().iter().filter_map(|step| step.list().split_first());
+    let steps = steps.filter(|(name, _)| matches!(name.text(), Some("w" | "write")) == writes);
+    steps.map(|(_, access)| access).collect()
+}
+
+fn completed(operations: &[Operation<Call>], end: usize) -> Vec<usize> {
+    (0..operations.len()).filter(|id| operations[*id].end.is_some_and(|at| at <= end)).collect()
+}
+
+struct Trials<'t> {
+    view: &'t Projection,
+    /// True if only the bounds of a counter may refute, which is quick.
+    by_bounds: bool,
+    /// The limits, with the work that is left.
+    effort: Effort<'t>,
+}
+
+impl<'t> Trials<'t> {
+    fn new(view: &'t Projection, by_bounds: bool, effort: Effort<'t>) -> Self {
+        Self { view, by_bounds, effort: Effort { work: WORK, ..effort } }
+    }
+
+    /// Doubles the number of latest operations until they conflict, and then shrinks them.
+    fn find(&mut self, end: usize) -> Option<Vec<usize>> {
+        let operations = &self.view.operations;
+        let mut all = completed(operations, end);
+        all.sort_unstable_by_key(|id| operations[*id].end);
+        let mut length = 1;
+        loop {
+            let mut latest = all[all.len().saturating_sub(length)..].to_vec();
+            latest.sort_unstable();
+            let from_start = length >= all.len() || all.len() <= SHORT || self.by_bounds;
+            let mut conflicts = |ids: &[usize]| {
+                Some(self.conflicts(ids, false)? || (from_start && self.conflicts(ids, true)?))
+            };
+            if conflicts(&latest)? {
+                return Some(shrink(latest, conflicts));
+            }
+            if length >= all.len() {
+                return None;
+            }
+            length *= 2;
+        }
+    }
+
+    /// Returns whether a search proves that these operations conflict; `None` at a limit. Unless it
+    /// begins at the start, the search begins with the first of them, in an arbitrary state.
+    fn conflicts(&mut self, ids: &[usize], from_start: bool) -> Option<bool> {
+        if self.effort.work == 0 || (self.effort.stop)() {
+            return None;
+        }
+        let Projection { object, initial, operations, .. } = self.view;
+        let Some(last) = ids.iter().filter_map(|id| operations[*id].end).max() else {
+            return Some(false);
+        };
+        let first = if from_start { 0 } else { operations[ids[0]].begin };
+        let (mut window, mut optional) = (Vec::new(), Vec::new());
+        for (id, operation) in operations.iter().enumerate() {
+            if operation.begin < last && operation.end.is_none_or(|end| end > first) {
+                let is_optional = ids.binary_search(&id).is_err();
+                let Call { function, output, .. } = &operation.call;
+                if !(is_optional && (function.reads() || *output == Output::Failed)) {
+                    window.push(operation.clone());
+                    optional.push(is_optional);
+                }
+            }
+        }
+        let effort = Effort { work: TRIAL.min(self.effort.work / 16), ..self.effort };
+        let overhead = operations.len() / 32 + 100;
+        if self.by_bounds {
+            let initial = self.view.initial_count().filter(|_| from_start);
+            let searched = Counter::new(&window, &optional)?.refute(initial, effort);
+            self.effort.work = self.effort.work.saturating_sub(searched.work + overhead);
+            return Some(matches!(searched.answer, Answer::No(_)));
+        }
+        let observed = Observed::new(*object, initial.as_ref(), &window);
+        let needed = observed.needed(&window).into_iter();
+        let (window, optional): (Vec<_>, Vec<_>) =
+            needed.map(|at| (window[at].clone(), optional[at])).unzip();
+        let specification = Anywhere { observed, from_start, is_single: self.view.is_single };
+        let weight = |state: &Option<Value>| state.as_ref().map_or(0, Value::weight);
+        // Unfinished writes lead to few states however often they repeat, but to many subsets.
+        let open = || window.iter().filter(|one| one.end.is_none());
+        let may_repeat = *object != Object::Queue
+            && open().count() > 1
+            && open().all(|one| one.call.stores().is_some());
+        let mut refutes = |repeats| {
+            let has_drains = *object == Object::Queue;
+            let rules = Rules { optional: &optional, repeats, has_drains, reads_may_act: false };
+            let searched = run(&specification, &window, rules, effort, weight);
+            let work = searched.work + 4 * window.len() + overhead;
+            self.effort.work = self.effort.work.saturating_sub(work);
+            matches!(searched.answer, Answer::No(_))
+        };
+        Some((may_repeat && refutes(true)) || refutes(false))
+    }
+}
+
+/// An object that may begin in any state, `None`. It allows all that the object allows.
+struct Anywhere {
+    observed: Observed,
+    from_start: bool,
+    /// True if all transactions name the same register.
+    is_single: bool,
+}
+
+impl Anywhere {
+    /// Returns the state after a call, if the call alone determines it.
+    fn after(&self, call: &Call) -> Option<Value> {
+        match (self.observed.object, call.function, &call.output) {
+            (Object::Mutex, Function::Acquire, _) => Some(Value::Bool(true)),
+            (Object::Mutex, Function::Release, _) => Some(Value::Bool(false)),
+            (_, Function::Txn, Output::Value(steps)) if self.is_single => {
+                Some(vec![steps.list().last()?.list()[1..].to_vec().into()].into())
+            }
+            (_, Function::Txn | Function::Dequeue | Function::Enqueue, _) => None,
+            (_, _, Output::Value(state)) => Some(state.clone()),
+            _ => call.stores().cloned(),
+        }
+    }
+}
+
+impl Specification for Anywhere {
+    type Operation = Call;
+    type State = Option<Value>;
+
+    fn initial(&self) -> Self::State {
+        self.from_start.then(|| self.observed.initial())
+    }
+
+    fn step(&self, state: &Self::State, call: &Call) -> Option<Self::State> {
+        match state {
+            Some(state) => self.observed.step(state, call).map(Some),
+            None => Some(self.after(call).map(|state| self.observed.hide(state))),
+        }
+    }
+
+    /// A read narrows an arbitrary state, so the search must not treat it as free of effects.
+    fn unanswered(&self, call: &Call) -> Option<Call> {
+        if self.from_start { self.observed.unanswered(call) } else { Some(call.clone()) }
+    }
+
+    fn is_hidden(&self, state: &Self::State) -> bool {
+        state.as_ref().is_some_and(|state| self.observed.is_hidden(state))
+    }
+}

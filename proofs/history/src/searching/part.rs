@@ -1,0 +1,117 @@
+//! The smallest part of a history that explains why it is not linearizable.
+
+use crate::searching::search::{Effort, Rules, run};
+use crate::{Answer, Limits, Operation, Specification};
+
+/// The work for all attempts to do without some operations.
+const WORK: usize = 10_000_000;
+
+/// The operations that cannot all have happened as the history says. Nothing is claimed of the
+/// others: each may have happened at any time after its beginning, or never. Without any one of
+/// these operations there would be an order, or it takes too long to say.
+///
+/// The history is not linearizable: `end` is the one that [`Answer::No`] names.
+pub fn smallest_part<S: Specification>(
+    specification: &S,
+    history: &[Operation<S::Operation>],
+    end: usize,
+    limits: Limits<'_>,
+) -> Vec<usize> {
+    let mut parts = Parts::new(specification, history, limits);
+    shrink(parts.before(end), |known| parts.refutes(specification, &parts.knowing(known), |_| 0))
+}
+
+/// Removes operations as long as the rest `fails`: first many at a time, and then fewer. It ends
+/// early when `fails` returns `None`.
+pub(crate) fn shrink(
+    mut ids: Vec<usize>,
+    mut fails: impl FnMut(&[usize]) -> Option<bool>,
+) -> Vec<usize> {
+    let mut size = ids.len().next_power_of_two() / 2;
+    while size > 0 {
+        let mut first = 0;
+        while first < ids.len() {
+            let rest = [&ids[..first], &ids[ids.len().min(first + size)..]].concat();
+            match fails(&rest) {
+                Some(true) => ids = rest,
+                Some(false) => first += size,
+                None => return ids,
+            }
+        }
+        size /= 2;
+    }
+    ids
+}
+
+/// The attempts to refute parts of one history.
+pub(crate) struct Parts<'h, S: Specification> {
+    specification: &'h S,
+    history: &'h [Operation<S::Operation>],
+    /// The limits, with the work that is left.
+    effort: Effort<'h>,
+}
+
+impl<'h, S: Specification> Parts<'h, S> {
+    pub(crate) fn new(
+        specification: &'h S,
+        history: &'h [Operation<S::Operation>],
+        limits: Limits<'h>,
+    ) -> Self {
+        Self { specification, history, effort: Effort { work: WORK, ..limits.into() } }
+    }
+
+    /// Returns the completed operations that begin before the first end that no order explains.
+    pub(crate) fn before(&self, end: usize) -> Vec<usize> {
+        let matters = |id: &usize| self.history[*id].begin < end && self.history[*id].end.is_some();
+        (0..self.history.len()).filter(matters).collect()
+    }
+
+    /// Returns the history in which all but the `known` operations lose their ends and answers.
+    pub(crate) fn knowing(&self, known: &[usize]) -> Vec<Operation<S::Operation>> {
+        let last = known.iter().filter_map(|id| self.history[*id].end).max().unwrap_or_default();
+        let begun = self.history.iter().enumerate().filter(|(_, one)| one.begin <= last);
+        let left = begun.filter_map(|(id, operation)| {
+            if known.binary_search(&id).is_ok() {
+                return Some(operation.clone());
+            }
+            let call = self.specification.unanswered(&operation.call)?;
+            Some(Operation { call, begin: operation.begin, end: None })
+        });
+        left.collect()
+    }
+
+    /// Returns whether a short search refutes a history; `None` at a limit.
+    pub(crate) fn refutes<T: Specification>(
+        &mut self,
+        specification: &T,
+        history: &[Operation<T::Operation>],
+        weight: fn(&T::State) -> usize,
+    ) -> Option<bool> {
+        if self.effort.work == 0 || (self.effort.stop)() {
+            return None;
+        }
+        let effort = Effort { work: self.effort.work / 100, ..self.effort };
+        let searched = run(specification, history, Rules::default(), effort, weight);
+        let work = searched.work + 8 * self.history.len();
+        self.effort.work = self.effort.work.saturating_sub(work);
+        Some(matches!(searched.answer, Answer::No(_)))
+    }
+}
+
+/// Returns whether an order has all completed operations, respects real time, and gives their
+/// answers.
+pub(crate) fn explains<S: Specification>(
+    specification: &S,
+    history: &[Operation<S::Operation>],
+    order: &[usize],
+) -> bool {
+    let (mut state, mut now, mut is_left) = (specification.initial(), 0, vec![true; history.len()]);
+    for &id in order {
+        let Operation { call, begin, end } = &history[id];
+        now = now.max(*begin);
+        let is_due = std::mem::take(&mut is_left[id]) && end.is_none_or(|end| end > now);
+        let Some(next) = specification.step(&state, call).filter(|_| is_due) else { return false };
+        state = next;
+    }
+    history.iter().zip(is_left).all(|(operation, is_left)| operation.end.is_none() || !is_left)
+}

@@ -1,0 +1,163 @@
+//! The progress of a search: the events that are left, and the operations that are done.
+
+use crate::Operation;
+use crate::searching::search::Rules;
+
+/// The number of earlier unfinished operations among which one looks for its twin.
+const TWINS: usize = 256;
+
+#[derive(Clone, Copy)]
+pub(crate) enum What {
+    Begin(usize),
+    /// The end of an operation, at this time.
+    End(usize, usize),
+}
+
+/// The beginnings and ends that are left, in the order of time: a list from which operations are
+/// taken, and into which the last one can be put back.
+pub(crate) struct Events {
+    whats: Vec<What>,
+    next: Vec<usize>,
+    previous: Vec<usize>,
+    /// The places of each operation's events.
+    pub(crate) begin: Vec<usize>,
+    end: Vec<Option<usize>>,
+}
+
+impl Events {
+    pub(crate) fn new<C>(operations: &[Operation<C>]) -> Self {
+        let mut all: Vec<_> = Vec::with_capacity(2 * operations.len());
+        for (id, operation) in operations.iter().enumerate() {
+            all.push((operation.begin, id, What::Begin(id)));
+            all.extend(operation.end.map(|end| (end, id, What::End(id, end))));
+        }
+        all.sort_unstable_by_key(|(time, ..)| *time);
+        // Place 0 is before all events, and the last place is behind them. It is an end, so that
+        // the search turns back there.
+        let (mut begin, mut end) = (vec![0; operations.len()], vec![None; operations.len()]);
+        for (place, (_, id, what)) in (1..).zip(&all) {
+            match what {
+                What::Begin(_) => begin[*id] = place,
+                What::End(..) => end[*id] = Some(place),
+            }
+        }
+        let last = all.len() + 1;
+        let inner = all.into_iter().map(|(.., what)| what);
+        let [before, behind] = [0, usize::MAX].map(|time| What::End(usize::MAX, time));
+        let whats = [before].into_iter().chain(inner).chain([behind]).collect();
+        let next = (1..=last + 1).collect();
+        let previous = (0..=last).map(|place| place.saturating_sub(1)).collect();
+        Self { whats, next, previous, begin, end }
+    }
+
+    pub(crate) fn first(&self) -> usize {
+        self.next[0]
+    }
+
+    pub(crate) fn next(&self, place: usize) -> usize {
+        self.next[place]
+    }
+
+    pub(crate) fn at(&self, place: usize) -> What {
+        self.whats[place]
+    }
+
+    pub(crate) fn take_out(&mut self, id: usize) {
+        for place in [Some(self.begin[id]), self.end[id]].into_iter().flatten() {
+            let (before, after) = (self.previous[place], self.next[place]);
+            self.next[before] = after;
+            self.previous[after] = before;
+        }
+    }
+
+    pub(crate) fn put_back(&mut self, id: usize) {
+        for place in [self.end[id], Some(self.begin[id])].into_iter().flatten() {
+            let (before, after) = (self.previous[place], self.next[place]);
+            self.next[before] = place;
+            self.previous[after] = place;
+        }
+    }
+}
+
+/// The set of operations that are in the order so far. Those with an end come first, by the time at
+/// which they began, so that the set is mostly a beginning of all of them.
+pub(crate) struct Done {
+    words: Vec<u64>,
+    place: Vec<usize>,
+    /// The number of the operations with an end.
+    ended: usize,
+    /// The number of those that are not in the order.
+    pub(crate) left: usize,
+    /// The number of full words at the beginning.
+    full: usize,
+    /// Among the words that have only operations with an end, those from here on are empty.
+    used: usize,
+    /// The operation that goes first. That is the same operation without an end, begun before: it
+    /// can do all that this one can. In a drain, it is the last earlier step that is not optional.
+    twin: Vec<Option<usize>>,
+}
+
+impl Done {
+    pub(crate) fn new<C: PartialEq>(operations: &[Operation<C>], rules: Rules<'_>) -> Self {
+        let mut ids: Vec<_> = (0..operations.len()).collect();
+        ids.sort_unstable_by_key(|&id| (operations[id].end.is_none(), operations[id].begin));
+        let mut place = vec![0; operations.len()];
+        ids.iter().enumerate().for_each(|(at, &id)| place[id] = at);
+        let ended = operations.iter().filter(|operation| operation.end.is_some()).count();
+        let open = &ids[ended..];
+        let mut twin = vec![None; operations.len()];
+        for (at, &id) in open.iter().enumerate() {
+            let is_twin = |other: &&usize| operations[**other].call == operations[id].call;
+            twin[id] = open[..at].iter().rev().take(TWINS).find(is_twin).copied();
+        }
+        for id in (1..operations.len()).filter(|_| rules.has_drains) {
+            let (last, next) = (&operations[id - 1], &operations[id]);
+            if last.begin == next.begin && last.end.is_some() {
+                let is_optional = rules.optional.get(id - 1) == Some(&true);
+                twin[id] = if is_optional { twin[id - 1] } else { Some(id - 1) };
+            }
+        }
+        let words = vec![0; operations.len().div_ceil(64)];
+        Self { words, place, ended, left: ended, full: 0, used: 0, twin }
+    }
+
+    /// Returns whether an operation must wait for its twin.
+    pub(crate) fn waits(&self, id: usize) -> bool {
+        self.twin[id].is_some_and(|twin| {
+            let place = self.place[twin];
+            self.words[place / 64] & 1 << (place % 64) == 0
+        })
+    }
+
+    pub(crate) fn set(&mut self, id: usize) {
+        let place = self.place[id];
+        self.words[place / 64] |= 1 << (place % 64);
+        self.left -= usize::from(place < self.ended);
+        while self.words.get(self.full) == Some(&u64::MAX) {
+            self.full += 1;
+        }
+        if place / 64 < self.ended / 64 {
+            self.used = self.used.max(place / 64 + 1);
+        }
+    }
+
+    pub(crate) fn clear(&mut self, id: usize) {
+        let place = self.place[id];
+        self.words[place / 64] &= !(1 << (place % 64));
+        self.left += usize::from(place < self.ended);
+        self.full = self.full.min(place / 64);
+        while self.used > 0 && self.words[self.used - 1] == 0 {
+            self.used -= 1;
+        }
+    }
+
+    /// Writes the set in a few words: without the full ones at the beginning, and without empty
+    /// ones between those of operations that have ended and those that have not.
+    pub(crate) fn write(&self, key: &mut Vec<u64>) {
+        let (full, used) = (self.full, self.used.saturating_sub(self.full));
+        let (ended, open) = self.words[full..].split_at((self.ended / 64).saturating_sub(full));
+        key.push((full as u64) << 32 | used as u64);
+        key.extend_from_slice(&ended[..used]);
+        key.extend_from_slice(open);
+    }
+}

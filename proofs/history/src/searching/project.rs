@@ -1,0 +1,124 @@
+//! A history of a collection, restricted to a few elements or registers.
+//!
+//! A linearization of the whole is also one of the projection. So a conflict in the projection is
+//! a conflict in the whole, and far easier to find.
+
+use std::collections::BTreeSet;
+
+use crate::interpreting::plan::Subhistory;
+use crate::{Call, Function, Object, Operation, Output, Specification, Value};
+
+/// The most registers of one transaction that get a projection of their own.
+const REGISTERS: usize = 8;
+
+pub(crate) struct Projection {
+    pub(crate) object: Object,
+    pub(crate) initial: Option<Value>,
+    pub(crate) operations: Vec<Operation<Call>>,
+    /// The places of the operations in the whole.
+    pub(crate) ids: Vec<usize>,
+    /// True if one element or register is left.
+    pub(crate) is_single: bool,
+}
+
+impl Projection {
+    /// Returns the initial value, if it is a whole number.
+    pub(crate) fn initial_count(&self) -> Option<i64> {
+        match self.initial.clone().unwrap_or_else(|| self.object.initial()) {
+            Value::Int(count) => Some(count),
+            _ => None,
+        }
+    }
+}
+
+/// Returns projections that may show why `last` does not fit, and then the whole.
+pub(crate) fn projections<'h>(
+    key: &'h Subhistory,
+    history: &'h [Operation<Call>],
+    last: &Operation<Call>,
+) -> impl Iterator<Item = Projection> + use<'h> {
+    let suspects = suspects(key.object, history, last).into_iter().map(Some).chain([None]);
+    suspects.map(move |kept| {
+        let restrict = |(id, operation): (usize, &Operation<Call>)| {
+            let call = match &kept {
+                Some(kept) => restrict(&operation.call, kept)?,
+                None => operation.call.clone(),
+            };
+            Some((id, Operation { call, ..*operation }))
+        };
+        let (ids, operations) = history.iter().enumerate().filter_map(restrict).unzip();
+        let initial = key.initial.1.as_ref().map(|initial| match &kept {
+            Some(kept) if key.object != Object::Registers => only(initial, |it| kept.contains(it)),
+            _ => initial.clone(),
+        });
+        let is_single = kept.is_some_and(|kept| kept.len() == 1);
+        Projection { object: key.object, initial, operations, ids, is_single }
+    })
+}
+
+fn suspects(
+    object: Object,
+    history: &[Operation<Call>],
+    last: &Operation<Call>,
+) -> Vec<BTreeSet<Value>> {
+    let Output::Value(answer) = &last.call.output else { return Vec::new() };
+    let of = |function| history.iter().filter(move |one| one.call.function == function);
+    let alone = |value: &Value| BTreeSet::from([value.clone()]);
+    match object {
+        Object::Set => {
+            let before = history.iter().filter(|one| one.end.is_some_and(|end| end < last.begin));
+            let mut present = before.flat_map(|one| match &one.call.output {
+                Output::Value(read) => read.list(),
+                _ if one.call.function == Function::Add => std::slice::from_ref(&one.call.input),
+                _ => &[],
+            });
+            let lost = present.rfind(|element| answer.list().binary_search(element).is_err());
+            let added: BTreeSet<_> = of(Function::Add).map(|add| &add.call.input).collect();
+            let invented = answer.list().iter().find(|element| !added.contains(element));
+            let twice = answer.list().windows(2).find(|two| two[0] == two[1]).map(|two| &two[0]);
+            [lost, invented, twice].into_iter().flatten().map(alone).collect()
+        }
+        Object::Queue => {
+            let taken: BTreeSet<_> =
+                of(Function::Dequeue).filter_map(|one| one.call.expects()).collect();
+            let waiting = of(Function::Enqueue).filter(|one| !taken.contains(&one.call.input));
+            let oldest = waiting.min_by_key(|one| one.end.unwrap_or(usize::MAX));
+            // `nil` is the answer of an empty queue, and may also be an element.
+            let kept = [answer, &Value::Nil].into_iter().chain(oldest.map(|one| &one.call.input));
+            vec![kept.cloned().collect()]
+        }
+        Object::Registers => {
+            let named: BTreeSet<_> = answer.list().iter().map(|of| of.list()[1].clone()).collect();
+            named.iter().take(REGISTERS).map(alone).chain([named.clone()]).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+/// Returns the part of a call that concerns these elements or registers, if there is one.
+fn restrict(call: &Call, kept: &BTreeSet<Value>) -> Option<Call> {
+    let within = |keeps: &dyn Fn(&Value) -> bool| Call {
+        function: call.function,
+        input: only(&call.input, keeps),
+        output: match &call.output {
+            Output::Value(answer) => Output::Value(only(answer, keeps)),
+            other => other.clone(),
+        },
+    };
+    match call.function {
+        Function::Read | Function::Get => Some(within(&|element| kept.contains(element))),
+        Function::Txn => Some(within(&|step| kept.contains(&step.list()[1]))).filter(|call| {
+            !call.input.list().is_empty()
+                || matches!(&call.output, Output::Value(steps) if !steps.list().is_empty())
+        }),
+        // A dequeue without an answer has no end either, so the search may leave it out.
+        Function::Dequeue => {
+            call.expects().is_none_or(|it| kept.contains(it)).then(|| call.clone())
+        }
+        _ => kept.contains(&call.input).then(|| call.clone()),
+    }
+}
+
+fn only(list: &Value, keeps: impl Fn(&Value) -> bool) -> Value {
+    Value::List(list.list().iter().filter(|member| keeps(member)).cloned().collect())
+}

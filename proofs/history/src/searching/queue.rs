@@ -1,0 +1,229 @@
+//! Queues whose elements are distinct, as Jepsen's are.
+//!
+//! The search cannot know in which order two overlapping enqueues belong until their elements
+//! leave. With distinct elements, the dequeues tell. So one pass builds an order: it dequeues as
+//! early and enqueues as late as possible. If the pass is blocked, it only names suspects, and a
+//! search of their operations proves the violation.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use rustc_hash::FxHashMap;
+
+use crate::searching::project::Projection;
+use crate::{Call, Function, Object, Operation, Output, Value};
+
+/// The result of the pass.
+pub(crate) enum Pass {
+    /// A linearization.
+    Order(Vec<usize>),
+    /// Parts of the history that may have none, the smallest first.
+    Suspects(Vec<Projection>),
+}
+
+/// Runs the pass on a queue that begins empty; `None` if it does not apply, or after a stop.
+pub(crate) fn pass(history: &[Operation<Call>], stop: &dyn Fn() -> bool) -> Option<Pass> {
+    let mut queue = Queue::new(history)?;
+    let mut events: Vec<_> = history.iter().enumerate().map(|(id, one)| (one.begin, id)).collect();
+    events.extend(history.iter().enumerate().filter_map(|(id, one)| Some((one.end?, id))));
+    events.sort_unstable();
+    let impossible = events.iter().find(|(_, id)| queue.is_impossible(*id));
+    if let Some((_, id)) = impossible {
+        return Some(Pass::Suspects(vec![queue.project(*id, &[], &[])]));
+    }
+    for (time, id) in events {
+        if stop() {
+            return None;
+        }
+        queue.now = time;
+        match history[id].call.function {
+            _ if time == history[id].begin => queue.begin(id),
+            _ if queue.is_done[id] => {}
+            Function::Enqueue => queue.force(id),
+            _ => return Some(Pass::Suspects(queue.suspects(id))),
+        }
+    }
+    Some(Pass::Order(queue.order))
+}
+
+/// The state of the pass. Elements are named by the places of their enqueues.
+struct Queue<'h> {
+    history: &'h [Operation<Call>],
+    enqueues: FxHashMap<&'h Value, usize>,
+    /// For each element, the dequeue that takes it.
+    taker: Vec<Option<usize>>,
+    /// The acknowledged elements that no answer shows, in the order of their ends.
+    lost: Vec<usize>,
+    now: usize,
+    /// The enqueues that have begun and are not in the order, if an answer shows their element.
+    open: Vec<usize>,
+    /// The dequeues with the answer `nil` that have begun and are not in the order.
+    empties: Vec<usize>,
+    /// Each element, with the enqueue whose end has forced it in.
+    elements: VecDeque<(usize, usize)>,
+    is_done: Vec<bool>,
+    order: Vec<usize>,
+}
+
+impl<'h> Queue<'h> {
+    fn new(history: &'h [Operation<Call>]) -> Option<Self> {
+        let (mut enqueues, mut dequeues) = (FxHashMap::default(), Vec::new());
+        for (id, Operation { call, .. }) in history.iter().enumerate() {
+            match call.function {
+                Function::Dequeue => dequeues.push(id),
+                Function::Enqueue
+                    if call.input != Value::Nil && enqueues.insert(&call.input, id).is_none() => {}
+                _ => return None,
+            }
+        }
+        let mut taker = vec![None; history.len()];
+        for &id in dequeues.iter().rev() {
+            if let Some(element) = history[id].call.expects().and_then(|it| enqueues.get(it)) {
+                taker[*element] = Some(id);
+            }
+        }
+        let is_lost = |id: &usize| history[*id].end.is_some() && taker[*id].is_none();
+        let mut lost: Vec<_> = enqueues.values().copied().filter(is_lost).collect();
+        lost.sort_unstable_by_key(|id| history[*id].end);
+        let unfinished = dequeues.into_iter().filter(|id| history[*id].end.is_none());
+        lost.iter().zip(unfinished).for_each(|(element, id)| taker[*element] = Some(id));
+        let (open, empties, elements, order) = Default::default();
+        let is_done = vec![false; history.len()];
+        Some(Self {
+            history,
+            enqueues,
+            taker,
+            lost,
+            now: 0,
+            open,
+            empties,
+            elements,
+            is_done,
+            order,
+        })
+    }
+
+    /// Returns whether a dequeue answers an element twice, or one that was never enqueued.
+    fn is_impossible(&self, id: usize) -> bool {
+        let element = self.history[id].call.expects().filter(|element| **element != Value::Nil);
+        element.is_some_and(|it| self.enqueues.get(it).and_then(|at| self.taker[*at]) != Some(id))
+    }
+
+    /// Returns whether two dequeues are steps of one drain, in this order.
+    fn drains_before(&self, first: usize, second: usize) -> bool {
+        let [one, other] = [first, second].map(|id| &self.history[id]);
+        first < second && one.begin == other.begin && one.end.is_some()
+    }
+
+    /// Returns whether a dequeue can come next, as far as time and its drain go.
+    fn is_ready(&self, id: usize) -> bool {
+        let waits = id > 0 && self.drains_before(id - 1, id) && !self.is_done[id - 1];
+        self.history[id].begin <= self.now && !waits
+    }
+
+    fn ready_taker(&self, element: usize) -> Option<usize> {
+        self.taker[element].filter(|taker| self.is_ready(*taker))
+    }
+
+    fn place(&mut self, id: usize) {
+        self.is_done[id] = true;
+        self.order.push(id);
+    }
+
+    fn begin(&mut self, id: usize) {
+        if self.history[id].call.output == Output::Value(Value::Nil) {
+            self.empties.push(id);
+        } else if self.taker[id].is_some_and(|taker| self.history[taker].end.is_some()) {
+            self.open.push(id);
+        }
+        self.settle();
+    }
+
+    /// Dequeues all that can leave now. While the queue is empty, open elements pass through it.
+    fn settle(&mut self) {
+        loop {
+            if let Some(&(head, _)) = self.elements.front() {
+                let Some(taker) = self.ready_taker(head) else { return };
+                self.elements.pop_front();
+                self.place(taker);
+            } else if let Some(at) = self.empties.iter().position(|id| self.is_ready(*id)) {
+                let id = self.empties.swap_remove(at);
+                self.place(id);
+            } else if let Some(&id) = self.open.iter().find(|id| self.ready_taker(**id).is_some()) {
+                self.enqueue(id, id);
+            } else {
+                return;
+            }
+        }
+    }
+
+    fn enqueue(&mut self, element: usize, cause: usize) {
+        self.open.retain(|id| *id != element);
+        self.elements.push_back((element, cause));
+        self.place(element);
+    }
+
+    /// Enqueues an element at its end, behind the open ones that must leave before it.
+    fn force(&mut self, element: usize) {
+        let precedes = |id: &usize| {
+            let (taker, end) = self.taker[*id].map(|taker| (taker, self.history[taker].end))?;
+            let is_earlier = self.taker[element].is_none_or(|own| {
+                end < Some(self.history[own].begin) || self.drains_before(taker, own)
+            });
+            is_earlier.then_some((end, taker, *id))
+        };
+        let earlier: BTreeSet<_> = self.open.iter().filter_map(precedes).collect();
+        for id in earlier.into_iter().map(|(.., id)| id).chain([element]) {
+            if !self.is_done[id] {
+                self.enqueue(id, element);
+                self.settle();
+            }
+        }
+    }
+
+    /// Returns the parts that may show why a dequeue has ended outside the order.
+    fn suspects(&self, mut blocked: usize) -> Vec<Projection> {
+        let Some(&(head, cause)) = self.elements.front() else {
+            return vec![self.project(blocked, &[], &[])];
+        };
+        // If the head waits for an earlier step of its drain, the fault is in that drain.
+        if let Some(taker) = self.taker[head].filter(|id| self.history[*id].begin <= self.now) {
+            let steps = (0..taker).rev().take_while(|id| self.drains_before(*id, taker));
+            blocked = steps.filter(|id| !self.is_done[*id]).last().unwrap_or(blocked);
+        }
+        // Unfinished dequeues can account for a few lost elements, but not for all.
+        let lost = &self.lost[..self.lost.partition_point(|id| self.is_done[*id])];
+        let enough = lost.iter().position(|id| [head, cause].contains(id)).map(|at| &lost[..=at]);
+        let parts = [Some(&[][..]), enough, Some(lost)].into_iter().flatten();
+        parts.map(|lost| self.project(blocked, &[head, cause], lost)).collect()
+    }
+
+    /// Returns the operations on the element of a dequeue and on some others. The `alike` elements
+    /// become equal, so that their order does not multiply the search.
+    fn project(&self, dequeue: usize, others: &[usize], alike: &[usize]) -> Projection {
+        let element = |id: &usize| &self.history[*id].call.input;
+        let answer = self.history[dequeue].call.expects().filter(|it| **it != Value::Nil);
+        let same: BTreeSet<_> = alike.iter().map(element).collect();
+        let kept: BTreeSet<_> = others.iter().chain(alike).map(element).chain(answer).collect();
+        let (mut ids, mut operations, mut unfinished) = (Vec::new(), Vec::new(), 0);
+        for (id, operation) in self.history.iter().enumerate() {
+            let is_kept = match operation.call.stores().or(operation.call.expects()) {
+                // Any other dequeue of `nil` changes nothing, and so may be left out.
+                Some(element) => id == dequeue || kept.contains(element),
+                // Unfinished dequeues are alike, and each element needs at most one.
+                None => {
+                    unfinished += 1;
+                    unfinished <= kept.len()
+                }
+            };
+            if is_kept {
+                let mut operation = operation.clone();
+                if same.contains(&operation.call.input) {
+                    operation.call.input = element(&alike[0]).clone();
+                }
+                ids.push(id);
+                operations.push(operation);
+            }
+        }
+        Projection { object: Object::Queue, initial: None, operations, ids, is_single: false }
+    }
+}

@@ -1,0 +1,294 @@
+//! The search for an order of the operations (Wing and Gong 1993; Lowe, *Testing for
+//! linearizability*, 2017).
+
+use std::hash::Hash;
+
+use crate::searching::progress::{Done, Events, What};
+use crate::searching::seen::Seen;
+
+/// An object that does one thing at a time.
+pub trait Specification {
+    /// An operation with its answer, as far as it is known.
+    type Operation: Clone + PartialEq;
+    /// The state of the object.
+    type State: Clone + Eq + Hash;
+
+    /// The state before the first operation.
+    fn initial(&self) -> Self::State;
+
+    /// The state after an operation; `None` if the object would not have answered so. An operation
+    /// without an answer may have had any.
+    fn step(&self, state: &Self::State, operation: &Self::Operation) -> Option<Self::State>;
+
+    /// The same operation without its answer; `None` if it changes nothing, so that it then says
+    /// nothing.
+    fn unanswered(&self, operation: &Self::Operation) -> Option<Self::Operation>;
+
+    /// Returns whether all that can follow this state can follow any other state as well. The
+    /// search then needs no unfinished operation to get here.
+    fn is_hidden(&self, _state: &Self::State) -> bool {
+        false
+    }
+}
+
+/// An operation in a history.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Operation<C> {
+    /// The operation with its answer.
+    pub call: C,
+    /// Its place among all beginnings and ends, in the order of time.
+    pub begin: usize,
+    /// The place of its end. An operation without an end may take effect at any time after its
+    /// beginning, or never.
+    pub end: Option<usize>,
+}
+
+/// The answer of a search.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Answer {
+    /// The history is linearizable: the object could have carried out these operations in this
+    /// order, by their places in the slice. Operations without an end may be missing.
+    Yes(Vec<usize>),
+    /// No order explains the answers: none does up to this end.
+    No(usize),
+    /// The search has met its limits. It had found an order for so many operations.
+    Unknown(usize),
+}
+
+/// The limits of a search.
+#[derive(Clone, Copy)]
+pub struct Limits<'l> {
+    /// The number of different situations that the search remembers. Each takes some 100 bytes.
+    pub memory: usize,
+    /// Asked now and then: true ends the search.
+    pub stop: &'l (dyn Fn() -> bool + Sync),
+}
+
+impl Default for Limits<'_> {
+    fn default() -> Self {
+        Self { memory: 20_000_000, stop: &|| false }
+    }
+}
+
+/// Looks for an order of the operations in which the object gives the same answers, and in which no
+/// operation comes before one that had ended when it began.
+pub fn search<S: Specification>(
+    specification: &S,
+    operations: &[Operation<S::Operation>],
+    limits: Limits<'_>,
+) -> Answer {
+    run(specification, operations, Rules::default(), limits.into(), |_| 0).answer
+}
+
+/// All limits of a search.
+#[derive(Clone, Copy)]
+pub(crate) struct Effort<'l> {
+    pub(crate) situations: usize,
+    pub(crate) bytes: usize,
+    /// The steps, of which one on a large state counts as several.
+    pub(crate) work: usize,
+    pub(crate) stop: &'l (dyn Fn() -> bool + Sync),
+}
+
+impl<'l> From<Limits<'l>> for Effort<'l> {
+    fn from(Limits { memory, stop }: Limits<'l>) -> Self {
+        Self { situations: memory, bytes: usize::MAX, work: usize::MAX, stop }
+    }
+}
+
+pub(crate) struct Searched {
+    pub(crate) answer: Answer,
+    /// The latest end at which the search turned back.
+    pub(crate) stuck: usize,
+    pub(crate) work: usize,
+}
+
+/// The rules of a search, where they differ from those of a plain history. The first two only
+/// relax it: a "no" in spite of them is a "no" without them.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Rules<'r> {
+    /// For each operation, whether it may end without an effect.
+    pub(crate) optional: &'r [bool],
+    /// True if an operation without an end may take effect many times. The search then need not
+    /// remember which of them it has used.
+    pub(crate) repeats: bool,
+    /// True if completed operations with the same times are the steps of a drain, in their order.
+    pub(crate) has_drains: bool,
+    /// True if a read may also fit by changing the state. It is then a choice like any other.
+    pub(crate) reads_may_act: bool,
+}
+
+/// Searches. `weight` estimates the bytes that a state has on the heap.
+pub(crate) fn run<S: Specification>(
+    specification: &S,
+    operations: &[Operation<S::Operation>],
+    rules: Rules<'_>,
+    effort: Effort<'_>,
+    weight: fn(&S::State) -> usize,
+) -> Searched {
+    let reads = |of: &Operation<S::Operation>| {
+        of.end.is_some() && specification.unanswered(&of.call).is_none()
+    };
+    let mut search = Search {
+        specification,
+        operations,
+        rules,
+        reads: operations.iter().map(reads).collect(),
+        weight,
+        events: Events::new(operations),
+        done: Done::new(operations, rules),
+        seen: Seen::default(),
+        state: specification.initial(),
+        order: Vec::new(),
+    };
+    let (mut work, mut poll, mut farthest, mut stuck) = (0_usize, POLL, 0, 0);
+    let (mut at, mut is_full) = (search.first_choice(&mut work), effort.situations == 0);
+    let answer = loop {
+        if search.done.left == 0 {
+            break Answer::Yes(search.order.iter().map(|placed| placed.id).collect());
+        }
+        work = work.saturating_add(1 + weight(&search.state) / 256);
+        if is_full || work > effort.work || (work >= poll && (effort.stop)()) {
+            break Answer::Unknown(farthest);
+        }
+        if work >= poll {
+            poll = work.saturating_add(POLL);
+        }
+        match search.events.at(at) {
+            What::Begin(id) if search.apply(id) => {}
+            What::Begin(id) if search.is_fitting_read(id) => {
+                at = DEAD_END;
+                continue;
+            }
+            What::Begin(_) => {
+                at = search.events.next(at);
+                continue;
+            }
+            What::End(id, _) if search.omit(id) => {}
+            // This operation has ended, and does not fit. So one before it was wrong.
+            What::End(_, time) => {
+                stuck = stuck.max(time);
+                let Some(next) = search.turn_back() else { break Answer::No(stuck) };
+                at = next;
+                continue;
+            }
+        }
+        (at, farthest) = (search.first_choice(&mut work), farthest.max(search.order.len()));
+        is_full = search.seen.len >= effort.situations || search.seen.bytes() > effort.bytes;
+    };
+    Searched { answer, stuck, work }
+}
+
+/// The place before all events: an end, at which the search turns back.
+const DEAD_END: usize = 0;
+/// The work between two calls of `stop`.
+const POLL: usize = 4096;
+
+/// An operation in the order so far.
+struct Placed<T> {
+    id: usize,
+    before: T,
+    /// True if no other choice is left to try in its place.
+    is_final: bool,
+}
+
+struct Search<'s, S: Specification> {
+    specification: &'s S,
+    operations: &'s [Operation<S::Operation>],
+    rules: Rules<'s>,
+    /// For each operation, whether it has ended and changes nothing.
+    reads: Vec<bool>,
+    weight: fn(&S::State) -> usize,
+    events: Events,
+    done: Done,
+    seen: Seen<S::State>,
+    state: S::State,
+    order: Vec<Placed<S::State>>,
+}
+
+impl<S: Specification> Search<'_, S> {
+    fn is_optional(&self, id: usize) -> bool {
+        self.rules.optional.get(id) == Some(&true)
+    }
+
+    fn repeats(&self, id: usize) -> bool {
+        self.rules.repeats && self.operations[id].end.is_none()
+    }
+
+    fn is_fitting_read(&self, id: usize) -> bool {
+        let next = || self.specification.step(&self.state, &self.operations[id].call);
+        self.reads[id] && next().is_some_and(|next| self.only_reads(id, &next))
+    }
+
+    fn only_reads(&self, id: usize, next: &S::State) -> bool {
+        self.reads[id] && (!self.rules.reads_may_act || *next == self.state)
+    }
+
+    /// Returns the first event to try. A read can always come as soon as it fits, so it is then the
+    /// only choice.
+    fn first_choice(&self, work: &mut usize) -> usize {
+        let mut at = self.events.first();
+        while let What::Begin(id) = self.events.at(at) {
+            if self.is_fitting_read(id) {
+                return at;
+            }
+            (at, *work) = (self.events.next(at), work.saturating_add(1));
+        }
+        self.events.first()
+    }
+
+    /// Puts an operation next, if it fits and leads to something new.
+    fn apply(&mut self, id: usize) -> bool {
+        if self.done.waits(id) {
+            return false;
+        }
+        let Operation { call, end, .. } = &self.operations[id];
+        let Some(next) = self.specification.step(&self.state, call) else { return false };
+        // An operation without an end need not have happened. If the state is the same without it,
+        // there is a way with more of them left.
+        let is_useless = |last: &Placed<S::State>| {
+            self.operations[last.id].end.is_none()
+                && self.specification.step(&last.before, call).as_ref() == Some(&next)
+        };
+        let is_idle = (end.is_none() || self.is_optional(id))
+            && (self.specification.is_hidden(&next) || next == self.state);
+        let is_final = self.only_reads(id, &next);
+        !is_idle && !self.order.last().is_some_and(is_useless) && self.place(id, next, is_final)
+    }
+
+    /// Lets an optional operation end without an effect.
+    fn omit(&mut self, id: usize) -> bool {
+        self.is_optional(id) && self.place(id, self.state.clone(), true)
+    }
+
+    fn place(&mut self, id: usize, mut next: S::State, is_final: bool) -> bool {
+        if !self.repeats(id) {
+            self.done.set(id);
+        }
+        let weight = (self.weight)(&next);
+        if !self.seen.insert(&mut next, weight, |key| self.done.write(key)) {
+            self.done.clear(id);
+            return false;
+        }
+        self.order.push(Placed { id, before: std::mem::replace(&mut self.state, next), is_final });
+        if !self.repeats(id) {
+            self.events.take_out(id);
+        }
+        true
+    }
+
+    /// Undoes the order up to its last choice, and returns the event to try instead.
+    fn turn_back(&mut self) -> Option<usize> {
+        loop {
+            let Placed { id, before, is_final } = self.order.pop()?;
+            self.state = before;
+            self.done.clear(id);
+            if !self.repeats(id) {
+                self.events.put_back(id);
+            }
+            if !is_final {
+                return Some(self.events.next(self.events.begin[id]));
+            }
+        }
+    }
+}
