@@ -2,15 +2,13 @@
 
 use std::marker::PhantomData;
 
-use bisim::counter::gossip::{
-    Counter, EscrowCounter, GCounter, PnCounter, Replica, Request, Step, Update,
-};
+use bisim::counter::gossip::{Replica, Request, Step, Update};
 use bisim::protocol::NodeId;
-use bisim_models::common::Value;
-use bisim_models::counter::gossip::{self as model, Action, Gossip, Payload, State};
+use bisim_models::counter::gossip::{Action, Gossip, Payload, State};
 use proptest::strategy::Strategy;
 
 use super::gossip_amounts::Amounts;
+use super::gossip_payloads::each;
 use super::simulation::{COUNTED, Counting, Counts};
 use crate::cluster::{
     Bounds, Cluster, ClusterAction, Envelope, NodeMapping, Nodes, NodesOf, Note, NotedBag, Output,
@@ -21,45 +19,7 @@ use crate::refinement::{Exception, Mismatch};
 use crate::sequences::Sequences;
 use crate::simulation::shipped;
 
-/// A shipped counter with its model.
-pub trait Modelled: Counter + Value {
-    /// A copy of the counter in the model.
-    type Payload: Payload;
-
-    /// The model's copy, among so many nodes.
-    fn payload(&self, nodes: usize) -> Self::Payload;
-}
-
-impl Modelled for GCounter {
-    type Payload = model::GCounter;
-
-    fn payload(&self, nodes: usize) -> model::GCounter {
-        model::GCounter(each(nodes, |node| small(self.count(node))))
-    }
-}
-
-impl Modelled for PnCounter {
-    type Payload = model::PnCounter;
-
-    fn payload(&self, nodes: usize) -> model::PnCounter {
-        let (p, n) = (self.increments().payload(nodes), self.decrements().payload(nodes));
-        model::PnCounter { p, n }
-    }
-}
-
-impl Modelled for EscrowCounter {
-    type Payload = model::EscrowCounter;
-
-    fn payload(&self, nodes: usize) -> model::EscrowCounter {
-        let row = |i| model::GCounter(each(nodes, |j| small(self.transferred(i, j))));
-        let u = model::GCounter(each(nodes, |i| small(self.used(i))));
-        model::EscrowCounter { r: each(nodes, row), u }
-    }
-}
-
-fn each<T>(nodes: usize, of: impl Fn(NodeId) -> T) -> Vec<T> {
-    (0..).take(nodes).map(NodeId).map(of).collect()
-}
+pub use super::gossip_payloads::Modelled;
 
 /// The nodes that gossip about a counter.
 #[derive(Clone)]

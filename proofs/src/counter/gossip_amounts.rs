@@ -14,7 +14,7 @@ use proptest::prelude::Strategy;
 use serde::{Deserialize, Serialize};
 
 use super::edges::{LAST_UNIT, UNITS};
-use super::gossip::Modelled;
+use super::gossip_payloads::Modelled;
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
 const NODES: u8 = 3;

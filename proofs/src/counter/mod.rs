@@ -13,6 +13,7 @@ pub mod simulation;
 
 mod edges;
 mod gossip_amounts;
+mod gossip_payloads;
 
 use crate::shared::entry::Entry;
 

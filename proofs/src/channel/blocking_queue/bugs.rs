@@ -6,7 +6,8 @@ use bisim_loom::lock::{Condvar, Mutex};
 use bisim_models::channel::blocking_queue::{Action, BlockingQueue, State, ThreadId};
 use bisim_models::common::{Disabled, SmallSet, Spec as _};
 
-use super::scenarios::{Call, QueueAlgorithm, Script, each_value_once, script};
+use super::mapping::{Call, QueueAlgorithm};
+use super::scenarios::{Script, each_value_once, script};
 use crate::evidence::{Bug, Mutant, explored, known};
 use crate::threads::{Loom, System, Tell, interleaved};
 

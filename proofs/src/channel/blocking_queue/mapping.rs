@@ -1,10 +1,21 @@
 //! The map from the steps of the shipped bounded buffer to those of the model.
 
 use bisim_models::channel::blocking_queue::{Action, State, ThreadId};
+use serde::{Deserialize, Serialize};
 
-use super::scenarios::{Call, QueueAlgorithm};
 use crate::threads::Operation::{Load, Look, Swap};
 use crate::threads::{At, Atomic, Mapping, same};
+
+/// A call. A thread makes calls of one kind, and a producer puts its own number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Call {
+    Put,
+    Get,
+}
+
+/// The bounded buffer, compared with its model. Each scenario gets as many values as it puts.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct QueueAlgorithm;
 
 /// The counts of waiters of the two condition variables, among the words in the order in which the
 /// buffer makes them. The others are locks, and then each wait makes one more.

@@ -25,7 +25,7 @@ pub fn target() -> Target {
             "impls/src/channel/blocking_queue.rs",
             "benches/condvar.rs",
         ],
-        systems: vec![Threads::<scenarios::QueueAlgorithm>::boxed()],
+        systems: vec![Threads::<mapping::QueueAlgorithm>::boxed()],
         bugs: bugs::bugs(),
         ..Target::of::<BlockingQueue>("channel")
     }

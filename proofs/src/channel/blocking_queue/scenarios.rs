@@ -5,17 +5,10 @@ use proptest::collection::vec;
 use proptest::prelude::Strategy;
 use serde::{Deserialize, Serialize};
 
-use super::mapping::QueueMapping;
+use super::mapping::{Call, QueueAlgorithm, QueueMapping};
 use crate::threads::{
     Algorithm, Atomic, Compared, Group, Loom, Samples, Scenario, Setup, Shuttle, System, Tell,
 };
-
-/// A call. A thread makes calls of one kind, and a producer puts its own number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Call {
-    Put,
-    Get,
-}
 
 /// The capacity of the buffer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -41,10 +34,6 @@ pub(super) fn script(capacity: usize, puts: &[usize], gets: &[usize]) -> Script 
     let consumers = gets.iter().map(|calls| vec![Call::Get; *calls]);
     Scenario { setup: Capacity(capacity), calls: producers.chain(consumers).collect() }
 }
-
-/// The bounded buffer, compared with its model. Each scenario gets as many values as it puts.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct QueueAlgorithm;
 
 impl Algorithm for QueueAlgorithm {
     type Model = BlockingQueue;

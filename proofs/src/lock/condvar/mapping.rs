@@ -1,10 +1,56 @@
 //! The map from the steps of the shipped condition variable to those of the model.
 
 use bisim_models::lock::condvar::{Action, Pc, State, Word};
+use serde::{Deserialize, Serialize};
 
-use super::scenarios::{Call, CondvarAlgorithm, Outcome};
 use crate::threads::Operation::{CompareExchange, Expire, Load, Look, Refuse, Sleep, Swap, Wake};
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
+
+/// A call on a monitor that counts tokens.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Call {
+    /// Takes a token, with `wait` in a loop.
+    Take,
+    /// The same with `wait_while`.
+    TakeWhile,
+    /// The same with `wait_for`. It gives up at the first time-out, also beside a token.
+    TimedTake,
+    /// The same with `wait_while_for`, which tests once more after a time-out.
+    TimedTakeWhile,
+    /// Adds a token, and calls `notify_one`.
+    Give,
+    /// Adds two tokens, and calls `notify_all`.
+    GiveTwo,
+}
+
+impl Call {
+    /// The tokens that it adds.
+    pub(super) fn tokens(self) -> u32 {
+        match self {
+            Self::Take | Self::TakeWhile | Self::TimedTake | Self::TimedTakeWhile => 0,
+            Self::Give => 1,
+            Self::GiveTwo => 2,
+        }
+    }
+
+    /// Returns whether its waits have a deadline.
+    pub(super) fn is_timed(self) -> bool {
+        matches!(self, Self::TimedTake | Self::TimedTakeWhile)
+    }
+}
+
+/// The result of a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Outcome {
+    Taken,
+    TimedOut,
+    /// The number of threads that the notification has reached.
+    Notified(usize),
+}
+
+/// The condition variable, compared with its model. In each scenario every call can end.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct CondvarAlgorithm;
 
 /// The words of a monitor, in the order in which it makes them. Each wait makes one more.
 const TOKENS: usize = 0;

@@ -11,7 +11,7 @@ use crate::lock::timeouts;
 use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 
-use scenarios::CondvarAlgorithm;
+use mapping::CondvarAlgorithm;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

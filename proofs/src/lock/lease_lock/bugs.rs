@@ -9,7 +9,8 @@ use bisim::store::{
 use bisim_models::common::{Preset, Spec as _};
 use bisim_models::lock::lease_lock::{Action, LeaseLock, Message as Sent, State};
 
-use super::scenarios::{FENCE, LOST_EARLY, NAME, SMALL, WAITS_FOR_NOBODY};
+use super::mapping::{FENCE, NAME, SMALL};
+use super::scenarios::{LOST_EARLY, WAITS_FOR_NOBODY};
 use super::{LeaseLockNodes, SimulatedLock};
 use crate::checker::{Mutation, step_with};
 use crate::cluster::{Bounds, NodeMutation, Nodes, REPLIES, Role, Scope as _, txn_in};

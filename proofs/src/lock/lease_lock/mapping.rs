@@ -12,13 +12,21 @@ use bisim::store::{
 };
 use bisim_models::lock::lease_lock::{self as model, Action, Key, LeaseLock, State};
 
-use super::scenarios::{FENCE, NAME, SMALL};
 use crate::cluster::{
     Bounds, Envelope, NodeMapping, NodeRefinement as _, Nodes, NodesOf, Note, NotedBag, Output,
     Role, Site, StateOf, can_arrive, replies_hold, small,
 };
 use crate::refinement::{Exception, Mismatch};
 use crate::shared::store_clients::LateErrors;
+
+/// The name of the lock.
+pub(super) const NAME: &str = "lock";
+
+/// The key that holds the resource's greatest token.
+pub(super) const FENCE: &str = "fence";
+
+/// The cluster that is explored first. It takes seconds.
+pub(super) const SMALL: Bounds = Bounds { max: 3, calls: 3, ..Bounds::SMALL };
 
 /// The clients of the lock with their store.
 pub struct LeaseLockNodes;

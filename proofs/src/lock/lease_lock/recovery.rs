@@ -7,7 +7,7 @@ use bisim_conformance::recovery::{Calm, Recoveries, Recovers, Recovery};
 use stateright::Property;
 
 use super::LeaseLockNodes;
-use super::scenarios::{FENCE, NAME};
+use super::mapping::{FENCE, NAME};
 use crate::cluster::{NodeMapping, NodeMutation, NodesOf, Role};
 use crate::evidence::{Bug, known};
 use crate::shared::store_clients::recovery::{Clients, round};

@@ -4,9 +4,31 @@ use std::collections::BTreeSet;
 use std::mem::take;
 
 use bisim_models::lock::permits::{Action, State, Thread};
+use serde::{Deserialize, Serialize};
 
-use super::scenarios::{Call, PermitsAlgorithm};
 use crate::threads::{At, Atomic, Mapping, Operation, same};
+
+/// A request for this number of permits, and their return if it succeeds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum Call {
+    /// It waits for as long as it takes.
+    Acquire(u8),
+    /// It does not wait.
+    Try(u8),
+    /// It waits until a deadline.
+    Timed(u8),
+}
+
+impl Call {
+    pub(super) fn count(self) -> u8 {
+        let (Self::Acquire(count) | Self::Try(count) | Self::Timed(count)) = self;
+        count
+    }
+}
+
+/// The permits, compared with their model.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PermitsAlgorithm;
 
 /// The mapping from `impls/src/lock/permits/raw.rs` to `models/src/lock/permits`.
 ///

@@ -9,7 +9,7 @@ use proptest::prelude::{Just, Strategy};
 use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
-use super::mapping::PermitsMapping;
+use super::mapping::{Call, PermitsAlgorithm, PermitsMapping};
 use crate::lock::{REFUSED, excluded};
 use crate::threads::{
     Algorithm, Atomic, Group, Loom, Plain, Runtime, Samples, Scenario, Setup, Shuttle, System,
@@ -34,24 +34,6 @@ impl Setup for Total {
     }
 }
 
-/// A request for this number of permits, and their return if it succeeds.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) enum Call {
-    /// It waits for as long as it takes.
-    Acquire(u8),
-    /// It does not wait.
-    Try(u8),
-    /// It waits until a deadline.
-    Timed(u8),
-}
-
-impl Call {
-    pub(super) fn count(self) -> u8 {
-        let (Acquire(count) | Try(count) | Timed(count)) = self;
-        count
-    }
-}
-
 /// A large request that can time out between a holder and a small request.
 pub(super) fn large_between_small() -> Scenario<Call, Total> {
     Scenario::new([&[Acquire(1)], &[Timed(2)], &[Acquire(1)]])
@@ -61,10 +43,6 @@ pub(super) fn large_between_small() -> Scenario<Call, Total> {
 pub(super) fn large_before_small() -> Scenario<Call, Total> {
     Scenario::new([&[Acquire(2)], &[Acquire(1)], &[Acquire(1)]])
 }
-
-/// The permits, compared with their model.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct PermitsAlgorithm;
 
 impl Algorithm for PermitsAlgorithm {
     type Model = Permits;

@@ -4,11 +4,59 @@ use bisim_models::scheduler::timers::{Action, NEVER, Phase, State, TICK, Thread,
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::scenarios::{Call, Ended, HORIZON, Outcome, Task, TimersAlgorithm};
 use crate::threads::{At, Mapping, Observed, Operation, Step, same};
 
 /// The word on which the timer thread sleeps is the first that an executor makes.
 const RUNG: usize = 0;
+
+/// The end of time, in half ticks.
+pub(super) const HORIZON: u8 = 8;
+
+/// A task. Each has its own number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Task {
+    pub(super) number: u8,
+    /// The delay or the period, in half ticks.
+    pub(super) time: u8,
+    pub(super) is_periodic: bool,
+    pub(super) panics: bool,
+    /// Another task, which the destructor of this one's closure cancels and joins.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) stops: Option<u8>,
+}
+
+/// A call of a thread. One that names a task does nothing if the task has no handle yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum Call {
+    Schedule(Task),
+    Cancel(u8),
+    /// Waits for a task, if that is sure to end before the horizon.
+    Join(u8),
+    /// Lets one unit of time pass.
+    Elapse,
+    ShutDown,
+}
+
+/// The result of a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum Outcome {
+    Scheduled(bool),
+    Cancelled(bool),
+    Joined(Ended),
+    Nothing,
+}
+
+/// The end of a task, as its handle reports it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) enum Ended {
+    Returned,
+    Panicked,
+    Cancelled,
+}
+
+/// The timers, compared with their model.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct TimersAlgorithm;
 
 /// A step of the timers. Critical sections name a timer by its number in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

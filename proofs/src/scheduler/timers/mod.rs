@@ -21,7 +21,7 @@ fn target() -> Target {
             "impls/src/scheduler/timers/mod.rs",
             "benches/timers.rs",
         ],
-        systems: vec![Threads::<scenarios::TimersAlgorithm>::boxed()],
+        systems: vec![Threads::<mapping::TimersAlgorithm>::boxed()],
         bugs: bugs::bugs(),
         ..Target::of::<Timers>("scheduler")
     }

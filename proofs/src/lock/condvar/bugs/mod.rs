@@ -4,8 +4,9 @@ mod variant;
 
 use bisim_models::lock::condvar::{Action, Condvar, Pc, State, Word};
 
-use super::scenarios::Call::{Give, Take, TimedTake};
-use super::scenarios::{CondvarAlgorithm, SPURIOUS, Tokens};
+use super::mapping::Call::{Give, Take, TimedTake};
+use super::mapping::CondvarAlgorithm;
+use super::scenarios::{SPURIOUS, Tokens};
 use crate::checker::{Mutation, step_with};
 use crate::evidence::{Bug, explored, explored_at, known};
 use crate::threads::{Scenario, interleaved, relaxed};

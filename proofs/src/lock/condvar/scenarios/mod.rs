@@ -8,54 +8,12 @@ use proptest::prelude::{Strategy, any};
 use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
-use super::mapping::CondvarMapping;
+use super::mapping::{Call, CondvarAlgorithm, CondvarMapping, Outcome};
 use crate::threads::{Algorithm, Atomic, Compared, Group, Samples, Scenario, Setup};
 
 pub(super) use monitor::{Monitor, Tokens};
 
 use Call::{Give, GiveTwo, Take, TakeWhile, TimedTake, TimedTakeWhile};
-
-/// A call on a monitor that counts tokens.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Call {
-    /// Takes a token, with `wait` in a loop.
-    Take,
-    /// The same with `wait_while`.
-    TakeWhile,
-    /// The same with `wait_for`. It gives up at the first time-out, also beside a token.
-    TimedTake,
-    /// The same with `wait_while_for`, which tests once more after a time-out.
-    TimedTakeWhile,
-    /// Adds a token, and calls `notify_one`.
-    Give,
-    /// Adds two tokens, and calls `notify_all`.
-    GiveTwo,
-}
-
-impl Call {
-    /// The tokens that it adds.
-    pub(super) fn tokens(self) -> u32 {
-        match self {
-            Take | TakeWhile | TimedTake | TimedTakeWhile => 0,
-            Give => 1,
-            GiveTwo => 2,
-        }
-    }
-
-    /// Returns whether its waits have a deadline.
-    pub(super) fn is_timed(self) -> bool {
-        matches!(self, TimedTake | TimedTakeWhile)
-    }
-}
-
-/// The result of a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(crate) enum Outcome {
-    Taken,
-    TimedOut,
-    /// The number of threads that the notification has reached.
-    Notified(usize),
-}
 
 /// The conditions of a scenario.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -76,10 +34,6 @@ impl Setup for Conditions {
         parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
     }
 }
-
-/// The condition variable, compared with its model. In each scenario every call can end.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct CondvarAlgorithm;
 
 /// A waiter and a notifier, of every kind.
 fn pairs(conditions: Conditions) -> Vec<Scenario<Call, Conditions>> {

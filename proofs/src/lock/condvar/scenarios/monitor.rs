@@ -3,7 +3,8 @@
 use std::ops::Deref;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
-use super::{Call, Conditions, CondvarAlgorithm, Outcome};
+use super::super::mapping::{Call, CondvarAlgorithm, Outcome};
+use super::Conditions;
 use crate::threads::{Loom, Plain, Runtime, Scenario, Shuttle, System, TIMEOUT, Tell, Word};
 
 type WordOf<M> = <<M as Monitor>::Runtime as Runtime>::Word;

@@ -12,7 +12,8 @@ use proptest::prelude::{Just, Strategy, any, prop_oneof};
 use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
-use super::{FENCE, NAME, RESOURCE};
+use super::super::mapping::{FENCE, NAME};
+use super::RESOURCE;
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
 const CLIENTS: u8 = 3;

@@ -9,25 +9,18 @@ use bisim::lock::lease_lock::{Client, Phase, Reply, Request, Timer, Token, token
 use bisim::protocol::NodeId;
 use bisim::store::{CallId, Calls, LeaseId, Put, Server, Store};
 
-use super::mapping::held;
-use crate::cluster::{Bounds, Leaseholder, Role, client_or_store, store_of};
+use super::mapping::{FENCE, NAME, held};
+use crate::cluster::{Leaseholder, Role, client_or_store, store_of};
 use crate::simulation::{Answers, Follows, Local, Micros, Observer, Rng, Turn, lease_timer};
 
 pub(super) use crowded::Crowded;
 pub(super) use observer::{LOST_EARLY, WAITS_FOR_NOBODY};
 
-/// The name of the lock.
-pub(super) const NAME: &str = "lock";
-/// The key that holds the resource's greatest token.
-pub(super) const FENCE: &str = "fence";
 /// The key that simulated holders write to.
 const RESOURCE: &str = "resource";
 
 /// The fence of another lock, whose name begins with that of this one.
 const NESTED: &str = "lock/inner.fence";
-
-/// The cluster that is explored first. It takes seconds.
-pub(super) const SMALL: Bounds = Bounds { max: 3, calls: 3, ..Bounds::SMALL };
 
 impl Leaseholder for Client {
     fn calls(&self) -> &Calls {

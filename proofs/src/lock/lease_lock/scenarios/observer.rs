@@ -7,8 +7,8 @@ use bisim::lock::lease_lock::{Client, Reply, Timer, Token};
 use bisim::protocol::{Effect, Event, NodeId};
 use bisim::store::{Answer, CallId, Error, Message, Request, Server};
 
-use super::super::mapping::{has_key_of, held};
-use super::{FENCE, RESOURCE};
+use super::super::mapping::{FENCE, has_key_of, held};
+use super::RESOURCE;
 use crate::cluster::{Role, Scene};
 use crate::simulation::Observer;
 

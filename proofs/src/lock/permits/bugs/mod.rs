@@ -5,8 +5,9 @@ mod variant;
 use bisim_models::common::Spec;
 use bisim_models::lock::permits::{Action, Permits, State, Thread};
 
-use super::scenarios::Call::{self, Acquire, Timed};
-use super::scenarios::{Guarded, PermitsAlgorithm, Total, large_before_small, large_between_small};
+use super::mapping::Call::{self, Acquire, Timed};
+use super::mapping::PermitsAlgorithm;
+use super::scenarios::{Guarded, Total, large_before_small, large_between_small};
 use crate::checker::Mutation;
 use crate::evidence::{Bug, explored, known};
 use crate::lock::REFUSED;

@@ -7,7 +7,8 @@ use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use bisim_loom::lock::{Mutex, MutexGuard};
 use bisim_loom::sync::{AtomicU32, AtomicU64};
 
-use crate::lock::permits::scenarios::{Call, Weighted};
+use crate::lock::permits::mapping::Call;
+use crate::lock::permits::scenarios::Weighted;
 use crate::threads::Word;
 
 /// The decisions of `impls/src/lock/permits/raw.rs`. A mutant overrides one of them.
@@ -105,7 +106,8 @@ mod tests {
 
     use super::{Variant, Varied};
     use crate::checker::Verdict;
-    use crate::lock::permits::scenarios::{Guarded, PermitsAlgorithm};
+    use crate::lock::permits::mapping::PermitsAlgorithm;
+    use crate::lock::permits::scenarios::Guarded;
     use crate::threads::{Algorithm, Loom, conform_group};
 
     #[test]

@@ -15,10 +15,8 @@ use bisim::store::{
     Request as Ask, Server, Txn,
 };
 
-use super::mapping::LeaseQueueNodes;
 use crate::cluster::{
-    Bounds, Envelope, Leaseholder, Network as _, NodeMapping, NodesOf, Role, client_or_store,
-    store_of,
+    Bounds, Cluster, Envelope, Leaseholder, Network, Role, client_or_store, store_of,
 };
 use crate::simulation::{Answers, Local, Micros, Observer, Rng, Turn, lease_timer};
 
@@ -43,10 +41,12 @@ impl Leaseholder for Client {
     }
 }
 
-pub(super) fn cluster(scope: Bounds) -> NodesOf<LeaseQueueNodes> {
+pub(super) fn cluster<N: Network<Message> + Default + Sync + 'static>(
+    scope: Bounds,
+) -> Cluster<QueueNode, N> {
     let (store, queue) = (NodeId(scope.nodes), Queue::new(NAME, ATTEMPTS.into()));
     // Somebody has submitted each task twice.
-    let mut network = <LeaseQueueNodes as NodeMapping>::Network::default();
+    let mut network = N::default();
     for task in (0..scope.max).chain(0..scope.max) {
         let request = queue.submit(&name(task), "".into()).into();
         let message = Message::Request { id: CallId(0), request };

@@ -4,7 +4,7 @@ use bisim::protocol::{Effect, Event};
 use bisim::scheduler::lease_queue::{Ignored, Phase, Reply, Timer};
 use bisim::store::{Answer, Error, Message};
 
-use super::super::QueueNode;
+use super::QueueNode;
 use crate::cluster::{Role, Scene};
 use crate::simulation::Observer;
 

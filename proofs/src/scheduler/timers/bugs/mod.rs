@@ -5,8 +5,9 @@ mod variant;
 use bisim_models::common::Spec as _;
 use bisim_models::scheduler::timers::{Action, NEVER, Phase, State, TICK, Thread, Timers};
 
-use super::scenarios::Call::{Cancel, Elapse, Join, ShutDown};
-use super::scenarios::{Client, FAR, Script, TimersAlgorithm, after, every};
+use super::mapping::Call::{Cancel, Elapse, Join, ShutDown};
+use super::mapping::TimersAlgorithm;
+use super::scenarios::{Client, FAR, Script, after, every};
 use crate::evidence::{Bug, Mutant, explored, known};
 use crate::threads::{Scenario, interleaved};
 use variant::{

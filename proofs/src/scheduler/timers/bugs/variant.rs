@@ -8,8 +8,8 @@ use bisim_loom::scheduler::{Clock, TimingWheel};
 use bisim_loom::sync::Ordering::Relaxed;
 use bisim_loom::sync::{self, AtomicU32};
 
-use super::super::mapping::TimerStep;
-use super::super::scenarios::{Body, Ended, HORIZON, Handle, Scheduler, Start, UNIT};
+use super::super::mapping::{Ended, HORIZON, TimerStep};
+use super::super::scenarios::{Body, Handle, Scheduler, Start, UNIT};
 use crate::threads::{Loom, Runtime as _};
 
 /// A deadline is rounded down to its tick.

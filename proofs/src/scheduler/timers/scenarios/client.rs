@@ -9,22 +9,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bisim_models::scheduler::timers::TICK;
-use serde::{Deserialize, Serialize};
 
-use super::super::mapping::TimerStep;
-use super::{Call, HORIZON, Outcome, Script, Task, TimersAlgorithm, UNIT};
+use super::super::mapping::{Call, Ended, HORIZON, Outcome, Task, TimerStep, TimersAlgorithm};
+use super::{Script, UNIT};
 use crate::threads::{Runtime, System, Tell, Word};
 
 /// The closure of a task. It is given the time of its run.
 pub(in super::super) type Body = Box<dyn FnMut(Duration) + Send>;
-
-/// The end of a task, as its handle reports it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(in super::super) enum Ended {
-    Returned,
-    Panicked,
-    Cancelled,
-}
 
 /// Timers on a virtual clock.
 pub(in super::super) trait Scheduler: Send + Sync {

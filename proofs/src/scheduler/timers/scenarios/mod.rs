@@ -12,17 +12,15 @@ use proptest::prelude::{Just, Strategy, any, prop_oneof};
 use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
-use super::mapping::{TimerStep, TimersMapping};
+use super::mapping::{Call, HORIZON, Outcome, Task, TimerStep, TimersAlgorithm, TimersMapping};
 use crate::threads::{Algorithm, Compared, Group, Samples, Scenario, Setup};
 
-pub(super) use client::{Body, Client, Ended, Handle, Scheduler, Start};
+pub(super) use client::{Body, Client, Handle, Scheduler, Start};
 
 use Call::{Cancel, Elapse, Join, ShutDown};
 
 /// The model's unit of time: half a tick.
 pub(super) const UNIT: Duration = Duration::from_micros(1_000 / TICK as u64);
-/// The end of time, in units.
-pub(super) const HORIZON: u8 = 8;
 /// A delay that never ends.
 pub(super) const FAR: u8 = HORIZON + 3;
 
@@ -36,40 +34,6 @@ impl Setup for Workers {
     }
 }
 
-/// A task. Each has its own number.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) struct Task {
-    pub(super) number: u8,
-    /// The delay or the period, in units.
-    pub(super) time: u8,
-    pub(super) is_periodic: bool,
-    pub(super) panics: bool,
-    /// Another task, which the destructor of this one's closure cancels and joins.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) stops: Option<u8>,
-}
-
-/// A call of a thread. One that names a task does nothing if the task has no handle yet.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) enum Call {
-    Schedule(Task),
-    Cancel(u8),
-    /// Waits for a task, if that is sure to end before the horizon.
-    Join(u8),
-    /// Lets one unit of time pass.
-    Elapse,
-    ShutDown,
-}
-
-/// The result of a call.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub(super) enum Outcome {
-    Scheduled(bool),
-    Cancelled(bool),
-    Joined(Ended),
-    Nothing,
-}
-
 pub(super) type Script = Scenario<Call, Workers>;
 
 pub(super) fn after(number: u8, time: u8) -> Call {
@@ -79,10 +43,6 @@ pub(super) fn after(number: u8, time: u8) -> Call {
 pub(super) fn every(number: u8, time: u8) -> Call {
     Call::Schedule(Task { number, time, is_periodic: true, panics: false, stops: None })
 }
-
-/// The timers, compared with their model.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct TimersAlgorithm;
 
 impl Algorithm for TimersAlgorithm {
     type Model = Timers;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use super::super::mapping::TimerStep;
-use super::{Body, Ended, HORIZON, Handle, Scheduler, Start, UNIT};
+use super::super::mapping::{Ended, HORIZON, TimerStep};
+use super::{Body, Handle, Scheduler, Start, UNIT};
 use crate::threads::{Loom, Shuttle};
 
 macro_rules! shipped {
