@@ -13,18 +13,22 @@ mod runs;
 pub(crate) mod sample;
 
 use std::fmt::Debug;
-use std::hash::Hash;
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use bisim_models::common::Plain;
 
 use crate::identity::fingerprint::{fingerprint, fingerprint_and_digests};
-use crate::model::value::by_hash;
 use pool::Pool;
 use runs::RunKey;
 
 /// Makes the key of a state.
 pub(crate) type Key<S> = dyn Fn(&S) -> u64 + Send + Sync;
+
+/// Hashes a value by its own `Hash`.
+pub(crate) fn by_hash<T: Hash>(value: &T, mut hasher: &mut dyn Hasher) {
+    value.hash(&mut hasher);
+}
 
 /// The fingerprint of a state, or of its key if it has one.
 #[inline]

@@ -10,9 +10,9 @@ use stateright::{Expectation, Model, Representative};
 
 use crate::PlainAction;
 use crate::identity::fingerprint::fingerprint;
-use crate::identity::{Identity, Key, fingerprint_by, form};
+use crate::identity::{Identity, Key, by_hash, fingerprint_by, form};
 use crate::model::actors::{Actors, InternOf, System};
-use crate::model::value::{HashInto, ToJson, by_hash};
+use crate::model::value::{HashInto, ToJson};
 use crate::report::{from_debug, state_from_debug, to_value};
 use crate::search::hosts::codec::Codec;
 

@@ -9,10 +9,10 @@ use bisim_models::common::{Plain, StepProperty, TemporalProperty};
 use stateright::{Expectation, Model, Property};
 
 use crate::identity::fingerprint::fingerprint;
-use crate::identity::{Comparison, Identity, Key};
+use crate::identity::{Comparison, Identity, Key, by_hash};
 use crate::model::classes::OrbitKey;
 use crate::model::indexed::{Conditions, conditions_by_index, within_limit};
-use crate::model::value::{HashInto, ToJson, by_hash};
+use crate::model::value::{HashInto, ToJson};
 use crate::{Classes, Mutation, PlainAction, Untyped, UntypedAction};
 
 /// A model whose types are not known.

@@ -10,7 +10,7 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 use crate::fingerprint;
-use crate::identity::Key;
+use crate::identity::{Key, by_hash};
 use crate::report::memory_of_bug::MEMORY_OF_BUG;
 
 /// The bounds that the checker puts on the actions of a model. Unlike a state, an action needs no
@@ -21,11 +21,6 @@ impl<T: Clone + Debug + Send + Sync + 'static> PlainAction for T {}
 
 /// Feeds a value to a hasher.
 pub(crate) type HashInto<T> = fn(&T, &mut dyn Hasher);
-
-/// Hashes a value by its own `Hash`.
-pub(crate) fn by_hash<T: Hash>(value: &T, mut hasher: &mut dyn Hasher) {
-    value.hash(&mut hasher);
-}
 
 /// Writes a value as JSON.
 pub(crate) type ToJson<T> = fn(&T) -> Value;

@@ -48,7 +48,8 @@ use crate::search::work::{NewWork, Setup, Work};
 const BLOCK: usize = GENERATION;
 
 /// Runs the search on as many threads as the options ask for, together with those of the other
-/// processes. Returns what the workers of this process have found.
+/// processes. Returns what the workers of this process have found. If `is_dense`, the search
+/// keeps its fingerprints in less memory, and looks them up more slowly.
 pub(crate) fn run(control: &Arc<Control>, new: Arc<NewWork>, is_dense: bool) -> Vec<Found> {
     let (builders, guard) = match &control.options.hosts {
         None => hosts::alone(control.options.workers),

@@ -4,11 +4,9 @@
 use std::sync::Arc;
 
 use super::batch::Batch;
-use super::control::Control;
 use super::found::Found;
 use super::store::queues::Queues;
 use super::store::visited::Visited;
-use super::{dataflow, depth_first};
 use crate::model::fault::Payload;
 
 /// The work of one worker. Its driver knows nothing of the type of its states.
@@ -50,12 +48,3 @@ pub(crate) struct Setup {
 
 /// Makes the work of a worker, on its thread.
 pub(crate) type NewWork = dyn Fn(Setup) -> Box<dyn Work> + Send + Sync;
-
-/// Searches, and returns the findings of each worker of this process. If `is_dense`, a
-/// breadth-first search keeps its fingerprints in less memory, and looks them up more slowly.
-pub(crate) fn run(control: &Arc<Control>, new: Arc<NewWork>, is_dense: bool) -> Vec<Found> {
-    match control.strategy.depth_first {
-        true => depth_first::run(control, &*new),
-        false => dataflow::run(control, new, is_dense),
-    }
-}

@@ -6,8 +6,8 @@ use stateright::Model;
 use super::{End, Worker};
 use crate::PlainAction;
 use crate::identity::audit::Audit;
+use crate::identity::by_hash;
 use crate::model::fault::{Fault, guarded};
-use crate::model::value::by_hash;
 
 /// The state that a worker passes to the model, and the index of the action that it takes there.
 #[derive(Clone, Copy, Default)]

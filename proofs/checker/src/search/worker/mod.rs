@@ -43,7 +43,8 @@ use crate::search::store::parents::Recent;
 use crate::search::store::queues::{Block, Queues};
 use crate::search::store::tree::{Branch, NextLevel, Origin};
 use crate::search::store::visited::Visited;
-use crate::search::work::{self, Setup, Work};
+use crate::search::work::{Setup, Work};
+use crate::search::{dataflow, depth_first};
 use crate::temporal::{OUTSIDE, Recorder};
 use crate::{Classes, PlainAction, Untyped, UntypedAction, UntypedModel};
 
@@ -207,7 +208,10 @@ pub(crate) fn run<M: Model<State: Plain, Action: PlainAction> + 'static>(
             },
         })
     };
-    work::run(control, Arc::new(worker), wide.is_some_and(|wide| wide <= WIDE))
+    match control.strategy.depth_first {
+        true => depth_first::run(control, &worker),
+        false => dataflow::run(control, Arc::new(worker), wide.is_some_and(|wide| wide <= WIDE)),
+    }
 }
 
 /// One worker, with its share of the counts.

@@ -227,22 +227,4 @@ impl Graph {
         path.reverse();
         path
     }
-
-    /// The states in which a behaviour may still wait for the goal of a claim.
-    pub(crate) fn waiting(&self, claim: &Claim) -> Vec<u32> {
-        super::region::Region::new(self, claim).states().collect()
-    }
-
-    /// A behaviour that breaks the claim, if there is one: with a cycle or at an end of the model
-    /// if possible, and else one that stops although it could go on; among those, one that gets
-    /// there soonest.
-    ///
-    /// # Panics
-    /// If a state is not explored.
-    pub fn lasso(&self, claim: &Claim) -> Option<Lasso> {
-        assert_eq!(self.explored(), self.states(), "every state is explored");
-        let region = super::region::Region::new(self, claim);
-        let component = super::fair::first(self, claim, &region)?;
-        Some(super::cycle::lasso(self, claim, &region, &component))
-    }
 }

@@ -38,3 +38,25 @@ mod graph;
 mod region;
 
 pub use graph::{Claim, Conditions, Graph, Lasso, Start};
+use region::Region;
+
+impl Graph {
+    /// The states in which a behaviour may still wait for the goal of a claim.
+    pub(crate) fn waiting(&self, claim: &Claim) -> Vec<u32> {
+        Region::new(self, claim).states().collect()
+    }
+
+    /// Returns a fair behaviour that violates `claim`, or `None` if the claim holds.
+    ///
+    /// Prefers a behaviour that cycles or ends in a state without steps to one that stutters
+    /// although a step is enabled. Among those, it prefers the shortest stem.
+    ///
+    /// # Panics
+    /// If [`explore`](Self::explore) has not been called for every state.
+    pub fn lasso(&self, claim: &Claim) -> Option<Lasso> {
+        assert_eq!(self.explored(), self.states(), "every state is explored");
+        let region = Region::new(self, claim);
+        let component = fair::first(self, claim, &region)?;
+        Some(cycle::lasso(self, claim, &region, &component))
+    }
+}
