@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::Value;
+use crate::value::Value;
 
 /// The longest value that is printed whole, in characters.
 const PRINTED: usize = 80;

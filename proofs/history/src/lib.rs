@@ -3,20 +3,25 @@
 
 mod budget;
 mod datum;
+mod error;
 mod object;
 mod options;
 mod record;
+mod specification;
 mod value;
 
+// The phases of a check, in their order. Each imports only the phases before it.
 mod reading;
 mod interpreting;
 mod searching;
 mod reporting;
 
+pub use error::ReadError;
+pub use interpreting::request::operations;
 pub use object::{Call, Function, Object, Output};
 pub use options::Options;
-pub use reading::events::{Event, Kind, ReadError, operations};
-pub use reading::read::{Format, History, read};
+pub use reading::events::{Event, Format, History, Kind};
+pub use reading::read::read;
 pub use reading::source::text;
 pub use record::Recorder;
 pub use reporting::check::{check, check_file};
@@ -24,5 +29,6 @@ pub use reporting::judge::{Judgement, Verdict, judge};
 pub use reporting::report::{KeyReport, Outcome, Report, Span};
 pub use searching::observed::Observed;
 pub use searching::part::smallest_part;
-pub use searching::search::{Answer, Limits, Operation, Specification, search};
+pub use searching::search::{Answer, Limits, search};
+pub use specification::{Operation, Specification};
 pub use value::Value;

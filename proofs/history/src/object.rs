@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use crate::{Specification, Value};
+use crate::specification::Specification;
+use crate::value::Value;
 
 /// The functions of the objects, by the names that histories use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

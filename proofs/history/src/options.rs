@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::Object;
+use crate::object::Object;
 
 /// The options of [`check`](crate::check()). With `None` the history decides, and the report names
 /// the choice.

@@ -64,30 +64,6 @@ impl From<Vec<Value>> for Value {
     }
 }
 
-impl From<serde_json::Value> for Value {
-    fn from(json: serde_json::Value) -> Self {
-        match json {
-            serde_json::Value::Null => Self::Nil,
-            serde_json::Value::Bool(flag) => Self::Bool(flag),
-            serde_json::Value::Number(number) => {
-                crate::reading::number::number(&number.to_string()).unwrap_or_default().plain()
-            }
-            serde_json::Value::String(text) => (&*text).into(),
-            serde_json::Value::Array(list) => {
-                list.into_iter().map(Self::from).collect::<Vec<_>>().into()
-            }
-            serde_json::Value::Object(map) => {
-                let pair = |(key, value): (String, serde_json::Value)| {
-                    Self::from(vec![(&*key).into(), value.into()])
-                };
-                let mut pairs: Vec<_> = map.into_iter().map(pair).collect();
-                pairs.sort_unstable();
-                pairs.into()
-            }
-        }
-    }
-}
-
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -2,9 +2,10 @@
 
 use crate::budget::Budget;
 use crate::datum::Datum;
+use crate::error::ReadError;
 use crate::interpreting::request::{Conventions, Request};
+use crate::object::{Function, Object};
 use crate::reading::entry::Verb;
-use crate::{Function, Object, ReadError};
 
 /// Returns the object of each key. A key whose operations leave it open follows the other keys.
 pub(crate) fn objects(

@@ -5,4 +5,5 @@ pub(crate) mod plan;
 pub(crate) mod request;
 mod shapes;
 mod tuples;
-pub(crate) mod written;
+pub(crate) mod wrappers;
+mod written;

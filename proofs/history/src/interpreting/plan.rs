@@ -4,14 +4,18 @@ use std::collections::BTreeMap;
 
 use crate::budget::Budget;
 use crate::datum::Datum;
+use crate::error::ReadError;
 use crate::interpreting::infer::{self, Missing};
 use crate::interpreting::request::{Conventions, Request, fail_try_locks, join};
 use crate::interpreting::shapes::Shapes;
 use crate::interpreting::tuples;
 use crate::interpreting::written::Written;
+use crate::object::{Call, Function, Object};
+use crate::options::Options;
 use crate::reading::entry::Verb;
-use crate::reading::parse::Parsed;
-use crate::{Call, Function, Object, Operation, Options, ReadError, Value};
+use crate::reading::parsed::Parsed;
+use crate::specification::Operation;
+use crate::value::Value;
 
 /// The bytes that one key takes, without its operations.
 const KEY: usize = 800;

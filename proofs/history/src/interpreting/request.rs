@@ -1,13 +1,19 @@
 //! Operations as a file states them: an invocation, joined with its completion.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use rustc_hash::FxHashMap;
 
 use crate::datum::Datum;
+use crate::error::ReadError;
+use crate::object::{Call, Function, Output};
+use crate::options::Options;
 use crate::reading::entry::{Entry, Verb};
-use crate::reading::parse::Layout;
-use crate::{Call, Function, Kind, Operation, Options, Output, ReadError};
+use crate::reading::events::{Event, Format, Kind};
+use crate::reading::parsed::Layout;
+use crate::specification::Operation;
+use crate::value::Value;
 
 /// The meaning of the events on which tools disagree.
 #[derive(Clone, Copy, Debug)]
@@ -124,6 +130,24 @@ pub(crate) fn join(entries: impl IntoIterator<Item = Entry>) -> Result<Vec<Reque
         request.answer = (kind == Kind::Ok).then_some(value);
     }
     Ok(requests)
+}
+
+/// Joins the beginnings and ends of operations, by object. What the events mean depends on the
+/// format.
+///
+/// # Errors
+/// An end without a beginning or with another key, or a process that begins two operations.
+pub fn operations(
+    events: &[Event],
+    format: Format,
+) -> Result<BTreeMap<Value, Vec<Operation<Call>>>, ReadError> {
+    let conventions = Conventions::new(format.into(), &Options::default());
+    let mut objects = BTreeMap::<_, Vec<_>>::new();
+    for request in join(events.iter().map(Entry::from))? {
+        let all = objects.entry(request.key.plain()).or_default();
+        all.extend(request.counts(conventions).then(|| request.plain(conventions)));
+    }
+    Ok(objects)
 }
 
 /// Turns each `acquire` that answers `false` into a failure, and returns whether there was one. If

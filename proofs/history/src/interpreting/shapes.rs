@@ -6,16 +6,19 @@
 use std::iter::repeat_n;
 use std::mem::take;
 
-use crate::Function::{
-    Acquire, Add, AddAndGet, Append, Cas, Dequeue, Enqueue, Get, Put, Read, Release, Txn, Write,
-};
-use crate::Object::{Counter, KeyValue, Mutex, Queue, Register, Registers, Set, Tokens};
 use crate::budget::Budget;
 use crate::datum::Datum;
+use crate::error::ReadError;
 use crate::interpreting::request::{Conventions, Request};
+use crate::object::Function::{
+    Acquire, Add, AddAndGet, Append, Cas, Dequeue, Enqueue, Get, Put, Read, Release, Txn, Write,
+};
+use crate::object::Object::{Counter, KeyValue, Mutex, Queue, Register, Registers, Set, Tokens};
+use crate::object::{Call, Object, Output};
 use crate::reading::entry::Verb;
 use crate::reading::status::Status;
-use crate::{Call, Object, Operation, Output, ReadError, Value};
+use crate::specification::Operation;
+use crate::value::Value;
 
 /// The bytes that one dequeue of a drain takes in all phases together.
 const STEP: usize = 320;

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use crate::datum::Datum;
+use crate::error::ReadError;
 use crate::interpreting::request::Request;
+use crate::object::Function;
 use crate::reading::entry::Verb;
-use crate::{Function, ReadError};
 
 /// Returns whether some invocation makes sense only with a key. Writes of pairs alone do not
 /// decide it, since a register may hold pairs.

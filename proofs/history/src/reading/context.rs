@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashSet;
 
-use crate::Function;
 use crate::datum::Datum;
+use crate::object::Function;
 use crate::reading::entry::Verb;
 use crate::reading::fields::Field;
 use crate::reading::status::{CODES, RESULTS, STATUS, Status, code, flag, is_http_code, is_none};

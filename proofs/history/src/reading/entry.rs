@@ -1,11 +1,11 @@
 //! One event of a client, from its fields.
 
 use crate::datum::Datum;
+use crate::object::Function;
+use crate::reading::events::{Event, Kind};
 use crate::reading::fields::{Field, Fields};
-use crate::reading::reply::FOUND;
-use crate::reading::status::{Status, claims, is_no_error};
+use crate::reading::status::{FOUND, Status, claims, is_no_error};
 use crate::reading::workloads;
-use crate::{Event, Function, Kind};
 
 /// Names under which other tools write an answer.
 const ANSWERS: [&str; 9] =

@@ -1,11 +1,7 @@
-//! The events of a history, and the operations that they make.
+//! The public form of a history: its events and its format.
 
-use std::collections::BTreeMap;
-use std::fmt;
-
-use crate::interpreting::request::{Conventions, join};
-use crate::reading::entry::Entry;
-use crate::{Call, Format, Function, Operation, Options, Value};
+use crate::object::Function;
+use crate::value::Value;
 
 /// The kind of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,44 +33,27 @@ pub struct Event {
     pub value: Value,
 }
 
-/// The reason why a history cannot be read.
+/// A format, in which some events have a meaning of their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    /// Lines of Jepsen's log, such as `INFO  jepsen.util - 3 :ok :read 4`. A failed `cas` says that
+    /// the comparison has failed, and a `read` of `nil` that there was no value.
+    Log,
+    /// Maps in EDN, one after the other or in one sequence, as Jepsen stores them and Knossos reads
+    /// them. What has failed did not happen, and a `read` of `nil` says nothing.
+    Edn,
+    /// Objects of JSON with the same fields. What has failed did not happen.
+    Json,
+}
+
+/// A history as it was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReadError {
-    /// The line, from 1.
-    pub line: usize,
-    /// The reason.
-    pub why: String,
-}
-
-impl ReadError {
-    /// Returns a function that gives a reason this line.
-    pub(crate) fn at(line: usize) -> impl Fn(String) -> Self {
-        move |why| Self { line, why }
-    }
-}
-
-impl fmt::Display for ReadError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}: {}", self.line, self.why)
-    }
-}
-
-impl std::error::Error for ReadError {}
-
-/// Joins the beginnings and ends of operations, by object. What the events mean depends on the
-/// format.
-///
-/// # Errors
-/// An end without a beginning or with another key, or a process that begins two operations.
-pub fn operations(
-    events: &[Event],
-    format: Format,
-) -> Result<BTreeMap<Value, Vec<Operation<Call>>>, ReadError> {
-    let conventions = Conventions::new(format.into(), &Options::default());
-    let mut objects = BTreeMap::<_, Vec<_>>::new();
-    for request in join(events.iter().map(Entry::from))? {
-        let all = objects.entry(request.key.plain()).or_default();
-        all.extend(request.counts(conventions).then(|| request.plain(conventions)));
-    }
-    Ok(objects)
+pub struct History {
+    /// Its format.
+    pub format: Format,
+    /// Its events, in the order of time.
+    pub events: Vec<Event>,
+    /// The first value of each object, or of each register if an object has several. Without it
+    /// they begin as [`Object`](crate::Object) says.
+    pub initial: Option<Value>,
 }

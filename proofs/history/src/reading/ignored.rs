@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::ReadError;
 use crate::datum::Datum;
+use crate::error::ReadError;
 use crate::reading::context::Context;
+use crate::reading::ending::Ending;
 use crate::reading::entry::Verb;
 use crate::reading::fields::{Field, Fields, Names, is_set};
-use crate::reading::reply::Ending;
 use crate::reading::status::{
     RESULTS, Status, code, flag, is_duration, is_http_code, is_no_error, words,
 };

@@ -3,12 +3,15 @@
 mod comments;
 mod context;
 pub(crate) mod edn;
+mod ending;
 pub(crate) mod entry;
 pub(crate) mod events;
 mod fields;
 mod ignored;
+mod json;
 pub(crate) mod number;
 pub(crate) mod parse;
+pub(crate) mod parsed;
 pub(crate) mod read;
 mod reply;
 mod rows;

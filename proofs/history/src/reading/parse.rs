@@ -4,77 +4,15 @@ use std::io::Read;
 
 use crate::budget::Budget;
 use crate::datum::Datum;
+use crate::error::ReadError;
 use crate::reading::edn::Edn;
 use crate::reading::entry::Entry;
+use crate::reading::parsed::{Layout, Parsed};
 use crate::reading::source::text_within;
 use crate::reading::timed::{Records, is_call, is_record};
 use crate::reading::{comments, rows};
-use crate::{Format, ReadError};
-
-/// The bytes that one event takes in all phases together, without its values.
-const EVENT: usize = 320;
-
-/// The layout of a file.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Layout {
-    Json,
-    Edn,
-    /// One map of JSON or EDN for each operation, with the times of its call and its return.
-    Records,
-    /// Jepsen's `history.txt`.
-    Table,
-    /// Jepsen's log, from its file or its console.
-    Log,
-    /// The log of early Jepsen versions, as Porcupine reads it: `jepsen.util - 3 :ok :read 4`.
-    EarlyLog,
-}
-
-impl Layout {
-    pub(crate) fn name(self) -> &'static str {
-        match self {
-            Self::Json => "JSON",
-            Self::Edn => "EDN",
-            Self::Records => "records with times of call and return",
-            Self::Table => "history.txt",
-            Self::Log | Self::EarlyLog => "jepsen.log",
-        }
-    }
-}
-
-impl From<Format> for Layout {
-    fn from(format: Format) -> Self {
-        match format {
-            Format::Log => Self::EarlyLog,
-            Format::Edn => Self::Edn,
-            Format::Json => Self::Json,
-        }
-    }
-}
-
-/// The events of a file.
-pub(crate) struct Parsed {
-    pub(crate) layout: Layout,
-    pub(crate) entries: Vec<Entry>,
-    /// The number of events of the nemesis.
-    pub(crate) nemesis: usize,
-    /// The assumptions that the reader has made.
-    pub(crate) notes: Vec<String>,
-    /// True if two records with times begin in the same line.
-    pub(crate) shares_lines: bool,
-    /// True if a note already names a field that contradicts the type of its event.
-    pub(crate) has_contradiction: bool,
-}
 
 impl Parsed {
-    pub(crate) fn new(layout: Layout) -> Self {
-        let (entries, notes) = (Vec::new(), Vec::new());
-        Self { layout, entries, nemesis: 0, notes, shares_lines: false, has_contradiction: false }
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.entries.is_empty() && self.nemesis == 0
-    }
-
     /// Adds the events of a map. The first map of a client decides whether all are records.
     fn add(
         &mut self,
@@ -101,19 +39,6 @@ impl Parsed {
             self.has_contradiction = true;
         }
         self.push(entry, budget)
-    }
-
-    /// Adds the event of a client, or counts one of the nemesis.
-    pub(crate) fn push(&mut self, entry: Option<Entry>, budget: &Budget<'_>) -> Result<(), String> {
-        match &entry {
-            None => self.nemesis += 1,
-            // The search has its own copy of the value.
-            Some(Entry { process, key, value, .. }) => {
-                budget.spend(EVENT + process.weight() + key.weight() + 2 * value.weight())?;
-            }
-        }
-        self.entries.extend(entry);
-        Ok(())
     }
 }
 

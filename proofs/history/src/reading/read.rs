@@ -5,34 +5,12 @@ use std::io::Read;
 
 use crate::budget::Budget;
 use crate::datum::Datum;
+use crate::error::ReadError;
+use crate::object::Function;
 use crate::reading::entry::{Entry, Verb};
-use crate::reading::parse::{Layout, Parsed, parse};
-use crate::{Event, Function, Kind, ReadError, Value};
-
-/// A format, in which some events have a meaning of their own.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Format {
-    /// Lines of Jepsen's log, such as `INFO  jepsen.util - 3 :ok :read 4`. A failed `cas` says that
-    /// the comparison has failed, and a `read` of `nil` that there was no value.
-    Log,
-    /// Maps in EDN, one after the other or in one sequence, as Jepsen stores them and Knossos reads
-    /// them. What has failed did not happen, and a `read` of `nil` says nothing.
-    Edn,
-    /// Objects of JSON with the same fields. What has failed did not happen.
-    Json,
-}
-
-/// A history as it was read.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct History {
-    /// Its format.
-    pub format: Format,
-    /// Its events, in the order of time.
-    pub events: Vec<Event>,
-    /// The first value of each object, or of each register if an object has several. Without it
-    /// they begin as [`Object`](crate::Object) says.
-    pub initial: Option<Value>,
-}
+use crate::reading::events::{Event, Format, History, Kind};
+use crate::reading::parse::parse;
+use crate::reading::parsed::{Layout, Parsed};
 
 /// Reads a history in any format. In [`Format::Log`] a failed `cas` is a failed comparison, so the
 /// result omits each `cas` of a log that merely did not happen.
@@ -93,7 +71,7 @@ fn without_effect(entries: &[Entry], layout: Layout) -> BTreeSet<usize> {
     found
 }
 
-/// Refuses two different values that are the same [`Value`], such as `1.5` and `"1.5"`.
+/// Refuses two different values that are the same [`Value`](crate::Value), such as `1.5` and `"1.5"`.
 fn refuse_collisions(entries: &[Entry]) -> Result<(), ReadError> {
     // The read of a set may be a list or a set.
     let has_sets = entries.iter().any(|entry| entry.verb == Verb::Call(Function::Add));

@@ -1,42 +1,22 @@
 //! The outcome and the answer of a record with times.
 
 use crate::datum::Datum;
+use crate::object::Function;
 use crate::reading::context::Context;
+use crate::reading::ending::Ending;
 use crate::reading::entry::Verb;
+use crate::reading::events::Kind;
 use crate::reading::fields::{Field, Fields, Names, is_set};
 use crate::reading::ignored::Hint;
 use crate::reading::status::{
-    APPLIED, CODES, Claim, ERRORS, RESULTS, STATUS, SUCCESS, Status, claims, code, flag,
-    is_duration, is_none,
+    APPLIED, CODES, Claim, ERRORS, FOUND, RESULTS, STATUS, SUCCESS, SWAPPED, Status, claims, code,
+    flag, is_duration, is_none,
 };
-use crate::{Function, Kind};
 
 const VALUE: Names = &["value", "val"];
-pub(crate) const FOUND: Names = &["found", "exists"];
-pub(crate) const SWAPPED: Names = &["swapped"];
 
 const CURE: &str = "write the status ok, fail if the operation took no effect, or info if its \
                     outcome is unknown";
-
-/// The way in which an operation ended.
-pub(crate) enum Ending {
-    /// It succeeded with this answer.
-    Answered(Datum),
-    /// It succeeded, and the record omits the answer.
-    AnswerOmitted,
-    /// It succeeded with an output that holds only zero values.
-    EmptyOutput,
-    /// It took no effect.
-    Failed { has_error: bool },
-    /// The record says that the outcome is unknown.
-    Unknown,
-    /// The record reports an error.
-    Error,
-    /// The record has neither an answer nor a status.
-    NoResponse,
-    /// The record of an update lacks the field in which other records state their success.
-    Unconfirmed,
-}
 
 /// Everything that a record says about the end of its operation.
 pub(crate) struct Reply {

@@ -3,13 +3,13 @@
 //! Both have lines that are no events: other messages, and errors that span several lines. The
 //! reader skips such a line only if nothing in it resembles an event.
 
-use crate::ReadError;
 use crate::budget::Budget;
 use crate::datum::Datum;
+use crate::error::ReadError;
 use crate::reading::comments;
 use crate::reading::edn::Edn;
 use crate::reading::entry::{Entry, Verb, is_nemesis, kind};
-use crate::reading::parse::{Layout, Parsed};
+use crate::reading::parsed::{Layout, Parsed};
 use crate::reading::source::NO_UTF8;
 
 /// The loggers that print events.

@@ -7,8 +7,8 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
 use std::thread;
 use std::time::Duration;
 
-use crate::ReadError;
 use crate::budget::Budget;
+use crate::error::ReadError;
 
 /// The longest text, in bytes.
 const LONGEST: usize = 1 << 28;

@@ -86,6 +86,10 @@ const HINTS: Names = &["type", "kind", "state", "verdict"];
 pub(crate) const SUCCESS: Names = &["ok", "success", "succeeded", "successful"];
 /// Flags that are true if an update succeeded. They say nothing about a read.
 pub(crate) const APPLIED: Names = &["applied", "committed"];
+/// Flags that are true if a read found a value.
+pub(crate) const FOUND: Names = &["found", "exists"];
+/// Flags that are true if a `cas` swapped.
+pub(crate) const SWAPPED: Names = &["swapped"];
 /// Flags that are true if an update got a response. They say nothing about a read.
 const ACKNOWLEDGED: Names = &["ack", "acked", "acknowledged"];
 /// Flags that are true if the operation got a response.

@@ -7,16 +7,19 @@ use std::collections::BTreeSet;
 
 use crate::budget::Budget;
 use crate::datum::Datum;
+use crate::error::ReadError;
+use crate::object::Function;
 use crate::reading::context::Context;
+use crate::reading::ending::Ending;
 use crate::reading::entry::{Entry, Verb, kind};
+use crate::reading::events::Kind;
 use crate::reading::fields::{Field, Fields, Names, normalize};
 use crate::reading::ignored::{Hints, Keys};
 use crate::reading::number::number;
-use crate::reading::parse::Parsed;
-use crate::reading::reply::{Ending, FOUND, Reply, SWAPPED};
-use crate::reading::status::{ERRORS, SUCCESS, Status, is_none};
+use crate::reading::parsed::Parsed;
+use crate::reading::reply::Reply;
+use crate::reading::status::{ERRORS, FOUND, SUCCESS, SWAPPED, Status, is_none};
 use crate::reading::workloads;
-use crate::{Function, Kind, ReadError};
 
 const CALL: Names = &["call", "start", "begin", "invoke", "invoked"];
 const RETURN: Names = &["return", "ret", "end", "finish", "complete", "completed", "returned"];

@@ -15,14 +15,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use crate::budget::Budget;
+use crate::error::ReadError;
 use crate::interpreting::plan::Plan;
-use crate::interpreting::written::refuse_other_shapes;
+use crate::interpreting::wrappers::refuse_other_shapes;
+use crate::options::Options;
 use crate::reading::edn::Edn;
 use crate::reading::parse::parse;
 use crate::reading::source::Pipe;
+use crate::reporting::report::{Outcome, Report};
 use crate::searching::decide::{Decision, decide, decide_briefly};
 use crate::searching::search::Effort;
-use crate::{Options, Outcome, ReadError, Report};
 
 /// Reads a history in any format, checks it, and explains a violation.
 ///

@@ -2,15 +2,21 @@
 
 use crate::budget::Budget;
 use crate::datum::Datum;
+use crate::error::ReadError;
 use crate::interpreting::plan::{Plan, Subhistory};
 use crate::interpreting::request::Conventions;
-use crate::interpreting::written::refuse_other_shapes;
+use crate::interpreting::wrappers::refuse_other_shapes;
+use crate::object::{Call, Object};
+use crate::options::Options;
 use crate::reading::entry::Entry;
-use crate::reading::parse::Parsed;
+use crate::reading::events::History;
+use crate::reading::parsed::Parsed;
 use crate::searching::decide::{Decision, decide};
+use crate::searching::observed::Observed;
 use crate::searching::part::{Parts, shrink};
-use crate::searching::search::Effort;
-use crate::{Call, History, Limits, Object, Observed, Operation, Options, ReadError, Value};
+use crate::searching::search::{Effort, Limits};
+use crate::specification::Operation;
+use crate::value::Value;
 
 /// The verdict on one object.
 #[derive(Clone, Debug, PartialEq, Eq)]

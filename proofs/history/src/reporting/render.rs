@@ -6,11 +6,14 @@ use std::fmt;
 use serde_json::json;
 
 use crate::datum::Datum;
+use crate::object::{Call, Function, Object};
 use crate::reading::entry::Verb;
 use crate::reading::number::number;
+use crate::reporting::report::{KeyReport, Outcome, Report, Span};
 use crate::searching::decide::Decision;
 use crate::searching::explain::accesses;
-use crate::{Call, Function, KeyReport, Object, Operation, Outcome, Report, Span, Value};
+use crate::specification::Operation;
+use crate::value::Value;
 
 /// The most operations, and the most undecided keys, that the text lists.
 const LISTED: usize = 12;

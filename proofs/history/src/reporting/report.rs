@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use crate::Object;
 use crate::interpreting::plan::{Plan, Subhistory};
 use crate::interpreting::request::Request;
+use crate::object::Object;
 use crate::searching::decide::Decision;
 
 /// The verdict on a history, or on one of its keys.

@@ -5,12 +5,16 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
 
 use crate::interpreting::plan::Subhistory;
+use crate::object::{Call, Object};
 use crate::searching::counter::Counter;
 use crate::searching::explain::{confirm, explain, refute};
+use crate::searching::observed::Observed;
 use crate::searching::part::explains;
 use crate::searching::queue::{Pass, pass};
-use crate::searching::search::{Effort, Rules, run};
-use crate::{Answer, Call, Object, Observed, Operation, Specification, Value};
+use crate::searching::rules::Rules;
+use crate::searching::search::{Answer, Effort, run};
+use crate::specification::{Operation, Specification};
+use crate::value::Value;
 
 /// The work of the first rounds, for each operation. A key that is easy to refute need not wait
 /// for a hard one.

@@ -5,11 +5,15 @@
 //! conflict: this module only chooses what to try, so a poor choice costs length, never truth.
 
 use crate::interpreting::plan::Subhistory;
+use crate::object::{Call, Function, Object, Output};
 use crate::searching::counter::Counter;
+use crate::searching::observed::Observed;
 use crate::searching::part::shrink;
 use crate::searching::project::{Projection, projections};
-use crate::searching::search::{Effort, Rules, run};
-use crate::{Answer, Call, Function, Object, Observed, Operation, Output, Specification, Value};
+use crate::searching::rules::Rules;
+use crate::searching::search::{Answer, Effort, run};
+use crate::specification::{Operation, Specification};
+use crate::value::Value;
 
 /// The work for one projection, and for one search in it.
 const WORK: usize = 8_000_000;

@@ -8,5 +8,6 @@ pub(crate) mod part;
 mod progress;
 mod project;
 mod queue;
+mod rules;
 pub(crate) mod search;
 mod seen;

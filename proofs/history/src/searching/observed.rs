@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::{Call, Function, Object, Operation, Output, Specification, Value};
+use crate::object::{Call, Function, Object, Output};
+use crate::specification::{Operation, Specification};
+use crate::value::Value;
 
 /// An object with its first state, which treats all values that no answer mentions as one value. So
 /// the order of operations that nobody has observed does not multiply the search.

@@ -1,7 +1,8 @@
 //! The smallest part of a history that explains why it is not linearizable.
 
-use crate::searching::search::{Effort, Rules, run};
-use crate::{Answer, Limits, Operation, Specification};
+use crate::searching::rules::Rules;
+use crate::searching::search::{Answer, Effort, Limits, run};
+use crate::specification::{Operation, Specification};
 
 /// The work for all attempts to do without some operations.
 const WORK: usize = 10_000_000;

@@ -1,7 +1,7 @@
 //! The progress of a search: the events that are left, and the operations that are done.
 
-use crate::Operation;
-use crate::searching::search::Rules;
+use crate::searching::rules::Rules;
+use crate::specification::Operation;
 
 /// The number of earlier unfinished operations among which one looks for its twin.
 const TWINS: usize = 256;

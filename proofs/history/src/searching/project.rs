@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 
 use crate::interpreting::plan::Subhistory;
-use crate::{Call, Function, Object, Operation, Output, Specification, Value};
+use crate::object::{Call, Function, Object, Output};
+use crate::specification::{Operation, Specification};
+use crate::value::Value;
 
 /// The most registers of one transaction that get a projection of their own.
 const REGISTERS: usize = 8;

@@ -9,8 +9,10 @@ use std::collections::{BTreeSet, VecDeque};
 
 use rustc_hash::FxHashMap;
 
+use crate::object::{Call, Function, Object, Output};
 use crate::searching::project::Projection;
-use crate::{Call, Function, Object, Operation, Output, Value};
+use crate::specification::Operation;
+use crate::value::Value;
 
 /// The result of the pass.
 pub(crate) enum Pass {

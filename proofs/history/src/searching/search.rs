@@ -1,47 +1,10 @@
 //! The search for an order of the operations (Wing and Gong 1993; Lowe, *Testing for
 //! linearizability*, 2017).
 
-use std::hash::Hash;
-
 use crate::searching::progress::{Done, Events, What};
+use crate::searching::rules::Rules;
 use crate::searching::seen::Seen;
-
-/// An object that does one thing at a time.
-pub trait Specification {
-    /// An operation with its answer, as far as it is known.
-    type Operation: Clone + PartialEq;
-    /// The state of the object.
-    type State: Clone + Eq + Hash;
-
-    /// The state before the first operation.
-    fn initial(&self) -> Self::State;
-
-    /// The state after an operation; `None` if the object would not have answered so. An operation
-    /// without an answer may have had any.
-    fn step(&self, state: &Self::State, operation: &Self::Operation) -> Option<Self::State>;
-
-    /// The same operation without its answer; `None` if it changes nothing, so that it then says
-    /// nothing.
-    fn unanswered(&self, operation: &Self::Operation) -> Option<Self::Operation>;
-
-    /// Returns whether all that can follow this state can follow any other state as well. The
-    /// search then needs no unfinished operation to get here.
-    fn is_hidden(&self, _state: &Self::State) -> bool {
-        false
-    }
-}
-
-/// An operation in a history.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Operation<C> {
-    /// The operation with its answer.
-    pub call: C,
-    /// Its place among all beginnings and ends, in the order of time.
-    pub begin: usize,
-    /// The place of its end. An operation without an end may take effect at any time after its
-    /// beginning, or never.
-    pub end: Option<usize>,
-}
+use crate::specification::{Operation, Specification};
 
 /// The answer of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -101,21 +64,6 @@ pub(crate) struct Searched {
     /// The latest end at which the search turned back.
     pub(crate) stuck: usize,
     pub(crate) work: usize,
-}
-
-/// The rules of a search, where they differ from those of a plain history. The first two only
-/// relax it: a "no" in spite of them is a "no" without them.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Rules<'r> {
-    /// For each operation, whether it may end without an effect.
-    pub(crate) optional: &'r [bool],
-    /// True if an operation without an end may take effect many times. The search then need not
-    /// remember which of them it has used.
-    pub(crate) repeats: bool,
-    /// True if completed operations with the same times are the steps of a drain, in their order.
-    pub(crate) has_drains: bool,
-    /// True if a read may also fit by changing the state. It is then a choice like any other.
-    pub(crate) reads_may_act: bool,
 }
 
 /// Searches. `weight` estimates the bytes that a state has on the heap.

@@ -12,6 +12,10 @@ const CONFORMANCE: &str = "progress panics cases rng evidence refinement sequenc
 const PROOFS: &str = "evidence exclusion cluster simulation real_threads ties store_clients \
     consensus entry FAMILY catalogue targets theorems cli";
 
+/// The modules of `bisim-history`, likewise. `lib` stands for the types that its root re-exports.
+const HISTORY: &str = "budget error record value datum specification object options \
+    reading interpreting searching reporting lib";
+
 /// Returns the first module of a path to a file or an item. A module of `shared` counts by itself.
 fn first_module(path: &str) -> &str {
     let mut names = path.split(|c: char| !c.is_alphanumeric() && c != '_');
@@ -52,6 +56,13 @@ fn the_targets_and_their_harness_import_in_one_direction() {
     let targets = bisim_proofs::targets::targets();
     imports_follow("proofs/src", PROOFS, |module| {
         if targets.iter().any(|target| target.folder == module) { "FAMILY" } else { module }
+    });
+}
+
+#[test]
+fn the_phases_of_the_history_checker_import_in_one_direction() {
+    imports_follow("proofs/history/src", HISTORY, |name| {
+        if name.starts_with(char::is_uppercase) { "lib" } else { name }
     });
 }
 

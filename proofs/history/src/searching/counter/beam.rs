@@ -11,10 +11,10 @@ use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
 
-use super::Step;
+use super::step::Step;
 use super::subsets::subsets;
-use crate::Operation;
 use crate::searching::search::Effort;
+use crate::specification::Operation;
 
 /// The most subsets of the running adds that may come before an answer.
 const SUBSETS: usize = 4_096;

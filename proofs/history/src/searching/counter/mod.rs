@@ -6,21 +6,17 @@
 //! refute. The [`beam`] follows some of the possibilities, and so can only find linearizations.
 
 mod beam;
+mod step;
 mod subsets;
 
-use crate::searching::search::{Effort, Rules, Searched, run};
-use crate::{Answer, Call, Function, Operation, Output, Specification, Value};
+use crate::object::{Call, Function, Output};
+use crate::searching::rules::Rules;
+use crate::searching::search::{Answer, Effort, Searched, run};
+use crate::specification::{Operation, Specification};
+use crate::value::Value;
 
 use beam::BEAMS;
-
-/// An operation of the search.
-#[derive(Clone, Copy, PartialEq)]
-enum Step {
-    /// An add of this amount joins the pool.
-    Offer(i64),
-    /// A completed operation. It may have seen a count, and then adds an amount.
-    Call { sees: Option<i128>, adds: i64 },
-}
+use step::Step;
 
 /// A history of adds and reads. Times are doubled, so that an offer ends before the next event.
 pub(crate) struct Counter {

@@ -1,0 +1,93 @@
+//! The refusal of a violation that rests on an answer whose shape no write has.
+//!
+//! A client may record an answer in a wrapper, such as `{:value 1, :version 7}` for the value 1. No
+//! order explains that answer, although the system may be correct.
+
+use crate::datum::Datum;
+use crate::error::ReadError;
+use crate::interpreting::plan::{Plan, Subhistory};
+use crate::interpreting::request::Request;
+use crate::interpreting::written::{Written, steps};
+use crate::object::{Function, Object};
+use crate::reading::entry::Verb;
+
+/// Returns the values in a state of an object: the elements of a collection, or else the state.
+fn contents(object: Object, state: &Datum) -> &[Datum] {
+    match object {
+        Object::Set | Object::Queue => state.members(),
+        _ => std::slice::from_ref(state),
+    }
+}
+
+/// Returns the values that an operation has found in its object.
+fn seen(object: Object, request: &Request) -> Vec<&Datum> {
+    let Some(answer) = &request.answer else { return Vec::new() };
+    match request.function() {
+        Function::Read | Function::Get => contents(object, answer).iter().collect(),
+        Function::Dequeue if request.verb == Verb::Drain => answer.members().iter().collect(),
+        Function::Dequeue => vec![answer],
+        Function::Cas if *answer != Datum::Bool(false) => {
+            request.input.members().iter().take(1).collect()
+        }
+        Function::Txn => steps(request, false).collect(),
+        _ => Vec::new(),
+    }
+}
+
+/// Refuses a conflict that may rest on a value in a shape that no write has. `conflict` lists
+/// operations of `key`.
+pub(crate) fn refuse_other_shapes(
+    plan: &Plan,
+    key: &Subhistory,
+    conflict: &[usize],
+) -> Result<(), ReadError> {
+    let initial = contents(key.object, &key.initial.0);
+    // In a history without writes, the initial value gives the shape.
+    let (has_writes, mut unwritten) = (!plan.written.is_empty(), Written::default());
+    initial.iter().chain([&Datum::Int(0)]).for_each(|value| unwritten.add(value));
+    let shapes = if has_writes { &plan.written } else { &unwritten };
+    let is_missing = |value: &Datum| value.is_nil() || value.text() == Some("");
+    let is_odd =
+        |value| !(is_missing(value) || shapes.has_shape_of(value) || initial.contains(value));
+
+    // An update with such a value cannot take effect, so it matters outside the conflict too.
+    let updates = key.requests.iter().filter(|request| !request.function().reads());
+    let mut suspects = conflict.iter().map(|id| &key.requests[*id]).chain(updates);
+    let Some((request, value)) = suspects
+        .find_map(|it| Some((it, seen(key.object, it).into_iter().find(|value| is_odd(value))?)))
+    else {
+        return refuse_map_of_registers(plan, key, conflict);
+    };
+    let mut all = plan.subhistories.iter().flat_map(|key| &key.requests);
+    let cure = if has_writes {
+        "record it as the writes record their values, or use the type info if it is an error"
+    } else if all.all(|it| it.function().reads() && it.answer == request.answer) {
+        "if it is the initial value, pass it with --initial, as JSON or EDN"
+    } else {
+        "record the operations that wrote it"
+    };
+    let is_answer = request.answer.as_ref() == Some(value);
+    let value = if is_answer { "this answer".to_owned() } else { value.to_string() };
+    Err(request.wrong_answer(&format!("no write has the shape of {value}: {cure}")))
+}
+
+/// Refuses a conflict if the initial value seems to map registers to their values, as in Knossos:
+/// it is a map, but no operation writes or reads a value of that shape.
+fn refuse_map_of_registers(
+    plan: &Plan,
+    key: &Subhistory,
+    conflict: &[usize],
+) -> Result<(), ReadError> {
+    let (initial @ Datum::Map(_), Object::Registers) = (&key.initial.0, key.object) else {
+        return Ok(());
+    };
+    let is_seen = key.requests.iter().any(|it| seen(key.object, it).contains(&initial));
+    match conflict.first() {
+        Some(&id) if !is_seen && !plan.written.has_shape_of(initial) => Err(key.requests[id]
+            .wrong_answer(&format!(
+                "--initial gives every register the whole value {initial}: pass one value for \
+                 all, or begin the history with a transaction that writes each"
+            ))),
+        _ => Ok(()),
+    }
+}
