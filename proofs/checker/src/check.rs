@@ -18,9 +18,9 @@ use crate::{
     Classes, Cut, Fault, FaultKind, Instance, Options, PlainAction, PropertyVerdict, Verdict,
 };
 
-/// Checks any model of Stateright's trait, and reports what `bisim check` does. Print the report,
-/// or read its [`verdict`](CheckReport::verdict). A [`Fault`] of the model, such
-/// as a panic, is part of the report.
+/// Checks a Stateright model, and returns a report like that of `bisim check`, with `name` as its
+/// title. Print the report, or read its [`verdict`](CheckReport::verdict). A [`Fault`] of the
+/// model, such as a panic, is part of the report.
 pub fn report<M>(
     name: &'static str,
     model: M,
@@ -35,14 +35,13 @@ where
         .run_as(name)
 }
 
-/// A check of a model that was written for Stateright: `Check::of(model).run().assert_holds()`.
+/// A builder that checks a Stateright model: `Check::of(model).run().assert_holds()`.
 ///
-/// It uses all cores, and the model may stop in any state.
+/// By default the check uses all cores, and does not report deadlocks.
 ///
-/// Of two calls that set a number or a time, the last one wins. Calls of
-/// [`fairness`](Self::fairness), [`until_reached`](Self::until_reached) and
-/// [`history_only`](Self::history_only) add up. An option that has no effect gets a note in the
-/// report, and the check runs without it.
+/// If a number or a time is set twice, the last call wins. Calls of [`fairness`](Self::fairness),
+/// [`until_reached`](Self::until_reached) and [`history_only`](Self::history_only) accumulate. An
+/// option that has no effect gets a note in the report, and the check runs without it.
 #[must_use = "a check does nothing until it is run"]
 pub struct Check<M: Model> {
     model: M,
@@ -98,41 +97,43 @@ impl<M: Model<State: 'static, Action: 'static> + 'static> Later<M> {
 }
 
 impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
-    /// A check of any model. For an `ActorModel`, [`of_actors`](Self::of_actors) is much faster.
+    /// Creates a check of `model`. For an `ActorModel`, [`of_actors`](Self::of_actors) is much
+    /// faster.
     pub fn of(model: M) -> Self {
         let options = Options { examples: false, ..Options::on_all_cores() };
         let (classes, later) = (Classes::one("step").stopping_anywhere(), Later::default());
         Self { model, classes, later, options, strategy: Strategy::default(), timeout: None }
     }
 
-    /// Sets the number of workers. There is always at least one.
+    /// Sets the number of worker threads. A value of 0 counts as 1.
     pub fn threads(mut self, workers: usize) -> Self {
         self.options.workers = workers;
         self
     }
 
-    /// Explores no state deeper than this; an initial state has depth 1. With the same
-    /// `target_max_depth`, Stateright counts the same states, but does not check the deepest ones.
+    /// Limits the search to states of at most this depth; an initial state has depth 1. With the
+    /// same `target_max_depth`, Stateright counts the same states, but does not check the deepest
+    /// ones.
     pub fn max_depth(mut self, depth: u32) -> Self {
         self.options.max_depth = Some(depth);
         self
     }
 
-    /// Stops after this many distinct states.
+    /// Stops the search after it has found `states` distinct states.
     pub fn max_states(mut self, states: u64) -> Self {
         self.options.max_states = Some(states);
         self
     }
 
-    /// Explores everything, also after a violation.
+    /// Continues the search after a violation, instead of stopping at the first one.
     pub fn keep_going(mut self) -> Self {
         self.options.keep_going = true;
         self
     }
 
-    /// Explores one of all states that have the same [`Representative`]. Properties of the kind
-    /// `eventually` then stay undecided. [Walks](Self::walks) store no states, and are the same
-    /// with and without it.
+    /// Enables symmetry reduction: of all states with the same [`Representative`], the search
+    /// explores only one. `eventually` properties then stay undecided. [Random walks](Self::walks)
+    /// store no states, so this has no effect on them.
     pub fn symmetry(mut self) -> Self
     where
         M::State: Representative + Hash,
@@ -142,15 +143,17 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         self
     }
 
-    /// Gives the boundary Stateright's meaning: see [`Classes::within_boundary_only`].
+    /// Ignores states outside the model's `within_boundary`, as Stateright does. By default the
+    /// first states outside are checked too: see [`Classes::within_boundary_only`].
     pub fn within_boundary_only(mut self) -> Self {
         self.later.only_within = true;
         self
     }
 
-    /// Stops when each property is reached or violated, as Stateright does. If all are reached, the
-    /// verdict is `Holds`, although the model may have more states. An invariant that holds is
-    /// decided only at the end; [`until_reached`](Self::until_reached) does not wait for that.
+    /// Stops the search once each property is reached or violated, as Stateright does. If all are
+    /// reached, the verdict is `Holds`, although the model may have more states. An invariant that
+    /// holds is decided only at the end; [`until_reached`](Self::until_reached) does not wait for
+    /// that.
     ///
     /// Temporal properties are examined after 2^10, 2^14 and 2^18 states, and at the end.
     pub fn until_decided(mut self) -> Self {
@@ -158,27 +161,28 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         self
     }
 
-    /// Stops when the `sometimes` property of this name is reached, or after several calls, when
-    /// all of them are. It takes the place of Stateright's `finish_when`.
+    /// Stops the search once it reaches the `sometimes` property named `goal`. After several calls,
+    /// it stops once it has reached all goals. This replaces Stateright's `finish_when`.
     ///
     /// The invariants are then undecided, so the verdict is `Truncated`, unless every property was
     /// reached. Test the report with [`assert_reached`](CheckReport::assert_reached).
     ///
-    /// If the model has no such property, nothing is explored. The report lists those it has.
+    /// If the model has no such property, nothing is explored, and the report lists the valid
+    /// names.
     pub fn until_reached(mut self, goal: &'static str) -> Self {
         self.strategy.goals.push(goal);
         self
     }
 
-    /// Ends the search, or the walks, after this time. Temporal properties are then examined on the
-    /// explored states, which takes some more.
+    /// Ends the search, or the random walks, after `limit`. Temporal properties are then examined
+    /// on the explored states, which takes additional time.
     pub fn timeout(self, limit: Duration) -> Self {
         Self { timeout: Some(limit), ..self }
     }
 
-    /// Searches depth first. Verdicts and the number of states stay the same, but traces are not
-    /// the shortest, and with several workers they vary. The report has the length of the longest
-    /// path that the search took, in place of the [depth](CheckReport::depth).
+    /// Searches depth first. Verdicts and the number of states stay the same, but counterexamples
+    /// are not the shortest, and with several workers they vary between runs. The report gives the
+    /// length of the longest path that the search took, instead of the [depth](CheckReport::depth).
     ///
     /// This saves memory if all paths are short, as when each step makes progress. If cycles let
     /// one path pass through much of the graph, it can take more memory than the default search.
@@ -190,8 +194,8 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         self
     }
 
-    /// Adds a fairness to each `eventually` of the model: see [`Classes::with_fairness`]. If the
-    /// model has none, the report has a note.
+    /// Adds a fairness assumption to each `eventually` property of the model: see
+    /// [`Classes::with_fairness`]. If the model has no such property, the report has a note.
     pub fn fairness(mut self, fairness: &Fairness<M>) -> Self
     where
         M: Model<State: 'static, Action: 'static> + 'static,
@@ -200,13 +204,14 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         self
     }
 
-    /// Changes the [`Classes`], as in `.classes(Classes::comparing_states)`. A second call gets the
-    /// result of the first. The other methods of `Check` keep their effect, whatever `change` does.
+    /// Applies `change` to the check's [`Classes`], as in `.classes(Classes::comparing_states)`. A
+    /// second call gets the result of the first. The other methods of `Check` keep their effect,
+    /// whatever `change` does.
     pub fn classes(self, change: impl FnOnce(Classes<M>) -> Classes<M>) -> Self {
         Self { classes: change(self.classes), ..self }
     }
 
-    /// Explores the model. The report has the name of the model's type.
+    /// Runs the search, and returns its report. The title of the report is the model's type name.
     #[must_use = "the report has the verdict; print it, or call `assert_holds`"]
     pub fn run(self) -> CheckReport
     where
@@ -227,11 +232,11 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         report.unwrap_or_else(|fault| CheckReport::refused(name, options.engine, fault))
     }
 
-    /// Takes up to `count` [random walks](mod@crate::walk) in place of a search. Each has at most
-    /// [`max_depth`](Self::max_depth) states, or 400.
+    /// Takes up to `count` [random walks](mod@crate::walk) from `seed`, instead of an exhaustive
+    /// search. Each walk has at most [`max_depth`](Self::max_depth) states, by default 400.
     ///
-    /// Only a search can obey `max_states`, `keep_going`, `depth_first` and `until_decided`, so
-    /// walks ignore them with a note. They refuse `until_reached`, with the verdict `Truncated`.
+    /// Walks ignore `max_states`, `keep_going`, `depth_first` and `until_decided`, and the report
+    /// notes that. With `until_reached`, no walk runs and the verdict is `Truncated`.
     #[must_use = "the report has the verdict; print it, or call `assert_sampled`"]
     pub fn walks(self, count: u64, seed: u64) -> WalkReport
     where
@@ -340,12 +345,14 @@ fn run(
 }
 
 impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> Check<ActorModel<A, C, H>> {
-    /// A check of an actor system, on interned states: see [`Classes::of_actors`].
+    /// Creates a check of an actor system. It stores each local state and message only once, which
+    /// is much faster than [`of`](Self::of): see [`Classes::of_actors`].
     pub fn of_actors(model: ActorModel<A, C, H>) -> Self {
         Self { classes: Classes::of_actors(&model), ..Self::of(model) }
     }
 
-    /// As [`Classes::history_only`], with a note in the report if no property has this name.
+    /// Declares that `property` reads only `state.history`, so that the search can cache its value:
+    /// see [`Classes::history_only`]. The report has a note if no property has this name.
     pub fn history_only(mut self, property: &'static str) -> Self {
         self.later.of_history.push(property);
         self

@@ -1,7 +1,7 @@
-//! Signs of progress, from which a watchdog tells a slow check from one that hangs.
+//! Heartbeats, by which a watchdog distinguishes a slow check from one that hangs.
 //!
-//! A check calls [`beat`] once for each unit of work that must end soon: a case, an execution, a
-//! seed or a state. The signs belong to the whole process, so a watchdog can watch only one check.
+//! A check calls [`beat`] once for each short unit of work: a case, an execution, a seed or a
+//! state. The heartbeat is global to the process, so a watchdog can watch only one check.
 //! This module serves the repository's own tests, and is no part of the stable interface.
 
 use std::sync::atomic::AtomicBool;
@@ -10,7 +10,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::report::Trace;
 
-/// Returns remarks on a run, and its steps so far. It returns `None` instead of blocking.
+/// A callback that returns remarks on the current run and its steps so far. It returns `None`
+/// instead of blocking.
 pub type Describe = Box<dyn Fn() -> Option<(String, Trace)> + Send>;
 
 static HAS_BEATEN: AtomicBool = AtomicBool::new(false);
@@ -35,16 +36,17 @@ pub fn take_beat() -> bool {
     HAS_BEATEN.swap(false, Relaxed)
 }
 
-/// Makes [`running`] keep the descriptions of runs from now on.
+/// Declares that a watchdog exists, so that [`running`] stores its callback from now on.
 pub fn watch() {
     IS_WATCHED.store(true, Relaxed);
 }
 
-/// A guard that keeps the description of a run until it is dropped.
+/// An RAII guard that keeps a run's [`Describe`] callback registered until it is dropped.
 #[derive(Debug)]
 pub struct Running(());
 
-/// Registers the description of a run that begins. Without a watchdog, it does nothing.
+/// Registers a callback that describes the run that is starting. Returns `None`, and does nothing,
+/// unless [`watch`] was called.
 #[must_use]
 pub fn running(describe: impl FnOnce() -> Describe) -> Option<Running> {
     IS_WATCHED.load(Relaxed).then(|| {
@@ -59,7 +61,8 @@ impl Drop for Running {
     }
 }
 
-/// Describes the run in progress, if it has registered a description.
+/// Returns remarks on the run in progress and its steps so far. Returns `None` if no callback is
+/// registered, or if the callback would block.
 pub fn current_run() -> Option<(String, Trace)> {
     current().as_ref()?()
 }

@@ -46,10 +46,10 @@ pub use search::stateright::explore as stateright_search;
 pub use temporal::lasso::breaks;
 pub use temporal::liveness;
 
-/// Explores a model with the engine that the options name, and decides its properties.
+/// Explores `model` with the engine in `options`, and returns the verdict on each property.
 ///
 /// # Panics
-/// As [`Prepared::check`].
+/// If the model panics or exceeds a limit of the checker, as [`Prepared::check`] does.
 pub fn check<M>(
     model: Arc<M>,
     classes: &Classes<M>,

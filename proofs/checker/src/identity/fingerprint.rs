@@ -10,8 +10,8 @@ use siphasher::sip::SipHasher13;
 /// Marks a `usize` that does not fit in one byte.
 const ESCAPE: u8 = 0xff;
 
-/// The fingerprint of a value: SipHash-1-3 with a fixed key. It is never 0, so that 0 can mark a
-/// free slot.
+/// Returns a 64-bit hash of `value`: SipHash-1-3 with a fixed key. The result is never 0, so that 0
+/// can mark a free slot in a table.
 #[inline]
 pub fn fingerprint<T: Hash>(value: &T) -> u64 {
     fingerprint_and_digests(value).0
@@ -165,10 +165,10 @@ impl Hasher for ByteCounter {
     }
 }
 
-/// For maps from fingerprints, which need no hashing.
+/// A `BuildHasher` for maps and sets whose keys are fingerprints, which need no further hashing.
 pub type ByFingerprint = BuildHasherDefault<Unhashed>;
 
-/// Takes a fingerprint for its own hash.
+/// A `Hasher` that returns a `u64` key unchanged, for keys that are already fingerprints.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Unhashed(u64);
 

@@ -5,7 +5,8 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::ByFingerprint;
 
-/// The results of a pure function, by the [fingerprint](crate::fingerprint()) of its argument.
+/// A thread-safe cache for the results of a pure function, keyed by the
+/// [fingerprint](crate::fingerprint()) of its argument.
 #[derive(Debug)]
 pub struct Memo<V>([Mutex<HashMap<u64, V, ByFingerprint>>; 16]);
 
@@ -16,8 +17,8 @@ impl<V> Default for Memo<V> {
 }
 
 impl<V: Clone> Memo<V> {
-    /// Returns the known result, or computes it. Threads that ask at the same moment may each
-    /// compute it; they all get the first result.
+    /// Returns the result cached for `fingerprint`, or calls `compute` and caches its result.
+    /// Concurrent callers may each compute it; they all get the result that was stored first.
     pub fn recall(&self, fingerprint: u64, compute: impl FnOnce() -> V) -> V {
         let shard = &self.0[(fingerprint >> 32) as usize % self.0.len()];
         let lock = || shard.lock().unwrap_or_else(PoisonError::into_inner);

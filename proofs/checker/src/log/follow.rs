@@ -26,39 +26,41 @@ const MOST_PLACES: usize = 1_000_000;
 /// The steps that one line stands for at most.
 const MOST_TIMES: u32 = 1_000_000;
 
-/// The result of following a log.
+/// The result of trace validation: of checking whether a log is a run of a model.
 #[derive(Clone, Debug)]
 pub struct Followed {
-    /// The last steps, as many as were asked for; fewer if their states are very large.
+    /// The last steps of the model that match the log: as many as requested, or fewer if their
+    /// states are very large.
     pub steps: Vec<LoggedStep>,
-    /// The state before them.
+    /// The model's state before the first of `steps`, as JSON.
     pub before: Value,
-    /// The number of steps that the reader has inserted.
+    /// The number of steps that validation inserted for actions that the log omits.
     pub inserted: usize,
-    /// The reason why the log is no run of the model; `None` if it is one.
+    /// The first line that the model could not match, and why; `None` if the whole log is valid.
     pub refusal: Option<Refusal>,
 }
 
-/// A step of the model with the line that names it; 0 for one that the reader has inserted.
+/// A step of the model that trace validation matched to a line of a log, or inserted.
 #[derive(Clone, Debug)]
 pub struct LoggedStep {
-    /// The line, from 1.
+    /// The number of the log's line, counted from 1; 0 for an inserted step, which the log omits.
     pub line: usize,
-    /// The step.
+    /// The model's action, with its next state and its changes.
     pub step: TraceStep,
 }
 
-/// The first line that no run explains.
+/// The first line of a log that trace validation could not match to a step of the model.
 #[derive(Clone, Debug)]
 pub struct Refusal {
-    /// The line, from 1.
+    /// The number of the line, counted from 1.
     pub line: usize,
-    /// The action of the line, in few characters.
+    /// The action of the line, as compact text.
     pub action: String,
-    /// The guard that is false, or the difference between the states.
+    /// The reason: the action's guard that is false, the difference between the logged state and
+    /// the model's, or the limit that was reached.
     pub why: String,
-    /// True if the search was ended before it had tried everything, or the log has passed a limit
-    /// of the model. The log is then undecided.
+    /// Whether the log is undecided instead of invalid, because the search ended before it had
+    /// tried everything or the log exceeds a limit of the model.
     pub cut: bool,
 }
 
@@ -123,11 +125,12 @@ struct Search<'l> {
 }
 
 impl Instance {
-    /// Looks for a run of the model that the log tells. Keeps so many of its last steps.
+    /// Validates `log`: searches for a run of the model that matches its lines. The result has at
+    /// most the last `kept` steps of that run. Setting `interrupt` ends the search early.
     ///
     /// # Errors
-    /// The first line whose action or field the model does not have, or for which its parameters
-    /// leave no room.
+    /// If a line names an action or a field that the model does not have, or takes a step that the
+    /// model's parameters rule out. A line that violates the model is a [`Refusal`], not an error.
     pub fn follow(
         &self,
         log: &Log,
@@ -138,10 +141,10 @@ impl Instance {
         self.follow_lines(&log.insert, &mut lines, kept, interrupt).map_err(|why| escaped(&why))
     }
 
-    /// Does the same as [`follow`](Self::follow) for a log that is parsed line by line.
+    /// Validates a log like [`follow`](Self::follow), but parses it line by line to save memory.
     ///
     /// # Errors
-    /// Those of [`follow`](Self::follow) and of [`Log::parse`].
+    /// In the same cases as [`follow`](Self::follow) and [`Log::parse`].
     pub fn follow_reader(
         &self,
         log: &Reader<'_>,

@@ -7,33 +7,33 @@ use serde_json::{Map, Value};
 
 use crate::report::{brief, escaped, json_line, numbered_lines};
 
-/// The steps that another program has taken, in the words of a model.
+/// A parsed log of the steps that another program took, written as actions of a model.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Log {
     /// The parameters of the model that the log sets, each as `NAME=VALUE`.
     pub set: Vec<String>,
-    /// The names of the actions that the log leaves out.
+    /// The names of the actions that the program does not log, and that validation may insert.
     pub insert: Vec<String>,
-    /// The steps.
+    /// The logged steps, in order.
     pub lines: Vec<Line>,
 }
 
-/// A line of a log.
+/// One line of a log: an action that the program took, and optionally part of its next state.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct Line {
-    /// The number of the line, from 1.
+    /// The number of the line in the file, counted from 1.
     #[serde(skip)]
     pub number: usize,
-    /// The action, as the model writes it.
+    /// The action, in the JSON form of the model's action type.
     pub action: Value,
-    /// The number of steps of the model. Without it, they are as many as the model needs to finish
-    /// the work.
+    /// The number of times that the model takes the action for this line. With `None`, the model
+    /// repeats the action until it is finished, as when it handles one message in several steps.
     #[serde(default)]
     pub times: Option<u32>,
-    /// The part of the state after the step that the program knows.
+    /// The fields of the state after the step that the program logged; `null` if it logged none.
     #[serde(default)]
     pub state: Value,
-    /// A text for the reader.
+    /// A comment for human readers, which validation ignores.
     #[serde(default)]
     pub note: Option<String>,
 }
@@ -48,10 +48,10 @@ struct Head {
 }
 
 impl Log {
-    /// Reads a log: a line of JSON for each step.
+    /// Parses a log that has one JSON object on each line.
     ///
     /// # Errors
-    /// The first line that is wrong, and why.
+    /// If a line is malformed, or the log has no step. The message names the first such line.
     pub fn parse(text: &str) -> Result<Self, String> {
         let reader = Reader::new(text)?;
         let lines = reader.lines().collect::<Result<_, _>>()?;
@@ -64,7 +64,7 @@ impl Log {
 pub struct Reader<'t> {
     /// The parameters of the model that the log sets, each as `NAME=VALUE`.
     pub set: Vec<String>,
-    /// The names of the actions that the log leaves out.
+    /// The names of the actions that the program does not log, and that validation may insert.
     pub insert: Vec<String>,
     text: &'t str,
     /// The number of lines before the first step.
@@ -72,10 +72,10 @@ pub struct Reader<'t> {
 }
 
 impl<'t> Reader<'t> {
-    /// Reads the lines before the first step.
+    /// Creates a reader of the log `text`, and parses the `set` and `insert` lines at its start.
     ///
     /// # Errors
-    /// When one of them is wrong, or there is no step.
+    /// If one of these lines is malformed, or the log has no step.
     pub fn new(text: &'t str) -> Result<Self, String> {
         let (mut set, mut insert) = (BTreeMap::new(), Vec::new());
         for (heads, (number, line)) in numbered_lines(text).enumerate() {
@@ -96,12 +96,12 @@ impl<'t> Reader<'t> {
         Err("there is no step in the log".to_owned())
     }
 
-    /// Returns the number of steps.
+    /// Returns the number of logged steps: the non-blank lines after the `set` and `insert` lines.
     pub fn steps(&self) -> usize {
         numbered_lines(self.text).count() - self.heads
     }
 
-    /// Parses the steps.
+    /// Returns an iterator that parses each logged step, and yields an error for a malformed line.
     pub fn lines(&self) -> impl Iterator<Item = Result<Line, String>> {
         numbered_lines(self.text).skip(self.heads).map(|(number, line)| {
             let fields = fields(number, line)?;

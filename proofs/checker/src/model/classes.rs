@@ -16,9 +16,12 @@ use crate::model::value::{HashInto, ToJson};
 use crate::report::{from_debug, state_from_debug, to_value};
 use crate::search::hosts::codec::Codec;
 
-/// The classes of a model's actions: each is counted, and none may be dead. And the other facts
-/// about a model: the properties of its steps, its temporal properties, the states in which it may
-/// stop, and the lanes of a trace.
+/// The settings of a model that Stateright's `Model` trait cannot express.
+///
+/// They divide the actions into named *classes*, usually one for each variant. The report counts
+/// the steps of each class, and a class that is never taken makes the check vacuous. They also hold
+/// the step properties, the temporal properties, the final states, the way to compare states, and
+/// the *lanes*: the columns of a trace, one for each thread or node.
 ///
 /// [`with_steps`](Self::with_steps), [`with_temporal`](Self::with_temporal),
 /// [`with_fairness`](Self::with_fairness) and [`history_only`](Self::history_only) add to earlier
@@ -70,7 +73,7 @@ pub(crate) type Represent<S> = fn(&S) -> S;
 /// Returns whether a model may stop in a state.
 pub(crate) type IsFinal<M> = dyn Fn(&M, &<M as Model>::State) -> bool + Send + Sync;
 
-/// The name of the property that a model stops only in its final states.
+/// The name of the built-in property that every state without an enabled action is a final state.
 pub const NO_DEADLOCK: &str = "no deadlock";
 
 /// Returns whether no action is enabled in a state that is not final.
@@ -117,7 +120,8 @@ impl<M: Model> Clone for Classes<M> {
 }
 
 impl<M: Model> Classes<M> {
-    /// Classes by name, and the index of an action's class. The model may stop nowhere.
+    /// Creates classes of actions with these `names`. `of` returns the index in `names` of an
+    /// action's class. No state is final, so every state without an enabled action is a deadlock.
     pub fn new(names: Vec<&'static str>, of: fn(&M::Action) -> usize) -> Self
     where
         M: Model<State: Debug, Action: Clone + Debug>,
@@ -149,7 +153,8 @@ impl<M: Model> Classes<M> {
         }
     }
 
-    /// One class for all actions.
+    /// Creates settings that put all actions into one class called `name`. As with
+    /// [`new`](Self::new), every state without an enabled action is a deadlock.
     pub fn one(name: &'static str) -> Self
     where
         M: Model<State: Debug, Action: Clone + Debug>,
@@ -157,8 +162,8 @@ impl<M: Model> Classes<M> {
         Self::new(vec![name], |_| 0)
     }
 
-    /// The classes of a model of the suite, with its properties of steps, its temporal ones and its
-    /// final states.
+    /// Takes the settings from a [`Spec`]: its classes of actions, step properties, temporal
+    /// properties, final states, lanes and symmetry.
     pub fn of_spec(spec: &M) -> Self
     where
         M: Spec,
@@ -194,8 +199,8 @@ impl<M: Model> Classes<M> {
         }
     }
 
-    /// The same for a model that may stop in some states. In any other one it has a deadlock if no
-    /// action is enabled there.
+    /// Sets the final states, in which the model may stop. Any other state without an enabled
+    /// action is a deadlock.
     #[must_use]
     pub fn with_final(
         self,
@@ -204,23 +209,23 @@ impl<M: Model> Classes<M> {
         Self { is_final: Some(Arc::new(is_final)), ..self }
     }
 
-    /// The same for a model that may stop anywhere, so that it has no deadlock.
+    /// Turns deadlock detection off: the model may stop in any state.
     #[must_use]
     pub fn stopping_anywhere(self) -> Self {
         Self { is_final: None, ..self }
     }
 
-    /// The same with Stateright's meaning of the boundary: a step that leaves it is no step, and no
-    /// property sees a state outside it. A state whose steps all leave it is then a dead end.
+    /// Ignores states outside the model's `within_boundary`, as Stateright does: a step that leaves
+    /// the boundary is disabled. A state whose steps all leave it is then a dead end.
     ///
-    /// Without this, the first states outside are checked but not explored, as in TLC.
+    /// By default, the first states outside are checked but not explored, as in TLC.
     #[must_use]
     pub fn within_boundary_only(self) -> Self {
         Self { only_within: true, ..self }
     }
 
-    /// The same for a search that keeps every state, and compares whole states by `==`. It loses no
-    /// state to a `Hash` that leaves something out. It runs in one process only.
+    /// Makes the search keep every state in memory and compare states with `==`. A `Hash` that
+    /// omits a field then cannot hide states. Such a search runs in one process only.
     #[must_use]
     pub fn comparing_states(self) -> Self
     where
@@ -229,14 +234,14 @@ impl<M: Model> Classes<M> {
         Self { identity: Identity::by_equality(), intern: None, codec: None, ..self }
     }
 
-    /// The same for a model whose `Hash` defines which states are one, as a `VIEW` of TLC does. The
-    /// search then neither adds to the hash nor looks for unequal states that share one.
+    /// Treats states with the same `Hash` as the same state, like a `VIEW` in TLC. The search then
+    /// uses the hash alone, and does not look for unequal states that share one.
     #[must_use]
     pub fn trusting_hash(self) -> Self {
         Self { identity: Identity::by_hash(None), intern: None, ..self }
     }
 
-    /// The same with symmetry reduction by Stateright's [`Representative`]. A search uses it if
+    /// Enables symmetry reduction by Stateright's [`Representative`]. A search applies it only if
     /// [`Options::symmetry`](crate::Options::symmetry) is set.
     #[must_use]
     pub fn with_representative(self) -> Self
@@ -250,15 +255,15 @@ impl<M: Model> Classes<M> {
         }
     }
 
-    /// Adds properties of steps.
+    /// Adds step properties, which are checked on each transition instead of each state.
     #[must_use]
     pub fn with_steps(mut self, steps: Vec<StepProperty<M>>) -> Self {
         self.steps.extend(steps);
         self
     }
 
-    /// Adds temporal properties. One that has the name of an `eventually` of the model takes its
-    /// place.
+    /// Adds temporal properties. One that has the same name as an `eventually` property of the
+    /// model replaces that property.
     #[must_use]
     pub fn with_temporal(mut self, temporal: Vec<TemporalProperty<M>>) -> Self {
         let mut own = self.temporal.split_off(self.temporal.len() - self.own_temporal);
@@ -268,8 +273,9 @@ impl<M: Model> Classes<M> {
         self
     }
 
-    /// Adds a fairness to each `eventually` of the model, unless a temporal property has taken its
-    /// place. Behaviours still go on while some step can change the state.
+    /// Adds a fairness assumption to each `eventually` property of `model` that no temporal
+    /// property has replaced. The default assumption also stays: a behaviour continues while some
+    /// step can change the state.
     #[must_use]
     pub fn with_fairness(mut self, model: &M, fairness: &Fairness<M>) -> Self
     where
@@ -284,8 +290,8 @@ impl<M: Model> Classes<M> {
         self
     }
 
-    /// The same with lanes for a trace: the names of the threads, nodes or actors, and the one that
-    /// takes an action.
+    /// Sets the columns of a printed trace. `lanes` names the threads, nodes or actors, and
+    /// `lane_of` returns the index of the one that takes an action, if any.
     #[must_use]
     pub fn with_lanes(self, lanes: Vec<String>, lane_of: LaneOf<M>) -> Self {
         Self { lanes, lane_of, ..self }
@@ -318,8 +324,8 @@ where
     A: Actor<Msg: Ord, Timer: Ord>,
     H: Clone + Debug + Hash,
 {
-    /// One class for all actions of an actor system, which may stop anywhere, with a lane for each
-    /// actor.
+    /// Creates the settings for an actor system: one class for all actions, no deadlock detection,
+    /// and a column in traces for each actor.
     ///
     /// The search stores each local state and each message once, and tells them apart by `==`. It
     /// runs a handler once for each local state and event, and again only for traces and spot
@@ -342,12 +348,12 @@ where
         })
     }
 
-    /// The same with the promise that the property of this name, if there is one, reads only
-    /// `state.history`, as a test of linearizability does. A search [of actors](Self::of_actors)
-    /// then reuses its value for states with the same history.
+    /// Declares that the property named `property`, if there is one, reads only `state.history`, as
+    /// a linearizability check does. A search [of actors](Self::of_actors) then reuses its value
+    /// for states with the same history.
     ///
-    /// A false promise can hide a violation. Each worker tests it during its first 16,384 steps,
-    /// and then in one state of 128; a failed test counts as a panic of the model.
+    /// A wrong declaration can hide a violation. Each worker tests it during its first 16,384
+    /// steps, and then in one state of 128; a failed test counts as a panic of the model.
     #[must_use]
     pub fn history_only(mut self, property: &'static str) -> Self {
         self.of_history.push(property);

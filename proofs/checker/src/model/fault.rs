@@ -14,16 +14,16 @@ use crate::{Cut, Outcome, Path, PropertyOutcome, Untyped, UntypedAction};
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum FaultKind {
-    /// A function of the model has panicked. The verdict is `Violated`.
+    /// A function of the model panicked. The verdict is `Violated`.
     Panic,
-    /// The model has given two results for one state. The verdict is `Violated`.
+    /// The model gave two different results for the same state. The verdict is `Violated`.
     Nondeterminism,
     /// Unequal states share a hash. The verdict is `Truncated`, unless a property is violated.
     Collision,
-    /// The model is past a limit of the checker. The verdict is as for a collision.
+    /// The model exceeds a limit of the checker, such as the number of properties. The verdict is
+    /// `Truncated`, unless a property is violated.
     Limit,
-    /// An option of the check cannot do its job, so nothing was explored. The verdict is
-    /// `Truncated`.
+    /// An option of the check is invalid, so nothing was explored. The verdict is `Truncated`.
     Usage,
 }
 
@@ -31,7 +31,8 @@ impl FaultKind {
     pub(crate) const ALL: [Self; 5] =
         [Self::Panic, Self::Nondeterminism, Self::Collision, Self::Limit, Self::Usage];
 
-    /// The name under which an outcome lists such a fault, as its last property.
+    /// Returns the name of the pseudo-property that stands for this kind of fault at the end of an
+    /// outcome's list of properties.
     pub fn property(self) -> &'static str {
         match self {
             Self::Panic => "the model does not panic",
@@ -43,13 +44,14 @@ impl FaultKind {
     }
 }
 
-/// A fault of the model itself, as opposed to a violation of one of its properties.
+/// A problem that prevents a check from deciding the properties, such as a panic or nondeterminism
+/// in the model. It is not a violation of one of the model's own properties.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Fault {
-    /// The kind.
+    /// The kind of problem.
     pub kind: FaultKind,
-    /// The cause, in one line.
+    /// A one-line description of the problem.
     pub message: String,
 }
 

@@ -2,7 +2,7 @@
 
 use crate::model::fault::{Fault, FaultKind};
 
-/// The most properties that `Model::properties` may return.
+/// The maximum number of properties that a checked model's `Model::properties` may return.
 pub const MOST_PROPERTIES: usize = 256;
 
 /// Refuses more properties than that.

@@ -24,7 +24,7 @@ use crate::{
 /// Finds the lane of an action.
 type UntypedLaneOf = dyn Fn(&UntypedAction) -> Option<usize> + Send + Sync;
 
-/// A model at some constants, without its types.
+/// A type-erased model with fixed parameter values, ready to be checked, walked or replayed.
 pub struct Instance {
     pub(crate) target: &'static str,
     prepared: Prepared,
@@ -41,10 +41,10 @@ pub struct Instance {
 }
 
 impl Instance {
-    /// A model at these constants.
+    /// Creates the model `S` with the parameter values `params`.
     ///
     /// # Errors
-    /// When their combination makes no sense.
+    /// If the model rejects this combination of values.
     pub fn new<S: Spec>(params: &Params) -> Result<Self, ParameterError> {
         let spec = Arc::new(S::new(params)?);
         let classes = Classes::of_spec(&*spec);
@@ -52,10 +52,10 @@ impl Instance {
         Ok(Self::of_spec(spec, classes, prepared))
     }
 
-    /// A model with a bug.
+    /// Creates a mutant: the model `S` with the parameter values `params` and a seeded bug.
     ///
     /// # Errors
-    /// As [`new`](Self::new).
+    /// If the model rejects this combination of values.
     pub fn mutated<S: Spec>(
         params: &Params,
         mutation: Mutation<S>,
@@ -67,10 +67,10 @@ impl Instance {
         Ok(Self { layout, ..Self::of_spec(spec, classes, prepared) })
     }
 
-    /// Any model of Stateright's trait, by its name in a report.
+    /// Wraps any Stateright model. `name` is its title in reports.
     ///
     /// # Panics
-    /// As [`UntypedModel::new`](crate::UntypedModel::new).
+    /// If the model has more than [`MOST_PROPERTIES`](crate::MOST_PROPERTIES) properties.
     pub fn of_model<M>(name: &'static str, model: M, classes: Classes<M>) -> Self
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
@@ -116,7 +116,8 @@ impl Instance {
         }
     }
 
-    /// The same model with one property alone.
+    /// Removes all properties except the one named `property`, so that a check decides only that
+    /// one.
     ///
     /// # Panics
     /// If the model has no such property.
@@ -132,12 +133,12 @@ impl Instance {
         self
     }
 
-    /// The model and its classes of actions, for a test.
+    /// Returns the underlying type-erased model with its [`Classes`].
     pub fn prepared(&self) -> &Prepared {
         &self.prepared
     }
 
-    /// The names of the lanes of a trace.
+    /// Returns the names of the threads or nodes, which head the columns of a trace.
     pub fn lanes(&self) -> &[String] {
         &self.lanes
     }
@@ -147,14 +148,19 @@ impl Instance {
         (self.lane_of)(action)
     }
 
-    /// Checks the model.
+    /// Checks the model, and returns the raw outcome. The outcome omits the classes of actions that
+    /// the parameter values rule out.
+    ///
+    /// # Panics
+    /// If the model panics or exceeds a limit of the checker, as [`Prepared::check`] does.
     pub fn check(&self, options: &Options) -> UntypedOutcome {
         let mut outcome = self.prepared.check(options);
         outcome.leave_out(|class| self.absent[class]);
         outcome
     }
 
-    /// Checks the model, and reports. A [`Fault`](crate::Fault) of the model is part of the report.
+    /// Checks the model, and returns a printable report that includes any [`Fault`](crate::Fault).
+    /// `params` and `bug`, the slug of a seeded bug, only label the report and its trace files.
     pub fn run(
         &self,
         params: &Params,
@@ -182,7 +188,8 @@ impl Instance {
         report
     }
 
-    /// The outcome of a check as a report.
+    /// Converts the outcome of [`check`](Self::check) into a printable report. `params` and `bug`,
+    /// the slug of a seeded bug, only label the report and its trace files.
     pub fn report(
         &self,
         params: &Params,
@@ -276,11 +283,11 @@ impl Instance {
         trace
     }
 
-    /// Takes the steps of a trace again. The verdict is that of the trace's property on the last
-    /// state, on the last step, or on the whole if it goes on for ever.
+    /// Replays a trace file on the model, and evaluates the file's property again: on the last
+    /// state, on the last step, or on the whole of an infinite trace.
     ///
     /// # Errors
-    /// As [`replay_path`]; and when the model has no such property.
+    /// If the trace no longer applies (see [`replay_path`]), or the model has no such property.
     pub fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let (model, classes) = (&self.prepared.model, &self.prepared.classes);
         let path = replay_path(model, file)?;

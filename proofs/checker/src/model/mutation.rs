@@ -7,11 +7,12 @@ use bisim_models::common::{Disabled, Model, Spec};
 
 use crate::report::memory_of_bug::Layout;
 
-/// The step of a model with a bug: the next state, and the memory of the bug after it. `None` where
-/// the model takes its own step.
+/// The result of a mutated step: the next state and the bug's 64 bits of extra state, or the reason
+/// why the action is disabled. `None` means that the unchanged model takes the step.
 pub type Mutated<S> = Option<Result<(S, u64), Disabled>>;
 
-/// The step of a model with a change to the next state, as a mutation returns it.
+/// Takes the model's own step, and applies `change` to the next state. The result is always `Some`,
+/// in the form that the closure of [`Mutation::new`] returns.
 pub fn step_with<S: Spec>(
     model: &S,
     state: &S::State,
@@ -31,11 +32,12 @@ type Offer<M> = dyn Fn(&M, &State<M>, u64, &mut Vec<Action<M>>) + Send + Sync;
 
 pub(crate) type LayoutOf<M> = dyn Fn(&M) -> Layout + Send + Sync;
 
-/// A bug of a model: the steps that it changes, as functions over the unchanged model.
+/// A seeded bug: a function that overrides some steps of an otherwise unchanged model.
 ///
-/// A wrong algorithm may remember more than a right one does, such as a value that it has read too
-/// early. It has 64 bits for that, all 0 at first, which are part of the state. A trace shows
-/// them as one number, or as [flags](Self::with_flags) or [numbers](Self::with_numbers).
+/// A buggy algorithm may need more state than the correct one, such as a value that it read too
+/// early. A mutation has a *memory* of 64 bits for that, which starts at 0 and is part of the
+/// state. A trace shows it as one number, or as [flags](Self::with_flags) or
+/// [numbers](Self::with_numbers).
 pub struct Mutation<M: Model> {
     step: Arc<Step<M>>,
     offer: Option<Arc<Offer<M>>>,
@@ -43,8 +45,8 @@ pub struct Mutation<M: Model> {
 }
 
 impl<M: Model> Mutation<M> {
-    /// A mutation that remembers nothing. The step is a function of the model, a state and an
-    /// action; it returns `None` where the model is right.
+    /// Creates a mutation without extra state. `step` returns the buggy result of an action in a
+    /// state, or `None` to use the model's own step.
     pub fn new(
         step: impl Fn(&M, &M::State, &M::Action) -> Option<Result<M::State, Disabled>>
         + Send
@@ -56,14 +58,16 @@ impl<M: Model> Mutation<M> {
         })
     }
 
-    /// A mutation with a memory, which its step is given and returns.
+    /// Creates a mutation with 64 bits of extra state. `step` receives these bits and returns their
+    /// new value with the next state, or returns `None` to use the model's own step.
     pub fn remembering(
         step: impl Fn(&M, &M::State, &M::Action, u64) -> Mutated<M::State> + Send + Sync + 'static,
     ) -> Self {
         Self { step: Arc::new(step), offer: None, layout: None }
     }
 
-    /// The same mutation with actions that the unchanged model does not propose in a state.
+    /// Adds actions that the unchanged model does not list. `offer` receives a state and the bug's
+    /// 64 bits of extra state, and appends the additional actions.
     #[must_use]
     pub fn offering(
         self,
@@ -72,15 +76,16 @@ impl<M: Model> Mutation<M> {
         Self { offer: Some(Arc::new(offer)), ..self }
     }
 
-    /// The same mutation with names for its memory: each process has these bits, from the lowest
-    /// bit on.
+    /// Makes traces show the bug's 64 bits of extra state as named flags. Each process has one bit
+    /// for each of `names`, and process 0 has the lowest bits.
     #[must_use]
     pub fn with_flags(self, names: &'static [&'static str]) -> Self {
         Self { layout: Some(Arc::new(move |_| Layout::Flags(names))), ..self }
     }
 
-    /// The same mutation with a name for its memory: each process has a number of so many bits, to
-    /// which `offset` is added. With 64 bits there is one number.
+    /// Makes traces show the bug's 64 bits of extra state as one number called `name` for each
+    /// process. Each number is `bits` wide, and is stored with `offset` added. With a width of 64
+    /// there is a single number.
     #[must_use]
     pub fn with_numbers(
         self,
@@ -92,8 +97,8 @@ impl<M: Model> Mutation<M> {
         Self { layout: Some(Arc::new(layout)), ..self }
     }
 
-    /// The step of the model with the bug, given the memory of the bug; `None` where the model
-    /// takes its own step.
+    /// Applies the mutation to one step. `memory` is the bug's extra state before the step. Returns
+    /// `None` if the mutation leaves this step to the unchanged model.
     pub fn step(
         &self,
         model: &M,

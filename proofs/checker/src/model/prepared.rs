@@ -23,12 +23,12 @@ use crate::{
     PropertyVerdict, TemporalProperty, Untyped, UntypedModel, UntypedOutcome, temporal,
 };
 
-/// A model without its types, with all that a check needs.
+/// A type-erased model together with its [`Classes`], ready to be checked.
 #[derive(Clone)]
 pub struct Prepared {
-    /// The model.
+    /// The type-erased model.
     pub model: UntypedModel,
-    /// The classes of its actions, its properties of steps and its temporal properties.
+    /// The model's classes of actions, step properties, temporal properties and other settings.
     pub classes: Classes<UntypedModel>,
     /// The search on the model's own types, which is faster than one without them.
     typed: Option<Arc<dyn Explore>>,
@@ -39,10 +39,10 @@ pub struct Prepared {
 }
 
 impl Prepared {
-    /// Prepares a model.
+    /// Prepares `model` for checking with the settings in `classes`.
     ///
     /// # Panics
-    /// As [`UntypedModel::new`].
+    /// If the model has more than [`MOST_PROPERTIES`](crate::MOST_PROPERTIES) properties.
     pub fn new<M>(model: Arc<M>, classes: &Classes<M>) -> Self
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
@@ -103,10 +103,10 @@ impl Prepared {
         self.typed.as_ref()?.system()?.lossy_hash()
     }
 
-    /// Prepares a model with a bug.
+    /// Prepares `model` for checking with the seeded bug `mutation` applied.
     ///
     /// # Panics
-    /// As [`UntypedModel::new`].
+    /// If the model has more than [`MOST_PROPERTIES`](crate::MOST_PROPERTIES) properties.
     pub fn mutated<M>(model: Arc<M>, classes: &Classes<M>, mutation: Mutation<M>) -> Self
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
@@ -115,7 +115,8 @@ impl Prepared {
         Self { model, classes, typed: None, trials: Vec::new(), strategy: Strategy::default() }
     }
 
-    /// The same model with one property alone.
+    /// Removes all properties except the one named `property`, so that a check decides only that
+    /// one.
     ///
     /// # Panics
     /// If the model has no such property.
@@ -135,12 +136,13 @@ impl Prepared {
         Self { typed: None, trials: Vec::new(), ..self }
     }
 
-    /// Explores the model with the engine that the options name, and decides its properties.
-    /// Temporal properties are decided by the suite itself, whatever the engine.
+    /// Explores the model with the engine in `options`, and returns the verdict on each property.
+    /// This crate decides the temporal properties itself, whatever the engine.
     ///
     /// # Panics
-    /// If the model panics, with its message, after the trace to that step has gone to stderr; and
-    /// if the model is past a limit. [`try_check`](Self::try_check) returns these faults.
+    /// If the model panics: the trace to that step is printed to stderr, and the panic resumes.
+    /// Also if the model exceeds a limit of the checker. [`try_check`](Self::try_check) returns
+    /// these faults instead.
     pub fn check(&self, options: &Options) -> UntypedOutcome {
         let Decided { outcome, failure, .. } = self.decide(options);
         let Some(Failure { fault, payload, .. }) = failure else { return outcome };
@@ -155,8 +157,8 @@ impl Prepared {
         resume_unwind(payload.unwrap_or_else(|| Box::new(fault.message)))
     }
 
-    /// As [`check`](Self::check), with the fault of the model if the search has met one. The
-    /// outcome then lists it as its last property, with the path to it.
+    /// Checks the model like [`check`](Self::check), but returns any [`Fault`] instead of
+    /// panicking. The outcome then lists the fault as its last property, with the path to it.
     pub fn try_check(&self, options: &Options) -> (UntypedOutcome, Option<Fault>) {
         let Decided { outcome, failure, .. } = self.decide(options);
         (outcome, failure.map(|failure| failure.fault))
@@ -298,12 +300,12 @@ impl Prepared {
         }
     }
 
-    /// Takes part in the search of another process, which has the verdict. Returns the number of
-    /// states that were the share of this process.
+    /// Runs this process's part of a distributed search, whose verdict process 0 reports. Returns
+    /// the number of distinct states that this process owns.
     ///
     /// # Panics
-    /// If the model panics in this process; and if it is no [`Spec`](bisim_models::common::Spec):
-    /// only the states of a `Spec` can travel.
+    /// If the model panics in this process, or if it is not a [`Spec`](bisim_models::common::Spec):
+    /// only the states of a `Spec` can be sent to another process.
     pub fn assist(&self, hosts: &Arc<Hosts>, options: &Options) -> u64 {
         let options = Options { hosts: Some(Arc::clone(hosts)), ..options.clone() };
         let (subject, how) = ((&self.model, &self.classes), (&options, &Strategy::default()));
@@ -316,8 +318,8 @@ impl Prepared {
         share
     }
 
-    /// Returns whether the model knows processes that are equal, as
-    /// [`Options::symmetry`] needs them.
+    /// Returns whether the model declares a symmetry, such as interchangeable processes.
+    /// [`Options::symmetry`] needs one to reduce the number of states.
     pub fn knows_equal_processes(&self) -> bool {
         self.classes.symmetry.is_some()
     }

@@ -1,7 +1,8 @@
-//! Checks of a model with [named scopes and situations](bisim_models::scope).
+//! Checks of a model that has [scopes and situations](bisim_models::scope). A *scope* is a named
+//! set of bounds, and a *situation* is a rare state that a check should reach.
 //!
 //! A scope keeps the model's states and steps, so its traces replay on the plain model. Its
-//! symmetry and its view change only the key of a visited state.
+//! symmetry and its view only change which states the search treats as the same.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -15,12 +16,12 @@ use crate::{Instance, Mutation, PropertyVerdict, Untyped, UntypedAction, Untyped
 
 type Make = fn(&Params, Option<&dyn Any>) -> Result<Instance, ParameterError>;
 
-/// A model with scopes, without its types.
+/// A type-erased model with scopes (named bounds) and situations (rare states to be reached).
 #[derive(Clone, Copy, Debug)]
 pub struct ScopedModel {
-    /// The name on the command line.
+    /// The model's name on the command line.
     pub name: &'static str,
-    /// The scopes.
+    /// The named sets of bounds within which the model can be checked.
     pub scopes: &'static [Scope],
     situations: fn() -> Vec<&'static str>,
     make: Make,
@@ -28,7 +29,7 @@ pub struct ScopedModel {
 }
 
 impl ScopedModel {
-    /// The model without its types.
+    /// Creates the type-erased form of the model `S`.
     pub fn of<S: Scopes>() -> Self {
         Self {
             name: S::NAME,
@@ -41,15 +42,16 @@ impl ScopedModel {
         }
     }
 
-    /// The names of the situations.
+    /// Returns the names of the model's situations: the rare states that a check should reach.
     pub fn situations(&self) -> Vec<&'static str> {
         (self.situations)()
     }
 
-    /// The model in its [wrapper](Scoped), perhaps with a [`Mutation`] of the model inside.
+    /// Creates the model, wrapped in [`Scoped`], with the parameter values `params`. `mutation` is
+    /// an optional seeded bug, and must be a [`Mutation`] of the unwrapped model.
     ///
     /// # Errors
-    /// When the constants make no sense together, or the mutation is one of another model.
+    /// If the model rejects this combination of values, or the mutation is for another model.
     pub fn at(
         &self,
         params: &Params,
@@ -58,7 +60,8 @@ impl ScopedModel {
         (self.make)(params, mutation)
     }
 
-    /// Takes random walks with the model's weights, through an instance from [`at`](Self::at).
+    /// Takes random walks through an instance from [`at`](Self::at), with the model's own weights
+    /// for actions. `params` and `bug`, the slug of a seeded bug, only label the trace files.
     pub fn walk(
         &self,
         instance: &Instance,
@@ -69,8 +72,8 @@ impl ScopedModel {
         instance.walk_by(&self.weight, params, bug, options)
     }
 
-    /// Takes the situations out of the report of a search. The report is then that of the model
-    /// without the wrapper: an unreached situation does not make it vacuous.
+    /// Removes the situations (rare states to be reached) from the properties of `report`, and
+    /// returns them. An unreached situation then no longer makes the verdict `Vacuous`.
     pub fn take_situations(&self, report: &mut CheckReport) -> Vec<PropertyReport> {
         let (names, violated) = (self.situations(), report.violated().map(|p| p.info.name));
         let own = &mut report.properties;

@@ -5,43 +5,43 @@ use bisim_models::common::{ActionClass, Parameter, ParameterError, Params, Prese
 use crate::report::{PropertyInfo, Replayed, TraceError, TraceFile};
 use crate::{Instance, stale};
 
-/// The model of a target.
+/// A type-erased description of a model, which can create the model for any parameter values.
 #[derive(Clone, Copy, Debug)]
 pub struct TargetModel {
-    /// The name on the command line.
+    /// The model's name on the command line.
     pub name: &'static str,
-    /// The parameters.
+    /// The parameters that the model accepts.
     pub parameters: &'static [Parameter],
-    /// The classes of actions.
+    /// The classes into which the model divides its actions, usually one for each variant.
     pub actions: &'static [ActionClass],
     make: fn(&Params) -> Result<Instance, ParameterError>,
 }
 
 impl TargetModel {
-    /// The model without its types.
+    /// Creates the description of the model `S`.
     pub fn of<S: Spec>() -> Self {
         let make = Instance::new::<S>;
         Self { name: S::NAME, parameters: S::PARAMETERS, actions: S::ACTIONS, make }
     }
 
-    /// The model at these constants.
+    /// Creates the model with the parameter values `params`.
     ///
     /// # Errors
-    /// When their combination makes no sense.
+    /// If the model rejects this combination of values.
     pub fn at(&self, params: &Params) -> Result<Instance, ParameterError> {
         (self.make)(params)
     }
 
-    /// The properties, at the standard preset.
+    /// Returns the properties that the model has with the standard preset.
     ///
     /// # Panics
-    /// If the preset makes no model.
+    /// If the model rejects the values of that preset.
     pub fn properties(&self) -> Vec<PropertyInfo> {
         let standard = Params::preset(self.parameters, Preset::Standard);
         self.at(&standard).expect("every preset makes a model").properties
     }
 
-    /// Takes the steps of a trace again.
+    /// Replays a trace file on the model, with the parameter values that the file records.
     ///
     /// # Errors
     /// When the model has changed, so that the trace no longer applies.
@@ -51,10 +51,10 @@ impl TargetModel {
     }
 }
 
-/// The constants of a trace of a model: those that the model has now, each within its range.
+/// Returns the parameter values that `file` records, after validating them against `parameters`.
 ///
 /// # Errors
-/// When the model has others.
+/// If the file has different parameters, or a value is out of range.
 pub fn params_of(parameters: &[Parameter], file: &TraceFile) -> Result<Params, TraceError> {
     let mut params = Params::preset(parameters, Preset::Standard);
     if !file.params.keys().map(String::as_str).eq(params.iter().map(|(name, _)| name)) {

@@ -117,7 +117,8 @@ where
     }
 }
 
-/// A model without its types.
+/// A type-erased Stateright model, whose states are [`Untyped`] and whose actions are
+/// [`UntypedAction`].
 #[derive(Clone)]
 pub struct UntypedModel {
     model: Arc<dyn AnyModel>,
@@ -133,7 +134,7 @@ pub struct UntypedModel {
 }
 
 impl UntypedModel {
-    /// A model without its types, and perhaps with a bug, with the facts that a check needs.
+    /// Erases the types of `model` and its `classes`. `mutation` is an optional seeded bug.
     ///
     /// # Panics
     /// If the model has more than [`MOST_PROPERTIES`](crate::MOST_PROPERTIES) properties.
@@ -250,10 +251,10 @@ impl UntypedModel {
         self.model.holds(N, state.as_any())
     }
 
-    /// Returns the model with its type.
+    /// Returns the underlying model as an `M`.
     ///
     /// # Panics
-    /// If it is of another type.
+    /// If the model is not of type `M`.
     pub fn get<M: 'static>(&self) -> &M {
         self.model.as_any().downcast_ref().expect("a model is asked for by its own type")
     }

@@ -62,11 +62,11 @@ impl<T: Debug + Send + Sync + 'static> Object for Typed<T> {
     }
 }
 
-/// A state or an action of some model. It is serialized as with its type. Two of them are equal if
-/// the search takes them for one: not every type can be compared.
+/// A type-erased state or action of a model. It serializes like the underlying value. Two values
+/// are equal if their fingerprints are, because the underlying type need not have `==`.
 ///
-/// A state of a model with a seeded bug also holds the memory of the bug. While that is 0 the state
-/// does not differ from the model's own.
+/// A state of a model with a seeded bug also holds the [bug's extra state](crate::Mutation). While
+/// that is 0, the state equals the unchanged model's.
 #[derive(Clone)]
 pub struct Untyped {
     value: Arc<dyn Object>,
@@ -93,10 +93,10 @@ impl Untyped {
         self.value.as_any()
     }
 
-    /// Returns the value.
+    /// Returns the underlying value as a `T`.
     ///
     /// # Panics
-    /// If it is of another type: values of two models were mixed.
+    /// If the value is not of type `T`, for example because it belongs to another model.
     pub fn get<T: 'static>(&self) -> &T {
         let value = self.value.as_any().downcast_ref();
         value.expect("a model without its types is given its own states and actions")
@@ -136,7 +136,7 @@ impl Serialize for Untyped {
     }
 }
 
-/// An action of some model, with its class.
+/// A type-erased action of a model, with the index of its class.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct UntypedAction {
     pub(crate) class: usize,
@@ -154,15 +154,16 @@ impl UntypedAction {
         Self { class, action: Untyped { value, memory: 0 } }
     }
 
-    /// Returns the action.
+    /// Returns the underlying action as an `A`.
     ///
     /// # Panics
-    /// As [`Untyped::get`].
+    /// If the action is not of type `A`.
     pub fn get<A: 'static>(&self) -> &A {
         self.action.get()
     }
 
-    /// The index of the action's class.
+    /// Returns the index of the action's class among the names in the model's
+    /// [`Classes`](crate::Classes).
     pub fn class(&self) -> usize {
         self.class
     }

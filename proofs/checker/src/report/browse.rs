@@ -10,8 +10,8 @@ use crate::{Instance, PropertyOutcome, Untyped, UntypedAction, UntypedModel};
 type Found = PropertyOutcome<Untyped, UntypedAction>;
 
 impl Instance {
-    /// Serves Stateright's Explorer until the process ends. With a violated property, its
-    /// counterexample is the one that the Explorer finds.
+    /// Serves the model in Stateright's web Explorer at `address`, until the process ends. If
+    /// `violated` is given, the Explorer's own search follows only that counterexample.
     pub fn explore(&self, address: SocketAddr, violated: Option<&Found>) {
         let model = self.prepared().model.clone();
         match violated.and_then(|found| Counterexample::new(&model, found)) {
@@ -20,8 +20,9 @@ impl Instance {
         }
     }
 
-    /// The page of the Explorer that shows a counterexample, below the server's address: the place
-    /// of the initial state among all, and the place of each action among those of its state.
+    /// Returns the URL path at which Stateright's web Explorer shows the counterexample of
+    /// `violated`. It lists the index of the initial state, and then of each action. Returns `None`
+    /// if there is no counterexample, or the model does not have its steps.
     pub fn page_of(&self, violated: &Found) -> Option<String> {
         let (model, path) = (&self.prepared().model, violated.path.as_ref()?);
         let initial = model.init_states().iter().position(|state| *state == path.initial)?;

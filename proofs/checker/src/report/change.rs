@@ -10,17 +10,17 @@ use super::escaped;
 /// One field that differs between two states.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Change {
-    /// The field: names and indices joined by dots, as in `node.2.durable.vote`.
+    /// The path of the field: names and indices joined by dots, as in `node.2.durable.vote`.
     pub path: String,
-    /// The value before, if the field was there.
+    /// The old value, or `None` if the step added the field or list item.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub before: Option<Value>,
-    /// The value after, if the field is there.
+    /// The new value, or `None` if the step removed the field or list item.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub after: Option<Value>,
 }
 
-/// The fields in which two states differ, in the order of the states' own fields.
+/// Returns the fields in which two JSON states differ, in the order of the states' own fields.
 pub fn changes(before: &Value, after: &Value) -> Vec<Change> {
     let mut found = Vec::new();
     walk("", before, after, &mut found);
@@ -112,8 +112,8 @@ impl fmt::Display for Change {
     }
 }
 
-/// A JSON value in few characters: no quotes, `–` for null, `Name(fields)` for a variant. Control
-/// characters are escaped.
+/// Formats a JSON value compactly: no quotes, `–` for null, `Name(fields)` for an enum variant.
+/// Control characters are escaped.
 pub fn brief(value: &Value) -> String {
     match value {
         Value::Null => "–".to_owned(),

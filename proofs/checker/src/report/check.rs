@@ -37,18 +37,18 @@ impl Note {
     }
 }
 
-/// A property that is claimed of a model, in words.
+/// The description of a model's property in a report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PropertyInfo {
     /// The property's name.
     pub name: &'static str,
     /// `always`, `sometimes`, or the kind of a temporal property.
     pub kind: &'static str,
-    /// The place where it is stated. In a report, a remark follows if its trace
-    /// [ends outside the boundary](PropertyReport::ends_outside_boundary). The remark "the cause
-    /// never occurred" follows if it is a `leads_to` that holds for that reason alone.
+    /// The origin of the property, such as a section of a paper; it may be empty. A report appends
+    /// a remark if the trace [ends outside the boundary](PropertyReport::ends_outside_boundary),
+    /// and "the cause never occurred" if a `leads_to` holds for that reason alone.
     pub source: &'static str,
-    /// The fairness under which a temporal property is claimed.
+    /// The name of the fairness that a temporal property assumes; `None` for other properties.
     pub fairness: Option<String>,
 }
 
@@ -92,20 +92,21 @@ impl PropertyInfo {
 /// The result of a check for one property.
 #[derive(Clone, Debug)]
 pub struct PropertyReport {
-    /// The property.
+    /// The name, kind and origin of the property.
     pub info: PropertyInfo,
-    /// The verdict.
+    /// The verdict on the property.
     pub verdict: PropertyVerdict,
-    /// The shortest path to the state or step that decides the property, or a lasso.
+    /// The counterexample, or the path that reaches a `sometimes` property, if the search found
+    /// one. For a temporal property it is an infinite trace.
     pub trace: Option<Trace>,
-    /// The same for `replay`.
+    /// The same trace in the format that `bisim replay` reads.
     pub file: Option<TraceFile>,
 }
 
 impl PropertyReport {
-    /// Returns whether the state that decides the property is outside the model's boundary.
-    /// Stateright sees no such state, nor does a check
-    /// [within the boundary only](crate::Check::within_boundary_only).
+    /// Returns whether the state that violates or reaches the property is outside the model's
+    /// `within_boundary`. Stateright ignores such states, and so does a check with
+    /// [`within_boundary_only`](crate::Check::within_boundary_only).
     pub fn ends_outside_boundary(&self) -> bool {
         self.info.is_decided_outside()
     }
@@ -118,23 +119,23 @@ impl PropertyReport {
     }
 }
 
-/// The result of a check for one target.
+/// The result of checking one model. Its `Display` form is the whole report.
 #[derive(Clone, Debug)]
 pub struct CheckReport {
-    /// The target.
+    /// The name of the checked model.
     pub target: &'static str,
-    /// Its parameters.
+    /// The values of the model's parameters.
     pub params: Params,
-    /// The seeded bug.
+    /// The slug of the seeded bug that was applied to the model, if any.
     pub bug: Option<&'static str>,
-    /// The verdict on the whole.
+    /// The overall verdict.
     pub verdict: Verdict,
-    /// Each property.
+    /// The result for each property, followed by any notes or fault.
     pub properties: Vec<PropertyReport>,
-    /// The place of the violated property with the shortest trace.
+    /// The index in `properties` of the violated property with the shortest counterexample, if any.
     pub violated: Option<usize>,
-    /// The figures of the search. The model's properties are above, and not in
-    /// `outcome.properties`, which is for the checker's own use.
+    /// The statistics of the search. Read the model's properties from
+    /// [`properties`](Self::properties); `outcome.properties` is for the checker's own use.
     pub outcome: UntypedOutcome,
 }
 
@@ -153,7 +154,8 @@ impl CheckReport {
         }
     }
 
-    /// The fault of the model, if the search has met one. The last property has the trace to it.
+    /// Returns the [`Fault`], such as a panic of the model, if one occurred. The last entry of
+    /// `properties` then has the trace to it, if there is one.
     pub fn fault(&self) -> Option<Fault> {
         let PropertyInfo { name, source, .. } = self.properties.last()?.info;
         let kind = FaultKind::ALL.into_iter().find(|kind| kind.property() == name)?;
@@ -170,15 +172,16 @@ impl CheckReport {
         self.properties.iter().any(|property| property.info.name == note.name())
     }
 
-    /// Returns whether the search has neither confirmed nor refuted one of the properties.
+    /// Returns whether the search has neither confirmed nor refuted `property`.
     pub fn is_undecided(&self, property: &PropertyReport) -> bool {
         let partial = self.outcome.graph.is_none_or(|graph| graph.left_boundary);
         property.verdict == PropertyVerdict::Unreached
             && (self.outcome.cut.is_some() || property.info.fairness.is_some() && partial)
     }
 
-    /// Returns whether everything holds but for the temporal properties of behaviours that leave
-    /// the model's boundary. This is the best result for a model with infinitely many states.
+    /// Returns whether every property holds, except temporal properties that are undecided because
+    /// behaviours leave the model's boundary. This is the best possible result for a model with
+    /// infinitely many states.
     pub fn holds_within_boundary(&self) -> bool {
         let mut open = self.properties.iter().filter(|p| p.verdict == PropertyVerdict::Unreached);
         self.verdict == Verdict::Holds
@@ -192,18 +195,18 @@ impl CheckReport {
     /// Asserts that the verdict is [`Verdict::Holds`].
     ///
     /// # Panics
-    /// If it is any other, with the whole report.
+    /// If the verdict is any other. The message is the whole report.
     #[track_caller]
     pub fn assert_holds(&self) {
         assert!(self.verdict == Verdict::Holds, "{self}");
     }
 
-    /// Asserts that the `sometimes` property of this name was reached, and that the search has
-    /// found no violation and no fault. Other properties may be undecided, as they are after
+    /// Asserts that the search reached the `sometimes` property named `goal`, and found no
+    /// violation and no fault. Other properties may be undecided, as they are after
     /// [`until_reached`](crate::Check::until_reached).
     ///
     /// # Panics
-    /// If not, with the whole report.
+    /// If the assertion fails. The message is the whole report.
     #[track_caller]
     pub fn assert_reached(&self, goal: &str) {
         let is_clean = self.verdict != Verdict::Violated && self.fault().is_none();

@@ -6,9 +6,9 @@ use serde_json::{Map, Value};
 
 use super::brief;
 
-/// Reads the `Debug` form of a value as JSON. A derived form keeps its structure: a struct or a
-/// variant is an object with one field of its name, as serde writes a variant. Any other text
-/// becomes a string.
+/// Converts the `Debug` output of `value` to JSON. Derived output keeps its structure: a struct or
+/// a variant becomes an object with its name as the only key, as serde writes a variant. Any other
+/// text becomes a string.
 pub fn from_debug(value: &(impl Debug + ?Sized)) -> Value {
     let text = format!("{value:?}");
     let mut reader = Reader { rest: &text };

@@ -8,8 +8,8 @@ use super::{
 };
 use crate::{Cut, Engine, PropertyVerdict, UntypedOutcome, Verdict};
 
-/// The whole report: the verdict on each property, the figures, the counterexamples, and
-/// the verdict on the whole.
+/// Formats the whole report: the verdict on each property, the statistics, the counterexamples, and
+/// the overall verdict.
 impl fmt::Display for CheckReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         // A model that was refused has had no worker.
@@ -24,13 +24,13 @@ impl fmt::Display for CheckReport {
 }
 
 impl CheckReport {
-    /// The violated property with the shortest counterexample.
+    /// Returns the violated property with the shortest counterexample, if any.
     pub fn violated(&self) -> Option<&PropertyReport> {
         self.violated.map(|place| &self.properties[place])
     }
 
-    /// The verdict on each property, and the figures of the search. If a violation has left more
-    /// than two properties undecided, one line counts them.
+    /// Formats the verdict on each property and the statistics of the search. If a violation left
+    /// more than two properties undecided, one line counts them instead of listing them.
     pub fn findings(&self) -> String {
         let open = self.properties.iter().filter(|property| self.is_undecided(property)).count();
         let counts_open = open > 2 && self.outcome.cut == Some(Cut::Violation);
@@ -54,8 +54,8 @@ impl CheckReport {
         lines.iter().map(|text| line(text)).collect::<Vec<_>>().join("\n")
     }
 
-    /// The traces of the behaviours without end that were to be reached. Of a state the number of
-    /// steps is enough.
+    /// Formats the infinite trace of each temporal property that asks for such a behaviour to
+    /// exist, and was reached. Traces to a reached state are not included.
     pub fn endless(&self) -> Vec<String> {
         let reached = self.properties.iter().filter(|p| p.verdict == PropertyVerdict::Reached);
         let reached = reached.filter_map(|property| {
@@ -94,7 +94,8 @@ impl CheckReport {
         traces.reduce(|first, second| format!("{first}\n{second}"))
     }
 
-    /// The traces of the violated properties, and the trace to the fault of the model.
+    /// Formats the counterexamples of the violated properties, and the trace to a fault of the
+    /// model. Returns `None` if there is no such trace.
     pub fn counterexample(&self) -> Option<String> {
         let Some(fault) = self.fault() else { return self.traces() };
         let violated = self.properties.iter().filter(|p| p.verdict == PropertyVerdict::Violated);
@@ -105,7 +106,7 @@ impl CheckReport {
         traces.reduce(|first, second| format!("{first}\n{second}"))
     }
 
-    /// The verdict on the whole.
+    /// Formats the overall verdict as one line, which ends the report.
     pub fn conclusion(&self) -> String {
         let Some(fault) = self.fault() else { return self.verdict_line() };
         let (target, claimed) = (self.target, &self.properties[..self.properties.len() - 1]);

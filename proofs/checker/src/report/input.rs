@@ -15,10 +15,11 @@ const ENDS: usize = 300;
 
 const BOM: char = '\u{feff}';
 
-/// Reads a file of up to 256 MiB in UTF-8, or in UTF-16 with a byte order mark.
+/// Reads a text file of up to 256 MiB in UTF-8, or in UTF-16 with a byte order mark.
 ///
 /// # Errors
-/// One line with the cause. It does not name the file.
+/// If the file is unreadable, too large or in another encoding. The one-line message does not name
+/// the file.
 pub fn read_text(path: &Path) -> Result<String, String> {
     let bytes = read_bytes(path).map_err(|why| why.to_string())?;
     let text = match &bytes[..] {
@@ -63,10 +64,10 @@ pub fn numbered_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     (1..).zip(lines).filter(|(_, line)| !line.is_empty())
 }
 
-/// Parses a line that holds one JSON object.
+/// Parses `line` as one JSON object. `number` is its line number, for the error message.
 ///
 /// # Errors
-/// One line with the line's number and the cause.
+/// If the line is not such an object. The one-line message has the line number and the cause.
 pub fn json_line<'l, T: Deserialize<'l>>(number: usize, line: &'l str) -> Result<T, String> {
     if !line.starts_with('{') || line == "{" {
         return Err(format!("line {number} is no JSON object: write one object on each line"));
@@ -80,8 +81,8 @@ pub fn json_line<'l, T: Deserialize<'l>>(number: usize, line: &'l str) -> Result
     })
 }
 
-/// Writes control characters, and those that change the direction of text, as `\u001b`. Compact
-/// JSON stays JSON with the same meaning.
+/// Returns `text` with control characters and bidirectional formatting characters escaped, as in
+/// `\u001b`, so that it is safe to print. Compact JSON stays JSON with the same meaning.
 pub fn escaped(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     for c in text.chars() {
@@ -94,7 +95,7 @@ pub fn escaped(text: &str) -> String {
     plain
 }
 
-/// Leaves out the middle of a text that is longer than a few lines.
+/// Returns `text`, with its middle replaced by `…` if it has more than about 600 characters.
 pub fn shortened(text: &str) -> String {
     match (text.char_indices().nth(ENDS), text.char_indices().nth_back(ENDS)) {
         (Some((head, _)), Some((tail, _))) if head < tail => {

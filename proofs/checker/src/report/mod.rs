@@ -1,4 +1,4 @@
-//! Results as values without types: for the command line, and for trace files.
+//! Type-erased results of checks: reports, traces, trace files, and their text and HTML forms.
 
 mod actors;
 mod browse;
@@ -32,7 +32,7 @@ pub use text::{fold, line, render};
 pub use trace::{Taken, Trace, TraceStep, taken, to_value};
 pub use trace_file::{Replayed, TraceError, TraceFile, write_whole};
 
-/// A number with its thousands set apart.
+/// Formats `number` with commas between the thousands, as in `1,234,567`.
 pub fn count(number: u64) -> String {
     let digits = number.to_string();
     let groups = digits.as_bytes().rchunks(3).rev();
@@ -40,7 +40,7 @@ pub fn count(number: u64) -> String {
     groups.collect::<Vec<_>>().join(",")
 }
 
-/// A number of things, by their noun in the singular: `1 step`, `2 steps`.
+/// Formats `number` followed by `noun`, with a plural `s` if needed: `1 step`, `2 steps`.
 pub fn counted(number: usize, noun: &str) -> String {
     let plural = if number == 1 { "" } else { "s" };
     format!("{} {noun}{plural}", count(number as u64))

@@ -9,18 +9,19 @@ use stateright::Expectation;
 
 use crate::{Engine, Untyped, UntypedAction};
 
-/// The outcome of a check without the types of the model.
+/// An [`Outcome`] whose states and actions are type-erased.
 pub type UntypedOutcome = Outcome<Untyped, UntypedAction>;
 
-/// The verdict on a target, from best to worst.
+/// The overall verdict of a check. The variants are listed from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
     /// No violation within the bounds; everything was explored and every action was taken.
     Holds,
-    /// An action was never enabled, or a `sometimes` was never reached.
+    /// No violation was found, but an action was never enabled, a `sometimes` property was never
+    /// reached, or the model has no property.
     Vacuous,
-    /// A property is undecided: the search was cut, or cannot decide a temporal property.
+    /// A property is undecided: the search ended early, or cannot decide a temporal property.
     Truncated,
     /// A property is violated, or an implementation diverges from its model.
     Violated,
@@ -37,7 +38,7 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// The exit code of `bisim check`: 0 holds, 2 violated, 3 vacuous, 4 truncated.
+/// Converts to the exit code of `bisim check`: 0 holds, 2 violated, 3 vacuous, 4 truncated.
 impl From<Verdict> for ExitCode {
     fn from(verdict: Verdict) -> Self {
         Self::from(match verdict {
@@ -49,7 +50,7 @@ impl From<Verdict> for ExitCode {
     }
 }
 
-/// The reason why a search ended early. A later one goes before those above it.
+/// The reason why a search ended early. If several apply, the one listed last is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Cut {
@@ -57,11 +58,12 @@ pub enum Cut {
     /// [every property was decided](crate::Check::until_decided) or
     /// [its goal was reached](crate::Check::until_reached).
     Depth,
-    /// The search stopped after the level of the first violation.
+    /// The search found a violation, and stopped without exploring deeper states.
     Violation,
-    /// There are more states: `max_states` was reached, or a [`Fault`](crate::Fault) hides them.
+    /// The search did not visit all states, because it reached `max_states` or met a
+    /// [`Fault`](crate::Fault).
     States,
-    /// The memory would not have been enough for more states.
+    /// The search ran out of memory for more states.
     Memory,
     /// The user or the [time limit](crate::Check::timeout) interrupted the run.
     Interrupt,
@@ -71,19 +73,21 @@ pub enum Cut {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PropertyVerdict {
-    /// An invariant or a temporal property: the search was complete, and nothing violates it.
+    /// The search was complete, and found no violation of this invariant or temporal property.
     Holds,
-    /// The path ends in a state that violates an `always`, or goes on for ever without the state
-    /// that a temporal property promises.
+    /// The search found a counterexample: a path that ends in a violation of an invariant, or an
+    /// infinite behaviour that violates a temporal property.
     Violated,
-    /// `sometimes`: the path ends in a state where it holds.
+    /// The search found a path to a state that satisfies this `sometimes` property.
     Reached,
-    /// `sometimes`: no explored state reaches it. Any other property: it is undecided.
+    /// No explored state satisfies this `sometimes` property. For any other kind of property, this
+    /// means that it is undecided.
     Unreached,
 }
 
 impl PropertyVerdict {
-    /// The verdict, given whether a deciding state or step was found.
+    /// Returns the verdict on a property of the kind `expectation`. `found` says whether the search
+    /// found a counterexample or, for `sometimes`, a state that satisfies the property.
     pub fn of(expectation: &Expectation, found: bool) -> Self {
         match (expectation, found) {
             (Expectation::Sometimes, true) => Self::Reached,
@@ -104,13 +108,13 @@ pub struct Path<S, A> {
 }
 
 impl<S, A> Path<S, A> {
-    /// The last state.
+    /// Returns the last state, which is the initial state if the path has no steps.
     pub fn last(&self) -> &S {
         self.steps.last().map_or(&self.initial, |(_, state)| state)
     }
 }
 
-/// One line for the initial state, and one for each step.
+/// Formats one line for the initial state, and one for each step.
 impl<S: fmt::Debug, A: fmt::Debug> fmt::Display for Path<S, A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "   0  {:?}", self.initial)?;
@@ -124,15 +128,15 @@ impl<S: fmt::Debug, A: fmt::Debug> fmt::Display for Path<S, A> {
 pub struct PropertyOutcome<S, A> {
     /// The property's name.
     pub name: &'static str,
-    /// `always` or `sometimes`; `eventually` for every temporal property.
+    /// The kind of the property: `Always`, `Sometimes`, or `Eventually` for a temporal property.
     pub expectation: Expectation,
-    /// The verdict.
+    /// The verdict on the property.
     pub verdict: PropertyVerdict,
-    /// The shortest path to a violation of an `always`, or to the state that a `sometimes` asks
-    /// for; for a temporal property, the path to the cycle.
+    /// The path to a violation of an invariant, or to a state that satisfies a `sometimes`
+    /// property, if one was found. For a temporal property, it is the path to the cycle.
     pub path: Option<Path<S, A>>,
-    /// The steps that repeat for ever after the path of a temporal property, and lead back to its
-    /// end; none of them, if the last state stays for ever.
+    /// For a temporal property, the steps that repeat for ever after `path` and lead back to its
+    /// last state. The list is empty if that state stays for ever. `None` for a finite trace.
     pub cycle: Option<Vec<(A, S)>>,
 }
 
@@ -155,14 +159,15 @@ impl<S, A> PropertyOutcome<S, A> {
     }
 }
 
-/// The graph that the temporal properties were decided on. Its states are the distinct ones.
+/// Statistics of the state graph on which the temporal properties were decided.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct GraphFigures {
-    /// The steps that change the state, where several of one kind between the same states are one.
+    /// The number of edges: steps that change the state. Steps between the same two states count
+    /// once if they belong to the same fairness conditions.
     pub edges: u64,
     /// The time that it took to build the graph and to decide the properties.
     pub elapsed: Duration,
-    /// True if steps lead out of the model's boundary: the graph ends there.
+    /// Whether some step leads outside the model's boundary, where the graph ends.
     pub left_boundary: bool,
 }
 
@@ -171,16 +176,17 @@ pub struct GraphFigures {
 pub struct ActionCount {
     /// The name of the class.
     pub name: &'static str,
-    /// The number of transitions.
+    /// The number of transitions that the actions of this class took.
     pub taken: u64,
 }
 
-/// The outcome of a check.
+/// The raw result of a check: the verdict on each property, and the statistics of the search. `S`
+/// and `A` are the model's types of states and actions.
 #[derive(Clone, Debug)]
 pub struct Outcome<S, A> {
-    /// Distinct states within the boundary.
+    /// The number of distinct states that were found within the model's boundary.
     pub distinct: u64,
-    /// Initial states and transitions generated.
+    /// The number of states that were generated, with duplicates: initial states plus transitions.
     pub generated: u64,
     /// The length, in states, of the longest of the shortest paths; an initial state has depth 1.
     /// After a depth-first search it is the length of the longest path that the search took: see
@@ -188,22 +194,23 @@ pub struct Outcome<S, A> {
     pub depth: u32,
     /// The reason why the search ended early, if it did.
     pub cut: Option<Cut>,
-    /// Each property: of states, of steps, and the temporal ones, each in the model's order.
+    /// The result for each property: first state properties, then step properties, then temporal
+    /// properties, each group in the model's order.
     pub properties: Vec<PropertyOutcome<S, A>>,
-    /// The graph that temporal properties were decided on, if there are any.
+    /// Statistics of the graph on which temporal properties were decided; `None` if none were.
     pub graph: Option<GraphFigures>,
-    /// Each class of actions, in the model's order.
+    /// The number of steps that each class of actions took, in the model's order.
     pub actions: Vec<ActionCount>,
-    /// The search that answered.
+    /// The search engine that produced this outcome.
     pub engine: Engine,
-    /// Its worker threads.
+    /// The number of worker threads.
     pub workers: usize,
     /// The time that the search took.
     pub elapsed: Duration,
-    /// The most memory that the search held, in bytes (0 where the system does not tell).
+    /// The peak memory of the search in bytes, or 0 if the operating system does not report it.
     pub peak_bytes: u64,
-    /// The probability that two of the distinct states share a fingerprint, so that one was
-    /// left out: at most n^2 / 2^65 for n states.
+    /// An upper bound on the probability that two distinct states shared a fingerprint, so that the
+    /// search missed one: at most n^2 / 2^65 for n states.
     pub omission_probability: f64,
 }
 
@@ -236,7 +243,7 @@ impl<S, A> Outcome<S, A> {
         }
     }
 
-    /// The properties that the search has neither confirmed nor refuted.
+    /// Returns the properties that the search has neither confirmed nor refuted.
     pub fn undecided(&self) -> impl Iterator<Item = &PropertyOutcome<S, A>> {
         self.properties.iter().filter(|property| {
             property.verdict == PropertyVerdict::Unreached
@@ -247,7 +254,7 @@ impl<S, A> Outcome<S, A> {
     /// Asserts that the verdict is [`Verdict::Holds`].
     ///
     /// # Panics
-    /// If it is any other, with the properties and actions that are the cause.
+    /// If the verdict is any other. The message names the properties and actions that caused it.
     #[track_caller]
     pub fn assert_holds(&self)
     where
@@ -304,13 +311,15 @@ impl<S, A> Outcome<S, A> {
         }
     }
 
-    /// Leaves out classes of actions, by their index: those for which there is no room.
+    /// Removes from `actions` each class for whose index `out` returns `true`. A removed class that
+    /// was never taken no longer makes the verdict `Vacuous`.
     pub fn leave_out(&mut self, out: impl Fn(usize) -> bool) {
         let mut class = 0..;
         self.actions.retain(|_| !class.next().is_some_and(&out));
     }
 
-    /// The place of the violated property with the shortest counterexample, if there is one.
+    /// Returns the index in `properties` of the violated property with the shortest counterexample,
+    /// if any.
     pub fn violated(&self) -> Option<usize> {
         let violated = self.properties.iter().enumerate();
         let violated = violated.filter(|(_, found)| found.verdict == PropertyVerdict::Violated);
@@ -330,8 +339,9 @@ impl<S, A> Outcome<S, A> {
         self.cut.is_none()
     }
 
-    /// The verdict on the whole: the worst finding. In a run that was cut, an unreached state or
-    /// action does not count as vacuous. Without a property there is nothing that could hold.
+    /// Returns the overall verdict, which is the worst of all findings. If the search ended early,
+    /// an unreached state or action gives `Truncated`, not `Vacuous`. A complete search of a model
+    /// without properties is `Vacuous`.
     pub fn verdict(&self) -> Verdict {
         let any = |verdict| self.properties.iter().any(|p| p.verdict == verdict);
         if any(PropertyVerdict::Violated) {

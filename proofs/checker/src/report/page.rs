@@ -18,74 +18,75 @@ const LARGEST: usize = 380_000;
 /// The longest label, in characters.
 const LABEL: usize = 30;
 
-/// A run on a page: the steps of threads, nodes or processes.
+/// A run as an HTML [`page`] draws it, with one column for each thread, node or process.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Picture {
-    /// A name to choose it by.
+    /// The name of the run in the page's menu.
     pub name: String,
-    /// The claim and the verdict: a paragraph each.
+    /// The paragraphs above the drawing, such as the property and the verdict.
     pub text: Vec<String>,
-    /// The names of the threads, nodes or processes.
+    /// The names of the threads, nodes or processes, which head the columns.
     pub lanes: Vec<String>,
-    /// The initial state.
+    /// The initial state as JSON, or `None` if the page does not show it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub initial: Option<Value>,
     /// The steps, in order.
     pub steps: Vec<Drawn>,
-    /// Operations that take time, in the place of the steps.
+    /// Operations with a duration. If present, they are drawn instead of the steps.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bars: Option<Vec<Bar>>,
-    /// The first step that repeats for ever, from 1.
+    /// The number of the first step that repeats for ever, counted from 1; `None` for a finite run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub cycle: Option<usize>,
-    /// The failure at the end.
+    /// A description of the failure, shown at the last step; `None` if the run has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end: Option<String>,
 }
 
-/// A step of a picture.
+/// One step of a [`Picture`], drawn as a box on an HTML page.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Drawn {
-    /// A few words for the box.
+    /// The short text inside the step's box.
     pub label: String,
-    /// The whole step.
+    /// The full description of the step.
     pub title: String,
-    /// The lane; `None` for a step of nobody.
+    /// The index in [`Picture::lanes`] of the thread or node that takes the step, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lane: Option<usize>,
-    /// The changes, each in words.
+    /// A description of each change that the step makes to the state.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub changes: Vec<String>,
-    /// The state after it.
+    /// The state after the step as JSON, or `None` if the page does not show it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub state: Option<Value>,
-    /// The place of the step that has sent the message, from 0.
+    /// If the step receives a message, the index of the step that sent it, counted from 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from: Option<usize>,
 }
 
-/// An operation of a picture.
+/// An operation with a duration in a [`Picture`], drawn as a vertical bar on an HTML page.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Bar {
-    /// A few words.
+    /// The short text inside the bar.
     pub label: String,
-    /// The whole operation.
+    /// The full description of the operation.
     pub title: String,
-    /// The lane.
+    /// The index in [`Picture::lanes`] of the thread or process that performs the operation.
     pub lane: usize,
-    /// The line at which it begins, from 1.
+    /// The row of the drawing in which the operation begins, counted from 1.
     pub begin: usize,
-    /// The line at which it ends; `None` if it never does.
+    /// The row of the drawing in which the operation ends; `None` if it never does.
     pub end: Option<usize>,
-    /// The step that is about it, from 1.
+    /// The number of the entry of [`Picture::steps`] that describes the operation, counted from 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub step: Option<usize>,
-    /// True if it explains the verdict.
+    /// Whether the operation is part of the explanation of the verdict, and so is highlighted.
     pub part: bool,
 }
 
 impl Picture {
-    /// A trace with the text that says what it shows, and what is wrong at its end.
+    /// Creates the picture of `trace`. `name` is its entry in the page's menu, `text` has the
+    /// paragraphs above it, and `end` describes the failure at its last step, if any.
     pub fn new(name: String, text: Vec<String>, trace: &Trace, end: Option<String>) -> Self {
         let trace = &super::in_flight::to_show(trace);
         let steps: Vec<_> = trace.stem.iter().chain(&trace.cycle).collect();
@@ -144,7 +145,8 @@ fn messages(action: &Value) -> Vec<String> {
     found
 }
 
-/// A step in few words: all of it if it is short, and else the names in it.
+/// Returns a short label for a JSON action: its [`brief`] form if that has at most 30 characters,
+/// and otherwise the names of its two innermost enum variants.
 pub fn label(action: &Value) -> String {
     let whole = brief(action);
     if whole.chars().count() <= LABEL {
@@ -171,14 +173,14 @@ pub fn label(action: &Value) -> String {
     names[last..].join(" ")
 }
 
-/// A page with these runs. What does not fit is left out: first the states of the largest runs, and
-/// then the last runs.
+/// Returns a self-contained HTML page that shows `runs`. To stay near 380 kB, it omits first the
+/// states of the largest runs, and then the last runs.
 pub fn page(title: &str, runs: &[Picture]) -> String {
     timeline_page(title, runs, &Value::Null)
 }
 
-/// Returns a [`page`] that begins with a serialized time line of the simulator, unless that is
-/// `null`.
+/// Returns an HTML [`page`] that begins with a chart of `timeline`, the simulator's time line as
+/// JSON. If `timeline` is `null`, the page has no chart.
 pub fn timeline_page(title: &str, runs: &[Picture], timeline: &Value) -> String {
     let empty = PAGE.replacen("DRAWINGS", DRAWINGS, 1);
     let timeline = timeline.to_string().replace('<', "\\u003c");

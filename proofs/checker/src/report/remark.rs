@@ -10,15 +10,16 @@ use super::CheckReport;
 use crate::identity::audit::BUDGET;
 use crate::{Engine, PropertyOutcome};
 
-/// The way in which a search has not checked in full that states with one hash are equal. See
-/// [Which states are equal](crate#which-states-are-equal).
+/// The extent to which a search left out the hash audit, which checks that states with the same
+/// hash are equal. See [Which states are equal](crate#which-states-are-equal).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum PartialAudit {
-    /// The audit compared only a sample: its budget was spent, or several processes searched.
+    /// The audit compared only a sample of the states, because it exhausted its budget or several
+    /// processes searched.
     Sampled,
-    /// The audit did not run: Stateright searched, or the search used the symmetry of a `Spec`.
+    /// The audit did not run, because the search used a Stateright engine or a `Spec`'s symmetry.
     Skipped,
 }
 
@@ -81,15 +82,16 @@ impl CheckReport {
         self.outcome.properties.iter().any(|entry| entry.name == remark.name())
     }
 
-    /// Returns `Some` if a `Hash` that leaves out a field could have hidden states from the search.
-    /// Returns `None` if the audit was complete, or if the [`Classes`](crate::Classes) need none.
+    /// Returns `Some` if the search did not check every state for hash collisions, so that a `Hash`
+    /// that omits a field could have hidden states. Returns `None` if that audit was complete, or
+    /// if the [`Classes`](crate::Classes) need none.
     pub fn partial_audit(&self) -> Option<PartialAudit> {
         let mut all = [PartialAudit::Sampled, PartialAudit::Skipped].into_iter();
         all.find(|&audit| self.has_remark(Remark::Audit(audit)))
     }
 
-    /// Returns the depth of the explored graph, if the search has reached each state by a shortest
-    /// path. A depth-first search has not, nor has Stateright's with several threads.
+    /// Returns the depth of the explored graph. Returns `None` if the search may not have reached
+    /// each state by a shortest path: a depth-first search, or Stateright's with several threads.
     pub fn depth(&self) -> Option<u32> {
         let is_by_levels = match self.outcome.engine {
             Engine::Bisim => !self.has_remark(Remark::DepthFirst),

@@ -14,15 +14,16 @@ type Taken<M> = Vec<(<M as Model>::Action, <M as Model>::State)>;
 /// The path of a model.
 type PathOf<M> = Path<<M as Model>::State, <M as Model>::Action>;
 
-/// The error for a trace that no longer applies.
+/// Creates a [`TraceError::NoLongerApplies`] with the reason `why`.
 pub fn stale(why: impl Into<String>) -> TraceError {
     TraceError::NoLongerApplies(why.into())
 }
 
-/// The verdict of a property of a model on a state.
+/// Evaluates the property named `property` in one state. The verdict is `Holds` if its condition is
+/// true. Otherwise it is `Vacuous` for a `sometimes` property, and `Violated` for any other.
 ///
 /// # Errors
-/// When the model has no such property.
+/// If the model has no such property.
 pub fn verdict_of<M: Model>(
     model: &M,
     property: &str,
@@ -41,11 +42,11 @@ pub fn verdict_of<M: Model>(
     })
 }
 
-/// Takes the steps of a trace on a model: each must still be enabled, and the last state must be
-/// the recorded one.
+/// Replays the steps of a trace file on `model`, and returns the resulting path.
 ///
 /// # Errors
-/// The first step that no longer applies, or the difference in the last state.
+/// If the model lacks the recorded initial state, a step is no longer enabled, or the last state
+/// differs from the recorded one.
 pub fn replay_path<M: Model<State: Plain + Serialize, Action: PlainAction + Serialize>>(
     model: &M,
     file: &TraceFile,

@@ -33,12 +33,13 @@ fn width() -> usize {
     terminal().unwrap_or(WIDTH)
 }
 
-/// A line of a report. A program that reads it wants it whole; on a terminal it is folded.
+/// Returns one line of a report, wrapped if stdout is a terminal and unchanged otherwise.
 pub fn line(text: &str) -> String {
     if terminal().is_some() { fold(text, 6) } else { text.to_owned() }
 }
 
-/// The trace with a mark at its last step.
+/// Formats `trace` as text, with a column for each thread or node if they fit. `mark`, such as `✗`,
+/// is appended to the last step.
 pub fn render(trace: &Trace, mark: &str) -> String {
     let trace = &in_flight::to_show(trace);
     let steps = || trace.stem.iter().chain(&trace.cycle);
@@ -154,7 +155,8 @@ fn end_of_line(text: &str, room: usize) -> Option<usize> {
     Some(between.filter(|&between| between > first_word).unwrap_or(end))
 }
 
-/// A text on lines of the width of a trace, all but the first of them indented.
+/// Wraps `text` to the width of the terminal, or to 100 columns without one. All lines but the
+/// first are indented by `indent` spaces.
 pub fn fold(text: &str, indent: usize) -> String {
     let (mut folded, mut rest) = (String::new(), text.to_owned());
     while let Some(end) = end_of_line(&rest, width()) {

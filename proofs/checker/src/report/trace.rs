@@ -10,9 +10,9 @@ use super::{Change, actors, changes, counted, escaped};
 /// One step of a trace.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TraceStep {
-    /// The action, as a trace file holds it.
+    /// The action as JSON, in the form that a trace file stores.
     pub action: Value,
-    /// The lane that acts, if the action belongs to one.
+    /// The index in [`Trace::lanes`] of the thread or node that takes the action, if any.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub lane: Option<usize>,
     /// The state after the action.
@@ -22,39 +22,44 @@ pub struct TraceStep {
 }
 
 impl TraceStep {
-    /// The action in few characters.
+    /// Returns the action as compact text, such as `Send(to=1)`.
     pub fn title(&self) -> String {
         brief(&self.action)
     }
 }
 
-/// A step that a trace is made from: the action, its lane, and the state after it.
+/// A step from which a [`Trace`] is built: the action as JSON, the index of the thread or node that
+/// takes it, and the next state as JSON.
 pub type Taken = (Value, Option<usize>, Value);
 
-/// A recorded run: a counterexample, or a proof that a state is reachable.
+/// A recorded run, with states and actions as JSON: a counterexample, or a path that shows that a
+/// state is reachable.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Trace {
-    /// The names of the lanes: threads, nodes, clients. Empty for a plain list.
+    /// The names of the threads, nodes or clients, which head the columns of the printed trace. If
+    /// there are none, the trace prints as a plain list.
     pub lanes: Vec<String>,
     /// The initial state.
     pub initial: Value,
-    /// The steps from it.
+    /// The steps from the initial state, up to the cycle if there is one.
     pub stem: Vec<TraceStep>,
     /// The steps that repeat for ever after the stem; empty for a finite trace.
     pub cycle: Vec<TraceStep>,
-    /// True if the last state of the stem stays for ever.
+    /// Whether the trace is infinite because the last state of the stem repeats for ever.
     #[serde(skip_serializing_if = "std::ops::Not::not", default)]
     pub stays: bool,
 }
 
 impl Trace {
-    /// A finite trace.
+    /// Creates a finite trace, and computes the changes of each step. `lanes` names the threads or
+    /// nodes.
     pub fn new(lanes: Vec<String>, initial: Value, steps: Vec<Taken>) -> Self {
         let stem = compared(&initial, steps);
         Self { lanes, initial, stem, cycle: Vec::new(), stays: false }
     }
 
-    /// The same trace going on for ever: with these steps, or where it ends if there are none.
+    /// Makes the trace infinite: the steps of `cycle` repeat for ever after its end. If `cycle` is
+    /// empty, the last state stays for ever.
     #[must_use]
     pub fn repeating(mut self, cycle: Vec<Taken>) -> Self {
         let last = self.stem.last().map_or(&self.initial, |step| &step.state);
@@ -63,7 +68,7 @@ impl Trace {
         self
     }
 
-    /// The initial state in few characters.
+    /// Returns the initial state as compact text.
     pub fn beginning(&self) -> String {
         let Value::Object(fields) = &self.initial else { return brief(&self.initial) };
         let of_actors = actors::beginning(&self.initial);
@@ -78,7 +83,7 @@ impl Trace {
         self.stays || !self.cycle.is_empty()
     }
 
-    /// The length of the trace in words.
+    /// Describes the length of the trace, as in `3 steps, then a cycle of 2 for ever`.
     pub fn extent(&self) -> String {
         let steps = counted(self.stem.len(), "step");
         match self.cycle.len() {
@@ -88,12 +93,12 @@ impl Trace {
         }
     }
 
-    /// The number of steps.
+    /// Returns the number of steps in the stem and the cycle together.
     pub fn len(&self) -> usize {
         self.stem.len() + self.cycle.len()
     }
 
-    /// Returns whether the trace has no step: it is an initial state.
+    /// Returns whether the trace has no steps, and so consists only of its initial state.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -116,7 +121,8 @@ fn compared(from: &Value, steps: Vec<Taken>) -> Vec<TraceStep> {
     compared
 }
 
-/// Steps of a path without their types.
+/// Converts pairs of an action and its next state to JSON steps for [`Trace::new`]. `lane_of`
+/// returns the index of the thread or node that takes an action.
 pub fn taken<S: Serialize, A: Serialize>(
     steps: &[(A, S)],
     lane_of: impl Fn(&A) -> Option<usize>,
@@ -125,10 +131,10 @@ pub fn taken<S: Serialize, A: Serialize>(
     steps.iter().map(taken).collect()
 }
 
-/// A state or an action as JSON.
+/// Serializes a state or an action to JSON.
 ///
 /// # Panics
-/// If it is a map whose keys are no strings.
+/// If serialization fails, as it does for a map whose keys cannot be written as strings.
 pub fn to_value(value: &(impl Serialize + ?Sized)) -> Value {
     serde_json::to_value(value).expect("states and actions have string keys only")
 }

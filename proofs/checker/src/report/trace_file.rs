@@ -15,7 +15,8 @@ use serde_json::Value;
 use super::{Trace, escaped, read_text, schema_1, shortened};
 use crate::{Verdict, fingerprint};
 
-/// A recorded run: enough to run it again and to see whether it still ends the same way.
+/// The contents of a trace file: a recorded run that `bisim replay` can repeat, to see whether it
+/// still ends with the same verdict.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TraceFile {
     /// The version of this format: 2, or 1 if it [has old internals](Self::has_old_internals).
@@ -26,12 +27,12 @@ pub struct TraceFile {
     pub system: String,
     /// The values of the target's parameters.
     pub params: BTreeMap<String, u32>,
-    /// The seeded bug, by its slug.
+    /// The slug of the seeded bug that was applied in the run, if any.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub bug: Option<String>,
     /// The property or check that the verdict is about.
     pub property: String,
-    /// The verdict that was seen.
+    /// The verdict at the time of recording.
     pub verdict: Verdict,
     /// The initial state.
     pub initial: Value,
@@ -39,8 +40,8 @@ pub struct TraceFile {
     pub steps: Vec<Value>,
     /// The last state.
     pub last: Value,
-    /// For a run that goes on for ever: the actions that lead from the last state back to it, none
-    /// of them if it stays.
+    /// For an infinite run, the actions that lead from the last state back to it; the list is empty
+    /// if that state stays for ever. `None` for a finite run.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub cycle: Option<Vec<Value>>,
 }
@@ -49,20 +50,20 @@ impl TraceFile {
     /// The version of the format that this code writes.
     pub const SCHEMA: u32 = 2;
 
-    /// The system of a trace of the target's model.
+    /// The value of [`system`](Self::system) in a trace of the model itself, not an implementation.
     pub const MODEL: &'static str = "model";
 
-    /// Returns whether the trace holds the states of nodes, or the events of threads, as schema 1
-    /// wrote them. A replay runs the same schedule and must fail the same check, but it cannot
-    /// compare those.
+    /// Returns whether the trace stores node states or thread events in the old format of schema 1.
+    /// A replay then runs the same schedule and must fail the same check, but cannot compare these
+    /// states or events.
     pub fn has_old_internals(&self) -> bool {
         self.schema == 1
     }
 
-    /// Reads a trace file, and migrates one of schema 1.
+    /// Reads a trace file. A file of schema 1 is migrated to the current format.
     ///
     /// # Errors
-    /// One line that names the file and its fault.
+    /// If the file is unreadable or is not a trace. The one-line message names the file.
     pub fn read(path: &Path) -> Result<Self, TraceError> {
         read_text(path).and_then(|text| Self::parse(&text)).map_err(|why| {
             TraceError::Unreadable(shortened(&escaped(&format!("{}: {why}", path.display()))))
@@ -83,11 +84,11 @@ impl TraceFile {
         }
     }
 
-    /// Writes the trace into a folder and returns its path. The name holds a hash of the content: a
-    /// run never replaces a trace that differs, and the same trace is there once.
+    /// Writes the trace to a file in `folder`, and returns the file's path. The name contains a
+    /// hash of the content, so different traces get different files and equal traces share one.
     ///
     /// # Errors
-    /// The error of the file system.
+    /// If the folder cannot be created or the file cannot be written.
     pub fn write(&self, folder: &Path) -> io::Result<PathBuf> {
         let text = serde_json::to_string_pretty(self).expect("a trace has string keys only") + "\n";
         let name = match &self.bug {
@@ -102,10 +103,10 @@ impl TraceFile {
     }
 }
 
-/// Writes a file whole or not at all, and its folder if there is none.
+/// Writes `text` to `path` atomically, by renaming a temporary file. Creates missing folders.
 ///
 /// # Errors
-/// The error of the file system.
+/// If a folder cannot be created or the file cannot be written.
 pub fn write_whole(path: &Path, text: &str) -> io::Result<()> {
     if let Some(folder) = path.parent() {
         std::fs::create_dir_all(folder)?;
@@ -121,10 +122,10 @@ pub fn write_whole(path: &Path, text: &str) -> io::Result<()> {
 /// The reason why a trace file was not replayed to its end.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TraceError {
-    /// The file cannot be read, or is no trace: exit code 1.
+    /// The file cannot be read, or is not a trace. `bisim replay` exits with code 1.
     Unreadable(String),
-    /// The model or the implementation has changed, so that a step no longer applies or leads
-    /// elsewhere: exit code 6.
+    /// The model or the implementation has changed, so that a recorded step is disabled or leads to
+    /// another state. `bisim replay` exits with code 6.
     NoLongerApplies(String),
 }
 
@@ -138,20 +139,20 @@ impl fmt::Display for TraceError {
 
 impl std::error::Error for TraceError {}
 
-/// The end of a replay.
+/// The result of replaying a trace file.
 #[derive(Clone, Debug)]
 pub struct Replayed {
     /// The verdict on the trace's property at the end of the replay.
     pub verdict: Verdict,
-    /// The run as a trace.
+    /// The replayed run.
     pub trace: Trace,
-    /// The reason of a failure, where the verdict does not say it: which step of the model is
-    /// missing, or not enabled.
+    /// Details that the verdict alone does not give, such as which step of the model is missing or
+    /// disabled.
     pub why: Option<String>,
 }
 
 impl Replayed {
-    /// A replay whose verdict needs no reason.
+    /// Creates a result without further details: `why` is `None`.
     pub fn new(verdict: Verdict, trace: Trace) -> Self {
         Self { verdict, trace, why: None }
     }

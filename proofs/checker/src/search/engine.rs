@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-/// Which search explores the model.
+/// The search algorithm that explores a model.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Engine {
-    /// The suite's own level-synchronous breadth-first search.
+    /// This crate's own parallel breadth-first search, which finishes each depth before the next.
     #[default]
     Bisim,
     /// Stateright's breadth-first search.

@@ -1,5 +1,5 @@
-//! The reachable states of a model, found breadth first and numbered. Liveness, refinement and the
-//! coverage of a model by threads are decided on them.
+//! A single-threaded breadth-first exploration that numbers a model's reachable states. The checks
+//! of liveness, refinement and coverage are built on it.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -8,11 +8,12 @@ use stateright::Model;
 
 use crate::{ByFingerprint, Path, fingerprint};
 
-/// The number of a state: its place in the order in which the states were found.
+/// The number of a state. States are numbered from 0, in the order in which they were found.
 pub type Id = u32;
 
-/// The fingerprints and the parents of all states that were found, and the states themselves of one
-/// level only: a path to any other can be walked again.
+/// The visited set and the frontier of a breadth-first search. It stores the fingerprint and the
+/// parent of every state, but only the frontier's states in full. [`path`](Self::path) recomputes
+/// the others.
 #[derive(Debug)]
 pub struct Explorer<S> {
     ids: HashMap<u64, Id, ByFingerprint>,
@@ -24,19 +25,19 @@ pub struct Explorer<S> {
     most: u64,
 }
 
-/// The result of looking a state up.
+/// The result of looking up a state with [`Explorer::visit`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Visit {
-    /// It was found for the first time.
+    /// The state is new, and now has this number.
     New(Id),
-    /// It is known.
+    /// The state was visited before, and has this number.
     Known(Id),
-    /// It is unknown, and there is no room for another state.
+    /// The state is new, but was not added because the explorer has reached its limit of states.
     Full,
 }
 
 impl<S> Explorer<S> {
-    /// An explorer with room for so many states.
+    /// Creates an empty explorer that accepts at most `most` states.
     pub fn new(most: u64) -> Self {
         Self {
             ids: HashMap::default(),
@@ -47,17 +48,19 @@ impl<S> Explorer<S> {
         }
     }
 
-    /// The number of states.
+    /// Returns the number of distinct states found so far.
     pub fn count(&self) -> usize {
         self.parents.len()
     }
 
-    /// Leaves no room for more states.
+    /// Stops accepting new states: from now on [`visit`](Self::visit) returns [`Visit::Full`] for
+    /// them.
     pub fn close(&mut self) {
         self.most = 0;
     }
 
-    /// Looks a state up by its fingerprint. A new state is numbered and put on the frontier.
+    /// Looks up a state by its fingerprint. A new state gets a number and joins the frontier.
+    /// `parent` is the state from which it was reached, or `None` for an initial state.
     pub fn visit(&mut self, fingerprint: u64, state: S, parent: Option<Id>) -> Visit {
         if let Some(id) = self.id(fingerprint) {
             return Visit::Known(id);
@@ -73,22 +76,23 @@ impl<S> Explorer<S> {
         Visit::New(id)
     }
 
-    /// Takes the states that were found since the last call: the next level.
+    /// Removes and returns the frontier: the states that were found since the last call.
     pub fn next_level(&mut self) -> Vec<(Id, S)> {
         std::mem::take(&mut self.frontier)
     }
 
-    /// The number of a state that was found.
+    /// Returns the number of the state with this fingerprint, or `None` if it was not visited.
     pub fn id(&self, fingerprint: u64) -> Option<Id> {
         self.ids.get(&fingerprint).copied()
     }
 
-    /// The fingerprint of a state.
+    /// Returns the fingerprint of the state with the number `id`.
     pub fn fingerprint(&self, id: Id) -> u64 {
         self.fingerprints[id as usize]
     }
 
-    /// The path by which a state was found: no path is shorter.
+    /// Returns a shortest path from an initial state to the state `to`, by running `model` again
+    /// along the stored parents.
     pub fn path<M: Model<State = S>>(&self, model: &M, to: Id) -> Path<S, M::Action>
     where
         S: Hash,
@@ -109,8 +113,8 @@ impl<S> Explorer<S> {
     }
 }
 
-/// The path of a model along the fingerprints of its states, of which the first is that of an
-/// initial state. `key` is the function that makes them.
+/// Rebuilds a path of `model` from the fingerprints of its states. `along` lists them, starting
+/// with an initial state, and `key` computes the fingerprint of a state.
 ///
 /// # Panics
 /// If the model has no such path.
@@ -152,7 +156,8 @@ where
     Ok(path)
 }
 
-/// A step from a state to the state with this fingerprint, if the model has one that is accepted.
+/// Returns the first action, with its next state, that leads from `from` to a state whose `key` is
+/// `to` and that `accept` approves. Returns `None` if there is no such step.
 pub fn step_to<M>(
     model: &M,
     from: &M::State,

@@ -20,9 +20,10 @@ const HANG_UP: Option<i32> = Some(signal_hook::consts::SIGHUP);
 #[cfg(windows)]
 const HANG_UP: Option<i32> = None;
 
-/// Returns a flag for [`Options::interrupt`](crate::Options::interrupt), which the first of these
-/// signals sets: SIGINT, SIGTERM, and on Unix SIGHUP. A running search then ends with a partial
-/// verdict. A signal that comes half a second later or more ends the process at once.
+/// Installs handlers for SIGINT, SIGTERM and, on Unix, SIGHUP. Returns a flag for
+/// [`Options::interrupt`](crate::Options::interrupt) that the first signal sets, so that a running
+/// search ends with a partial verdict. Another signal, at least half a second later, ends the
+/// process at once.
 pub fn on_signals() -> Arc<AtomicBool> {
     let (interrupt, again) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicBool::new(false)));
     // `nohup` has hang-ups ignored, and they stay so.

@@ -8,32 +8,34 @@ use crate::{Engine, Hosts};
 /// The options of a check.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// The search.
+    /// The search algorithm that explores the model.
     pub engine: Engine,
-    /// Worker threads, at least 1.
+    /// The number of worker threads, at least 1.
     pub workers: usize,
-    /// Stop after this many distinct states.
+    /// The number of distinct states after which the search stops; `None` for no limit.
     pub max_states: Option<u64>,
-    /// Explore no state deeper than this; an initial state has depth 1.
+    /// The greatest depth to explore, where an initial state has depth 1; `None` for no limit.
     pub max_depth: Option<u32>,
-    /// Explore everything, also after a violation.
+    /// Whether the search continues after a violation, instead of stopping at the first one.
     pub keep_going: bool,
-    /// Set from outside to end the run with a partial verdict.
+    /// A flag that another thread or a signal handler sets to end the search with a partial
+    /// verdict.
     pub interrupt: Arc<AtomicBool>,
-    /// Show progress on stderr. A terminal keeps one line, and a pipe gets a line now and then.
+    /// Whether to show progress on stderr. A terminal shows one updating line, and a pipe gets a
+    /// new line from time to time.
     pub progress: bool,
-    /// The number of distinct states that the search will find, if it is known, for that line.
+    /// The expected number of distinct states, if known. Only the progress line uses it.
     pub expected: Option<u64>,
-    /// The other processes of the search, if there are any. They set the number of workers.
+    /// The connections of a distributed search, or `None` to search in this process alone. If
+    /// present, they override `workers`.
     pub hosts: Option<Arc<Hosts>>,
-    /// Explore one of all states that differ in the names of equal processes only. The temporal
-    /// properties then stay undecided.
+    /// Whether to use symmetry reduction: of all states that differ only by a permutation of
+    /// interchangeable processes, the search explores one. Temporal properties then stay undecided.
     pub symmetry: bool,
-    /// Find the same paths in each run, also to the states that were to be reached, which may take
-    /// a second search by one worker. Without it, only the lengths of those paths are always the
-    /// same.
+    /// Whether the paths to reached `sometimes` properties must be the same in every run, which may
+    /// take a second search by one worker. Otherwise only their lengths are reproducible.
     pub examples: bool,
-    /// Decide the temporal properties too; without, they are left out of the outcome.
+    /// Whether to decide the temporal properties. If `false`, the outcome omits them.
     pub temporal: bool,
 }
 
@@ -57,7 +59,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// A worker for each core, and progress on stderr.
+    /// Returns the default options, but with one worker for each core and with progress on stderr.
     pub fn on_all_cores() -> Self {
         Self {
             workers: std::thread::available_parallelism().map_or(1, usize::from),

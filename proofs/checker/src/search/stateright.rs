@@ -26,9 +26,8 @@ use crate::{
     PropertyOutcome, PropertyVerdict, omission_probability, state_properties,
 };
 
-/// Explores a model with one of Stateright's searches. The command line does so without the types
-/// of the model; a benchmark, which compares speeds, does so with them. Temporal properties stay
-/// undecided.
+/// Explores `model` with Stateright's own search: depth first if `options.engine` is
+/// [`Engine::StaterightDfs`], and otherwise breadth first. Temporal properties stay undecided.
 pub fn explore<M>(
     model: Arc<M>,
     classes: &Classes<M>,

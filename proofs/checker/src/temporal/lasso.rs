@@ -7,11 +7,12 @@ use bisim_models::common::{FairActions, Model, Plain, Strength, TemporalKind, Te
 
 use crate::{Path, PlainAction};
 
-/// Checks that a behaviour breaks a temporal property: the path, and then the cycle for ever, or
-/// the last state for ever if there is none.
+/// Checks that an infinite behaviour is a counterexample to a temporal property. The behaviour
+/// follows `path` and then repeats `cycle` for ever, or stays in the last state if `cycle` is
+/// empty.
 ///
 /// # Errors
-/// The reason why it does not: the property holds, or the behaviour is not fair.
+/// If the behaviour satisfies the property, or violates the property's fairness assumption.
 pub fn breaks<M: Model<State: Plain + PartialEq, Action: PlainAction>>(
     model: &M,
     property: &TemporalProperty<M>,

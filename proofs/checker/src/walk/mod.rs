@@ -1,4 +1,4 @@
-//! Random walks, for bounds beyond any exhaustive search.
+//! Random walks through a model whose state space is too large for an exhaustive search.
 //!
 //! Walks can find a violation, and reach a state. They never show that a property holds, so their
 //! best verdict is [`WalkVerdict::Sampled`].
@@ -38,7 +38,7 @@
 //! - A temporal property is violated if a walk has a dead end or a cycle in which a fair behaviour
 //!   can stay for ever without satisfying it. Each walk tries a few of its cycles.
 //! - A counterexample is shortened. It need not be the shortest.
-//! - The seed decides the result, whatever the number of workers.
+//! - The result depends on the seed, but not on the number of workers.
 
 mod lasso;
 mod report;
@@ -75,28 +75,28 @@ pub(crate) type Weight<'w> = dyn Fn(&UntypedModel, &Untyped, &UntypedAction) -> 
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct WalkOptions {
-    /// The number of walks. They end early at the first violation.
+    /// The number of walks to take. The run ends early at the first violation.
     pub count: u64,
     /// The seed of all random choices.
     pub seed: u64,
-    /// The most states on one walk, which are all kept in memory.
+    /// The maximum number of states on one walk, which are all kept in memory.
     pub depth: u32,
-    /// Worker threads.
+    /// The number of worker threads.
     pub workers: usize,
-    /// Check only the invariant or the temporal property of this name.
+    /// The name of the only invariant or temporal property to check; `None` checks all of them.
     pub only: Option<&'static str>,
-    /// Look for counterexamples to the temporal properties too.
+    /// Whether to look for counterexamples to temporal properties too.
     pub temporal: bool,
-    /// Report a shortened trace for each `sometimes` property that was reached.
+    /// Whether to report a shortened trace for each `sometimes` property that was reached.
     pub examples: bool,
-    /// Show progress on stderr, as [`Options::progress`](crate::Options::progress) does.
+    /// Whether to show progress on stderr, as [`Options::progress`](crate::Options::progress) does.
     pub progress: bool,
-    /// Set from outside to end the run.
+    /// A flag that another thread or a signal handler sets to end the walks early.
     pub interrupt: Arc<AtomicBool>,
 }
 
 impl WalkOptions {
-    /// So many walks of at most 400 states, from seed 0, on one worker.
+    /// Creates options for `count` walks of at most 400 states each, with seed 0 and one worker.
     pub fn new(count: u64) -> Self {
         Self {
             count,
@@ -111,7 +111,8 @@ impl WalkOptions {
         }
     }
 
-    /// The walks of a scope; none if the scope is searched.
+    /// Returns options with the number and the depth of walks that `scope`, a named set of bounds,
+    /// prescribes. Returns `None` if the scope is searched exhaustively.
     pub fn of_scope(scope: &Scope) -> Option<Self> {
         let Method::Walks { count, depth } = scope.method else { return None };
         Some(Self { depth, ..Self::new(count) })
@@ -122,8 +123,8 @@ impl WalkOptions {
     }
 }
 
-/// Takes random walks through any model of Stateright's trait. A panic of the model is part of the
-/// report.
+/// Takes random walks through a Stateright model, and returns a report with `name` as its title. A
+/// panic of the model is part of the report.
 pub fn walk<M>(
     name: &'static str,
     model: M,
@@ -136,8 +137,8 @@ where
     walk_weighted(name, model, classes, |_, _, _| 1, options)
 }
 
-/// As [`walk`], with a weight for each action of a state. A walk takes an action of weight 0 only
-/// if it can take no other.
+/// Takes random walks like [`walk`], but `weight` scales the probability of each action in a state.
+/// A walk takes an action of weight 0 only if it can take no other.
 pub fn walk_weighted<M>(
     name: &'static str,
     model: M,
@@ -156,7 +157,8 @@ where
 }
 
 impl Instance {
-    /// Takes random walks. The constants and the bug go into the trace files.
+    /// Takes random walks through the model. `params` and `bug`, the slug of a seeded bug, only
+    /// label the trace files.
     pub fn walk(
         &self,
         params: &Params,

@@ -23,7 +23,7 @@ use crate::{ActionCount, Fault, PropertyOutcome, Verdict, fingerprint};
 pub enum WalkVerdict {
     /// No walk has violated a property. This does not show that the properties hold.
     Sampled,
-    /// The walks had nothing to check, or have missed what they were to reach.
+    /// The walks took no step, had no property to check, or missed a state that they had to reach.
     Vacuous,
     /// An interrupt has ended the walks, or the checker has refused the model or an option.
     Truncated,
@@ -38,7 +38,7 @@ impl fmt::Display for WalkVerdict {
 }
 
 impl WalkVerdict {
-    /// The verdict of a search that has failed in the same way; none for `Sampled`.
+    /// Returns the equivalent [`Verdict`] of an exhaustive search, or `None` for `Sampled`.
     pub fn failure(self) -> Option<Verdict> {
         match self {
             Self::Sampled => None,
@@ -49,7 +49,7 @@ impl WalkVerdict {
     }
 }
 
-/// The exit code: 0 sampled, 2 violated, 3 vacuous, 4 truncated.
+/// Converts to an exit code: 0 sampled, 2 violated, 3 vacuous, 4 truncated.
 impl From<WalkVerdict> for ExitCode {
     fn from(verdict: WalkVerdict) -> Self {
         verdict.failure().map_or(Self::SUCCESS, Self::from)
@@ -61,30 +61,32 @@ impl From<WalkVerdict> for ExitCode {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Finding {
-    /// No walk has violated or reached it.
+    /// No walk violated or reached the property.
     Undecided,
-    /// A walk has violated it.
+    /// A walk violated the property.
     Violated,
-    /// A walk has reached it.
+    /// A walk reached a state that satisfies this `sometimes` property.
     Reached,
 }
 
-/// One property after the walks.
+/// The result of random walks for one property, with its trace.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct WalkedProperty {
-    /// The property.
+    /// The name, kind and origin of the property.
     #[serde(flatten)]
     pub info: PropertyInfo,
-    /// The result.
+    /// Whether a walk violated or reached the property.
     pub verdict: Finding,
-    /// False if the options have left it out.
+    /// Whether the walks checked the property; `false` if the options excluded it.
     pub examined: bool,
-    /// The number of walks that have decided it, without those whose prefix had.
+    /// The number of walks that violated or reached the property. A walk does not count if it only
+    /// continued a prefix of an earlier walk that had already done so.
     pub walks: u64,
-    /// The shortened counterexample, or [example](WalkOptions::examples).
+    /// The shortened counterexample, or the [example](WalkOptions::examples) that reaches a
+    /// `sometimes` property, if there is one.
     pub trace: Option<Trace>,
-    /// The same for a replay.
+    /// The same trace in the format that `bisim replay` reads.
     #[serde(skip)]
     pub file: Option<TraceFile>,
 }
@@ -95,19 +97,19 @@ pub struct WalkedProperty {
 pub struct WalkReport {
     /// The name of the model.
     pub target: &'static str,
-    /// The verdict on the whole.
+    /// The overall verdict.
     pub verdict: WalkVerdict,
-    /// The seed.
+    /// The seed of the random number generator, which reproduces these walks.
     pub seed: u64,
     /// The number of walks that were begun.
     pub walks: u64,
-    /// The most states that one walk could have.
+    /// The limit on the number of states in one walk.
     pub max_depth: u32,
-    /// The steps of all walks.
+    /// The total number of steps of all walks.
     pub steps: u64,
-    /// Each property.
+    /// The result for each property.
     pub properties: Vec<WalkedProperty>,
-    /// The steps of each class of actions.
+    /// The number of steps that each class of actions took.
     pub actions: Vec<ActionCount>,
     /// The fault of the model that has ended the walks, such as a panic.
     pub fault: Option<Fault>,
@@ -173,7 +175,7 @@ impl WalkReport {
         }
     }
 
-    /// The violated property with the shortest counterexample.
+    /// Returns the violated property with the shortest counterexample, if any.
     pub fn violated(&self) -> Option<&WalkedProperty> {
         let violated = self.properties.iter().filter(|p| p.verdict == Finding::Violated);
         violated.min_by_key(|property| property.trace.as_ref().map(Trace::len))
@@ -183,7 +185,7 @@ impl WalkReport {
     /// `sometimes` property that they have examined.
     ///
     /// # Panics
-    /// If not, with the whole report.
+    /// If the assertion fails. The message is the whole report.
     #[track_caller]
     pub fn assert_sampled(&self) {
         let mut goals = self.properties.iter().filter(|p| p.examined && p.info.kind == "sometimes");
@@ -191,7 +193,7 @@ impl WalkReport {
         assert!(self.verdict == WalkVerdict::Sampled && has_reached_all, "{self}");
     }
 
-    /// The result for each property, and the figures of the walks.
+    /// Formats the result for each property and the statistics of the walks.
     pub fn findings(&self) -> String {
         let is_open = |property: &&WalkedProperty| property.verdict == Finding::Undecided;
         let open = self.properties.iter().filter(is_open).count();
@@ -216,7 +218,7 @@ impl WalkReport {
         lines.iter().map(|text| line(text)).collect::<Vec<_>>().join("\n")
     }
 
-    /// The trace to the violation or the panic.
+    /// Formats the shortened trace to the violation or the panic. Returns `None` if there is none.
     pub fn counterexample(&self) -> Option<String> {
         let (trace, mark) = match (&self.fault_trace, self.violated()) {
             (Some(trace), _) => (trace, "✗"),
@@ -225,7 +227,7 @@ impl WalkReport {
         Some(format!("  shortened trace: {}\n{}", trace.extent(), render(trace, mark)))
     }
 
-    /// The verdict on the whole.
+    /// Formats the overall verdict as one line, which ends the report.
     pub fn conclusion(&self) -> String {
         let walks = counted(self.walks as usize, "random walk");
         let (mark, why) = match (&self.fault, self.violated(), self.verdict) {

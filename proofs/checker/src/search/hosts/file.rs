@@ -7,10 +7,11 @@ use super::Hosts;
 use crate::report::{escaped, numbered_lines, read_text, shortened};
 
 impl Hosts {
-    /// Reads the addresses of the processes: `HOST:PORT` on each line. `#` begins a comment.
+    /// Reads a hosts file, which has one `HOST:PORT` on each line for the processes of a
+    /// distributed search. `#` begins a comment.
     ///
     /// # Errors
-    /// One line that names the file, the line and the cause.
+    /// If the file is unreadable, empty or malformed. The one-line message names the file.
     pub fn read(path: &Path) -> Result<Vec<String>, String> {
         let read = read_text(path).and_then(|text| addresses(&text));
         read.map_err(|why| shortened(&escaped(&format!("{}: {why}", path.display()))))

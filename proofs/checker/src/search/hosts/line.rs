@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::Cut;
 use crate::search::found::Found;
 
-/// The exit code of a process whose search has lost another process.
+/// The exit code of a process in a distributed search that has lost contact with another process.
 pub const LOST: i32 = 69;
 
 /// The time between two signs of life.

@@ -35,12 +35,15 @@ struct Hello {
 type Begin = Result<usize, String>;
 
 impl Hosts {
-    /// Meets the other processes, which listen at these addresses, in the order of their numbers.
-    /// All search the same `subject`. The process with the fewest `workers` sets their number.
+    /// Connects to the other processes of a distributed search.
+    ///
+    /// `addresses` lists where each process listens, and `process` is the index of this one.
+    /// `subject` describes the model and its bounds, and must be equal in all processes. All use
+    /// the smallest number of `workers` that any of them asks for.
     ///
     /// # Errors
-    /// In one line: a process is missing after 25 seconds, or searches something else; or the user
-    /// interrupts.
+    /// If an address is unusable, a process has not connected after 25 seconds, the processes
+    /// differ in their subject or executable, or `interrupt` is set. The message has one line.
     pub fn meet(
         addresses: &[String],
         process: usize,

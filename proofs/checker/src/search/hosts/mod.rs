@@ -28,7 +28,7 @@ pub use line::LOST;
 pub(crate) use line::Status;
 use line::{Line, Word};
 
-/// A process of a search, with its connections to all others.
+/// The connections of one process of a distributed search to the other processes.
 pub struct Hosts {
     /// The number of this process.
     process: usize,
@@ -49,7 +49,7 @@ impl fmt::Debug for Hosts {
 }
 
 impl Hosts {
-    /// Returns whether this process tells the verdict.
+    /// Returns whether this is process 0, which collects the results and reports the verdict.
     pub fn is_first(&self) -> bool {
         self.process == 0
     }

@@ -2,7 +2,7 @@
 
 use crate::temporal::numbering::Numbering;
 
-/// A set of fairness conditions, or of facts about a state: one bit for each.
+/// A bit set of fairness conditions, or of facts (predicates that are true of a state).
 pub type Conditions = u128;
 
 /// A state's number: its place in the order in which the states were found, breadth first.
@@ -17,8 +17,9 @@ pub(super) struct Edge {
     label: u32,
 }
 
-/// The graph of all states that were found. It is built breadth first: [`begin`](Graph::begin)
-/// each initial state, then [`explore`](Graph::explore) the states in the order of their numbers.
+/// A state graph for liveness checking. Build it breadth first: add each initial state with
+/// [`begin`](Graph::begin), then [`explore`](Graph::explore) the states in the order of their
+/// numbers, and add each new successor with [`find`](Graph::find).
 #[derive(Debug, Default)]
 pub struct Graph {
     /// The index of each state's first edge; the last entry is the number of edges.
@@ -35,62 +36,63 @@ pub struct Graph {
     sets: Numbering<Conditions>,
 }
 
-/// The state at which a behaviour begins to break a property.
+/// The states from which a liveness property requires its goal to be reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Start {
-    /// In an initial state: `<>goal`.
+    /// The initial states, as in `<>goal`.
     Initial,
-    /// In any state: `[]<>goal`, and `<>[]stays`.
+    /// All states, as in `[]<>goal` and `<>[]stays`.
     Anywhere,
-    /// In a state of which this fact is true: `fact ~> goal`.
+    /// The states in which this fact is true, as in `fact ~> goal`.
     Where(Conditions),
 }
 
-/// A liveness property, as facts and conditions of a graph.
+/// A liveness property with its fairness assumptions, in terms of the bit sets of a [`Graph`].
 #[derive(Clone, Copy, Debug)]
 pub struct Claim {
-    /// From where on the goal is claimed.
+    /// The states from which the goal must be reached.
     pub start: Start,
-    /// The fact that is claimed to become true; 0 for none.
+    /// The bit of the fact that must eventually become true; 0 for none.
     pub goal: Conditions,
-    /// The fact that is claimed to be true from some state on for ever: a behaviour breaks the
-    /// claim if it is false again and again. 0 for none.
+    /// The bit of the fact that must eventually stay true for ever; 0 for none. A behaviour
+    /// violates the claim if this fact is false infinitely often.
     pub stays: Conditions,
-    /// The conditions to which behaviours are weakly fair.
+    /// The conditions (sets of steps) for which weak fairness is assumed.
     pub weak: Conditions,
-    /// The conditions to which behaviours are strongly fair.
+    /// The conditions (sets of steps) for which strong fairness is assumed.
     pub strong: Conditions,
 }
 
-/// A behaviour that breaks a property.
+/// A counterexample to a liveness property: a path, followed by a cycle that repeats for ever.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Lasso {
-    /// The states from an initial one to the first of the cycle, by their numbers.
+    /// The numbers of the states from an initial state to the first state of the cycle.
     pub stem: Vec<u32>,
-    /// The steps of the cycle, each by its conditions and the state that it leads to; the last
-    /// leads back to the end of the stem. Empty if the behaviour stops there.
+    /// The steps of the cycle, each as its fairness conditions and the number of its next state.
+    /// The last step leads back to the end of the stem. Empty if that state stays for ever.
     pub cycle: Vec<(Conditions, u32)>,
 }
 
 impl Graph {
     /// Stands for every step: where it is not enabled, nothing is.
     const STEP: Conditions = 1 << 127;
-    /// The largest number of conditions, and of facts.
+    /// The maximum number of fairness conditions, and of facts, that a graph can distinguish.
     pub const MOST: usize = 127;
 
-    /// Adds an initial state, of which these facts are true. Returns its number.
+    /// Adds an initial state in which `facts` are true, and returns its number.
     ///
     /// # Panics
-    /// If there are more states than numbers of 32 bits.
+    /// If the number does not fit in 32 bits.
     pub fn begin(&mut self, facts: Conditions) -> u32 {
         let id = self.next_id();
         self.push(id, 0, facts)
     }
 
-    /// Adds a state that is found from another one; see [`begin`](Graph::begin).
+    /// Adds a state that was first reached from the state `parent`, and in which `facts` are true.
+    /// Returns its number.
     ///
     /// # Panics
-    /// As [`begin`](Graph::begin).
+    /// If the number does not fit in 32 bits, or `parent` is not a state of the graph.
     pub fn find(&mut self, parent: u32, facts: Conditions) -> u32 {
         self.push(parent, self.depths[parent as usize] + 1, facts)
     }
@@ -109,9 +111,9 @@ impl Graph {
         id
     }
 
-    /// Adds the steps of the first state that has none yet: each with its conditions, and with the
-    /// state that it leads to, unless that is not part of the graph. Steps that change nothing do
-    /// not belong here.
+    /// Adds the outgoing steps of the lowest-numbered unexplored state. Each step has its fairness
+    /// conditions and the number of its next state, or `None` if that state is outside the graph.
+    /// Do not pass steps that leave the state unchanged.
     pub fn explore(&mut self, steps: impl IntoIterator<Item = (Conditions, Option<u32>)>) {
         let first = self.edges.len();
         self.first_edges.push(first);
@@ -158,17 +160,17 @@ impl Graph {
         self.depths.truncate(explored);
     }
 
-    /// The number of states.
+    /// Returns the number of states in the graph.
     pub fn states(&self) -> usize {
         self.facts.len()
     }
 
-    /// The number of edges.
+    /// Returns the number of edges in the graph.
     pub fn edges(&self) -> usize {
         self.edges.len()
     }
 
-    /// The number of states whose steps are known.
+    /// Returns the number of states whose outgoing steps have been added.
     pub fn explored(&self) -> usize {
         self.enabled.len()
     }

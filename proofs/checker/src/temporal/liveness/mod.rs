@@ -1,5 +1,5 @@
-//! Fair liveness on a stored graph: is there a behaviour, fair to all that it must be fair to, in
-//! which something never happens?
+//! Liveness checking under fairness: searches a stored state graph for a fair behaviour that
+//! violates a temporal property.
 //!
 //! # Meaning
 //!
@@ -13,22 +13,21 @@
 //! - *strongly* fair to it unless it is enabled in infinitely many states, and, from some point
 //!   on, none of its edges is taken.
 //!
-//! So a behaviour may stop in a state, its last one for ever, if no condition is enabled there. A
-//! path that a bound cuts is no behaviour: the enabled actions at its end are known, but not the
-//! states behind them.
+//! So a behaviour may stay in a state for ever if no condition is enabled there. A path that a
+//! bound cuts off is not a behaviour: the actions that are enabled at its end are known, but their
+//! next states are not.
 //!
-//! # How
+//! # Algorithm
 //!
-//! Three of the four kinds of properties ([`Claim`]) are broken by a path that reaches a state from
-//! which the goal never holds again. In the part of the graph without the goal, the states that a
-//! behaviour visits infinitely often are strongly connected, or one state for ever. In a strongly
-//! connected component that is not weakly fair no smaller set of states is either. One that is not
-//! strongly fair to some condition can only be so without the states in which it is enabled: they
-//! are taken out, and the rest falls into components again (Streett automata; Emerson and Lei,
-//! *Modalities for model checking*, 1987). The result is a lasso: a path, and a cycle that comes
-//! back to the end of the path.
+//! Three of the four kinds of properties ([`Claim`]) are violated by a path that reaches a state
+//! after which the goal never holds. The search therefore splits the states without the goal into
+//! strongly connected components. If a component is not weakly fair, no subset of it is. If it is
+//! not strongly fair to a condition, the search removes the states in which that condition is
+//! enabled, and splits the rest again (Streett automata; Emerson and Lei, *Modalities for model
+//! checking*, 1987). The result is a lasso: a path, and a cycle that returns to the end of the
+//! path.
 //!
-//! The fourth kind, `<>[]`, is broken by a behaviour in which the fact that should stay is false
+//! The fourth kind, `<>[]`, is violated by a behaviour in which the fact that should stay is false
 //! infinitely often. So the whole graph is searched, and a fair component counts only if the fact
 //! is false in one of its states, which the cycle then visits.
 
