@@ -2,12 +2,12 @@
 
 use std::fmt;
 
-/// The reason why a history cannot be read.
+/// The error for a history that is malformed or ambiguous, or that does not fit its object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReadError {
-    /// The line, from 1.
+    /// The line of the input to which the error refers, counted from 1.
     pub line: usize,
-    /// The reason.
+    /// A message that describes the problem.
     pub why: String,
 }
 

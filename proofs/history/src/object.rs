@@ -6,34 +6,35 @@ use std::fmt;
 use crate::specification::Specification;
 use crate::value::Value;
 
-/// The functions of the objects, by the names that histories use.
+/// The name of an operation on an [`Object`], as in the field `f` of a Jepsen history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Function {
-    /// Reads a register, a counter or a set.
+    /// Returns the value of a register or a counter, or the elements of a set.
     Read,
-    /// Writes a value.
+    /// Replaces the value of a register with the argument.
     Write,
-    /// Compares and sets: the value is the old one with the new one.
+    /// Compare-and-set. The argument is `[old new]`: writes `new` if the current value is `old`.
     Cas,
-    /// Reads a key.
+    /// Returns the value of a key in a key-value store.
     Get,
-    /// Gives a key a value.
+    /// Replaces the value of a key in a key-value store with the argument.
     Put,
-    /// Adds text to the value of a key.
+    /// Appends a string to the value of a key in a key-value store.
     Append,
-    /// Takes a lock. The answer may be a fencing token.
+    /// Acquires a lock. The result may be a fencing token.
     Acquire,
-    /// Gives a lock back.
+    /// Releases a lock.
     Release,
-    /// Adds to a counter, or an element to a set.
+    /// Adds an amount to a counter, or inserts an element into a set.
     Add,
-    /// Adds to a counter, and returns the count that this has made.
+    /// Adds an amount to a counter, and returns the new value.
     AddAndGet,
-    /// Puts an element at the end of a queue.
+    /// Appends an element to the back of a queue.
     Enqueue,
-    /// Takes an element from the front of a queue; `nil` if it is empty.
+    /// Removes and returns the front element of a queue. Returns `nil` if the queue is empty.
     Dequeue,
-    /// Reads and writes several registers: `[[read x nil] [write y 2]]`.
+    /// Reads and writes several registers in one atomic transaction. The argument is a list of
+    /// steps, such as `[[read x nil] [write y 2]]`.
     Txn,
 }
 
@@ -69,7 +70,8 @@ impl Function {
         self.reads() || matches!(self, Self::Dequeue | Self::AddAndGet)
     }
 
-    /// The function of this name.
+    /// Returns the function with this name, such as `read` or `add-and-get`, or `None` if the name
+    /// is unknown. `lock` and `unlock` are aliases of `acquire` and `release`.
     pub fn parse(name: &str) -> Option<Self> {
         Self::NAMES.iter().find(|(known, _)| *known == name).map(|(_, function)| *function)
     }
@@ -82,25 +84,25 @@ impl fmt::Display for Function {
     }
 }
 
-/// The knowledge about an answer.
+/// The result of an operation, as far as the history records it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
-    /// There was none, or the history does not say which.
+    /// The result is unknown: no response arrived, or the history does not record its value.
     Unknown,
-    /// The operation has succeeded with this value.
+    /// The operation succeeded and returned this value.
     Value(Value),
-    /// The comparison of a compare-and-set has failed.
+    /// A compare-and-set found a value other than the expected one, and wrote nothing.
     Failed,
 }
 
-/// An operation of an object with its answer.
+/// A call of a function on an [`Object`], with its argument and its result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
-    /// The function.
+    /// The function that the client called.
     pub function: Function,
-    /// The argument.
+    /// The argument of the call, or [`Value::Nil`] if the function takes none.
     pub input: Value,
-    /// The answer.
+    /// The result that the client received.
     pub output: Output,
 }
 
@@ -139,29 +141,31 @@ impl fmt::Display for Call {
     }
 }
 
-/// An object that answers one operation at a time.
+/// A built-in sequential specification: the data type against which a history is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Object {
-    /// One value, `nil` at first: read, write, cas.
+    /// A register that holds one value, initially `nil`. Supports `read`, `write` and `cas`.
     Register,
-    /// The value of one key, an empty text at first: get, put, append, cas.
+    /// One key of a key-value store, initially the empty string. Supports `get`, `put`, `append`
+    /// and `cas`.
     KeyValue,
-    /// A lock that one process holds at a time: acquire, release.
+    /// A mutual exclusion lock, initially unlocked. Supports `acquire` and `release`.
     Mutex,
-    /// The tokens of a lock with leases, of which each is greater than those before: acquire.
+    /// A lock that issues fencing tokens: each `acquire` must return a greater integer than all
+    /// earlier ones. Mutual exclusion is not checked, because a lease may expire.
     Tokens,
-    /// A number, 0 at first: add, add-and-get, read.
+    /// An integer counter, initially 0. Supports `add`, `add-and-get` and `read`.
     Counter,
-    /// First in, first out: enqueue, dequeue.
+    /// A first-in, first-out queue, initially empty. Supports `enqueue` and `dequeue`.
     Queue,
-    /// Elements, each once: add, read.
+    /// A grow-only set, initially empty. Supports `add` and `read`.
     Set,
-    /// Several registers, all `nil` at first: txn.
+    /// A group of named registers, all initially `nil`. Supports transactions (`txn`).
     Registers,
 }
 
 impl Object {
-    /// All objects, by the names of the command line.
+    /// All objects, each with the name that `bisim history --object` accepts.
     pub const ALL: [(&'static str, Self); 8] = [
         ("register", Self::Register),
         ("key-value", Self::KeyValue),
@@ -173,7 +177,8 @@ impl Object {
         ("registers", Self::Registers),
     ];
 
-    /// The object that has these operations; `None` if there is none.
+    /// Infers the object from the functions and values of `calls`. Returns `None` if no single
+    /// object supports all the calls.
     pub fn of<'c>(calls: impl Iterator<Item = &'c Call> + Clone) -> Option<Self> {
         use Function::{
             Acquire, Add, AddAndGet, Append, Cas, Dequeue, Enqueue, Get, Put, Read, Release, Txn,

@@ -6,9 +6,11 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-/// Writes down what one process asks and is told. All processes append to the same file, also those
-/// of other programs on the machine: its lines are then in the order of time. Each line is one
-/// write.
+/// A writer that records the operations of one client in a history file, as JSON lines.
+///
+/// Call [`begin`](Self::begin) before each operation, and [`ok`](Self::ok), [`fail`](Self::fail) or
+/// [`unknown`](Self::unknown) after it. All clients append to the same file, even from different
+/// programs on one machine. Each event is a single write, so the lines are in real-time order.
 #[derive(Debug)]
 pub struct Recorder {
     file: File,
@@ -18,45 +20,47 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// The recorder of a process, which does one thing at a time. No other one may have the same
-    /// number.
+    /// Opens the history file at `path` for appending, and creates it if necessary. `process` is
+    /// the client's ID, which must be unique in the file. A client runs one operation at a time.
     ///
     /// # Errors
-    /// When the file cannot be opened for writing.
+    /// Fails if the file cannot be opened for writing.
     pub fn open(path: &Path, process: u64) -> io::Result<Self> {
         let file = OpenOptions::new().create(true).append(true).open(path)?;
         Ok(Self { file, process, operation: Default::default() })
     }
 
-    /// The process is about to call a function of an object.
+    /// Records that the client is about to call `function`, such as `"write"`, with `argument` on
+    /// the object named `key`.
     ///
     /// # Errors
-    /// Those of the file; so for the others.
+    /// Fails if the file cannot be written.
     pub fn begin(&mut self, key: &str, function: &str, argument: Value) -> io::Result<()> {
         self.operation = (key.to_owned(), function.to_owned(), argument.clone());
         self.write("invoke", &argument)
     }
 
-    /// The answer is there.
+    /// Records that the current operation succeeded and returned `answer`.
     ///
     /// # Errors
-    /// See [`begin`](Self::begin).
+    /// Fails if the file cannot be written.
     pub fn ok(&mut self, answer: &Value) -> io::Result<()> {
         self.write("ok", answer)
     }
 
-    /// The operation has not happened, and never will.
+    /// Records that the current operation failed: it did not take effect, and never will.
     ///
     /// # Errors
-    /// See [`begin`](Self::begin).
+    /// Fails if the file cannot be written.
     pub fn fail(&mut self) -> io::Result<()> {
         self.write("fail", &self.operation.2)
     }
 
-    /// There is no answer. The operation may have happened, or may still do so.
+    /// Records that the outcome of the current operation is unknown, for example after a timeout.
+    /// The operation may have taken effect, or may still do so.
     ///
     /// # Errors
-    /// See [`begin`](Self::begin).
+    /// Fails if the file cannot be written.
     pub fn unknown(&mut self) -> io::Result<()> {
         self.write("info", &self.operation.2)
     }

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-/// A value in a history. Copies are cheap.
+/// A JSON or EDN value in a history, such as a key, an argument or a result. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value {
     /// `nil` or `null`.
@@ -11,11 +11,11 @@ pub enum Value {
     Nil,
     /// `true` or `false`.
     Bool(bool),
-    /// A whole number.
+    /// An integer that fits in 64 bits.
     Int(i64),
-    /// A text, a keyword, or a number that is not whole.
+    /// A string, a keyword, or the digits of a number that is not a 64-bit integer.
     Text(Arc<str>),
-    /// A sequence, the sorted elements of a set, or the sorted pairs of a map.
+    /// A list, the sorted elements of a set, or the sorted `[key value]` pairs of a map.
     List(Arc<[Value]>),
 }
 
@@ -29,7 +29,7 @@ impl Value {
         }
     }
 
-    /// The text, if it is one.
+    /// Returns the string of a [`Value::Text`], or `None` for any other value.
     pub fn text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
@@ -37,7 +37,7 @@ impl Value {
         }
     }
 
-    /// The elements; none if it is no list.
+    /// Returns the elements of a [`Value::List`], or an empty slice for any other value.
     pub fn list(&self) -> &[Value] {
         match self {
             Self::List(list) => list,

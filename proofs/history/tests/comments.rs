@@ -61,8 +61,8 @@ fn skipped_lines_count_in_the_line_numbers() {
 
 #[test]
 fn a_damaged_record_is_no_title() {
-    assert_says(&histories(2)[0][1..], |_| {}, "there is no event");
-    assert_says(&format!("12:00 {}", histories(2)[0]), |_| {}, "there is no event");
+    assert_says(&histories(2)[0][1..], |_| {}, "no events found");
+    assert_says(&format!("12:00 {}", histories(2)[0]), |_| {}, "no events found");
 }
 
 #[test]

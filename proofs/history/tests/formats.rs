@@ -103,7 +103,7 @@ fn a_log_may_have_another_encoding_outside_its_values() {
     let log = b"jepsen.util: 0 :invoke :write 1\njepsen.util: 0 :ok :write 1\nAll good \xa9d";
     assert_eq!(run(log), Ok(Outcome::Linearizable));
     let error = run(b"\xa9\njepsen.util: 0 :invoke :write \"\xe9\"").unwrap_err();
-    assert_eq!(error.to_string(), "line 2: this is no text (UTF-8)");
+    assert_eq!(error.to_string(), "line 2: the input is not valid UTF-8");
 }
 
 #[test]

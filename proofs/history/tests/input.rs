@@ -18,29 +18,32 @@ fn the_line_and_the_reason_are_named() {
     let begin = "{:process 0, :type :invoke, :f :write, :value 1}\n";
     let end = "{:process 0, :type :ok, :f :write, :value 1}\n";
     for (text, says) in [
-        (String::new(), "line 1: there is no event"),
-        ("what is this\n".to_owned(), "line 1: there is no event"),
-        (format!("{begin}{{:process 0, :type"), "line 2: } is missing"),
-        (format!("[{begin}{end}"), "line 3: ] is missing"),
-        (format!("{end}{begin}"), "line 1: process 0 ends an operation that it has not begun"),
-        (format!("{begin}{begin}"), "line 2: process 0 begins an operation before its last one"),
-        (format!("{begin}{end}{end}"), "line 3: process 0 ends an operation"),
-        (begin.replace(":write", ":fly"), "line 1: fly is no known function"),
-        (begin.replace(":invoke", ":maybe"), "line 1: the type of an event is"),
-        (begin.replace(":process 0, ", ""), "line 1: an event has a field process"),
-        ("[".repeat(100_000), "line 1: an event is a map"),
-        (begin.replace('1', &"[".repeat(100_000)), "line 1: more than 64"),
-        ("{\"process\": 0, \"type\": \"invoke\"".to_owned(), "line 1: this is no JSON"),
-        ("INFO  jepsen.util - 0\t:invoke".to_owned(), "line 1: there is no f"),
+        (String::new(), "line 1: no events found"),
+        ("what is this\n".to_owned(), "line 1: no events found"),
+        (format!("{begin}{{:process 0, :type"), "line 2: the closing } is missing"),
+        (format!("[{begin}{end}"), "line 3: the closing ] is missing"),
+        (
+            format!("{end}{begin}"),
+            "line 1: process 0 completes an operation that it has not invoked",
+        ),
+        (format!("{begin}{begin}"), "line 2: process 0 invokes an operation before its operation"),
+        (format!("{begin}{end}{end}"), "line 3: process 0 completes an operation"),
+        (begin.replace(":write", ":fly"), "line 1: unknown function fly"),
+        (begin.replace(":invoke", ":maybe"), "line 1: unknown event type"),
+        (begin.replace(":process 0, ", ""), "line 1: the event has no field `process`"),
+        ("[".repeat(100_000), "line 1: expected an event: a map"),
+        (begin.replace('1', &"[".repeat(100_000)), "line 1: the value is nested more than 64"),
+        ("{\"process\": 0, \"type\": \"invoke\"".to_owned(), "line 1: invalid JSON"),
+        ("INFO  jepsen.util - 0\t:invoke".to_owned(), "line 1: cannot read the column `f`"),
         (
             format!("{begin}{}", begin.replace("0, ", "1, ").replace("write", "dequeue")),
-            "line 1: no object has",
+            "line 1: no data type supports",
         ),
     ] {
         let found = error(text.as_bytes());
         assert!(found.contains(says) && !found.contains('\n'), "{text:.200}: {found}");
     }
-    assert_eq!(error(&b"{\n\xff}"[..]), "line 2: this is no text (UTF-8)");
+    assert_eq!(error(&b"{\n\xff}"[..]), "line 2: the input is not valid UTF-8");
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Tests of the judge.
+//! Tests of the linearizability checker.
 
 mod brute;
 mod comments;

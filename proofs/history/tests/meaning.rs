@@ -90,12 +90,12 @@ fn operations_have_their_meaning() {
         ("add [1 5]; read [1 nil] > [1 #{5}]; read [2 nil] > [2 []]", YES),
         ("add [1 5]; read [2 nil] > [2 5]", NO),
         ("write [1 2]; cas [1 [2 3]]; read > [1 3]", YES),
-        ("add 1 > 7", "the answer of an update says only"),
+        ("add 1 > 7", "the value that an update returns is not checked"),
         ("add 1 > fail; read > 0", YES),
         ("add :a; add :b", YES),
         ("add 1; add 2; read > [2 1]", YES),
-        ("add 1; add 2; read > [2]", "the last read lacks 1"),
-        ("add 1; read > [1 3]", "the last read has 3"),
+        ("add 1; add 2; read > [2]", "the last read is missing the element 1"),
+        ("add 1; read > [1 3]", "the last read contains 3"),
         ("add 1; read > [1 1]", NO),
         ("acquire > 1; acquire > 2", "mutual exclusion is not checked"),
         ("acquire > 2; acquire > 1", NO),
@@ -109,27 +109,27 @@ fn operations_have_their_meaning() {
 #[test]
 fn an_operation_that_is_not_understood_is_an_error() {
     for (operations, says) in [
-        ("add 1.5; read > 1.5", "line 1: add 1.5: expected a whole number"),
-        ("add 1; read > \"1\"", "line 4: read → \"1\": expected a whole number"),
+        ("add 1.5; read > 1.5", "line 1: add 1.5: expected a 64-bit integer"),
+        ("add 1; read > \"1\"", "line 4: read → \"1\": expected a 64-bit integer"),
         ("add 9223372036854775807; add 1", "line 3: add 1: the sum"),
-        ("put 1; append :a", "line 1: put 1: expected a text"),
+        ("put 1; append :a", "line 1: put 1: expected a string"),
         ("append :a; get > [:a]", "line 4"),
         ("cas [1 2 3]", "line 1: cas [1 2 3]: expected [old new]"),
         ("cas [1 2] > {:swapped false}", "line 2"),
-        ("acquire; release > false", "line 4: release → false: ok with"),
+        ("acquire; release > false", "line 4: release → false: the type ok with"),
         ("acquire > 1; acquire", "line 4"),
         ("write > 1; read > 1", "line 2"),
-        ("put [:k 1]; get :k > 1", "line 3: get \"k\": a read has no argument"),
+        ("put [:k 1]; get :k > 1", "line 3: get \"k\": a read takes no argument"),
         ("put {:key :k :value 1}; get :k > 1", "line 3"),
         ("delete :k", "line 1"),
         ("write 1; read [1 nil]", "line 1: write 1: expected [key value]"),
-        ("read [1 nil] > [2 nil]", "another key"),
+        ("read [1 nil] > [2 nil]", "different keys"),
         ("txn 5", "line 1: txn 5"),
         ("txn [[:r :x nil]] > nil", "lacks the values"),
-        ("txn [[:w :x 1] [:r :y nil]] > [[:r :y nil]]", "other steps"),
+        ("txn [[:w :x 1] [:r :y nil]] > [[:r :y nil]]", "steps in the result differ"),
         ("write 1; enqueue 1; read", "enqueue (line 3)"),
-        ("write a b", "line 1: \"b\" follows the value"),
-        ("add 1; read > [1 ...]", "line 4: the printer has cut"),
+        ("write a b", "line 1: unexpected \"b\" after the value"),
+        ("add 1; read > [1 ...]", "line 4: the value was truncated"),
     ] {
         assert_says(&table(operations), |_| {}, says);
     }
@@ -141,16 +141,16 @@ fn no_event_is_dropped() {
     let rows = "0\t:invoke\t:read\tnil\n0\t:info\t:read\tnil\ttimeout\n";
     let json = r#"{"process": 0, "type": "ok", "f": "read""#;
     for (text, says) in [
-        (format!("{log}jepsen.util: 0 :okay :read 1"), "line 2: the type"),
-        (format!("{log}other.logger: 0 :ok :read 1"), "line 2: this event does not follow"),
-        (format!("{log}jepsen.core: Run complete\n{log}"), "line 3: a second run"),
+        (format!("{log}jepsen.util: 0 :okay :read 1"), "line 2: unknown event type"),
+        (format!("{log}other.logger: 0 :ok :read 1"), "line 2: this line looks like an event"),
+        (format!("{log}jepsen.core: Run complete\n{log}"), "line 3: a second Jepsen run"),
         (log.replace('\n', "\t").repeat(2), "line 1: the line has two events"),
         (format!(":nemesis :info :start nil{rows}"), "line 1: the line has two events"),
-        (format!("{rows}1\t:invok\t:read\tnil"), "line 3: the type"),
-        (format!("{rows}c1\t:invoke\t:scan\tnil"), "line 3: scan is no known function"),
-        (table("write 1") + "read 2", "line 3: \"read 2\" is no event"),
-        (format!("{json}, \"result\": 1}}"), "if result is the answer"),
-        (format!("{json}, \"value\": 1, \"value\": 2}}"), "two values"),
+        (format!("{rows}1\t:invok\t:read\tnil"), "line 3: unknown event type"),
+        (format!("{rows}c1\t:invoke\t:scan\tnil"), "line 3: unknown function scan"),
+        (table("write 1") + "read 2", "line 3: \"read 2\" is not an event"),
+        (format!("{json}, \"result\": 1}}"), "if `result` holds the result"),
+        (format!("{json}, \"value\": 1, \"value\": 2}}"), "appears twice"),
         (":nemesis :info :start nil".to_owned(), "= vacuous"),
         (format!(":level :info\n{log}"), "format jepsen.log"),
         (format!("a run\n{}}}\n{json}}}", &json[1..]), "begins with \"a run\""),
@@ -166,14 +166,14 @@ fn options_override_assumptions() {
     assert_says(&pairs, |_| {}, "--key-tuples true");
     assert_says(&pairs, |options| options.key_tuples = Some(true), YES);
     let lost = table("write 1; read > nil");
-    assert_says(&lost, |options| options.strict_nil = Some(false), "a read of nil says nothing");
+    assert_says(&lost, |options| options.strict_nil = Some(false), "return nil are ignored");
     assert_says(&table("write 1; cas [1 2] > fail"), |options| options.strict_cas = Some(true), NO);
     let register = |options: &mut Options| options.object = Some(Object::Register);
-    assert_says(&table("add 1"), register, "cannot begin as nil");
+    assert_says(&table("add 1"), register, "cannot have the initial value nil");
     for (initial, operations, says) in [
         ("[3, 1]", "add 2; read > [1 2 3]", YES),
         ("{\"b\": 18446744073709551617}", "read > {:b 18446744073709551617}", YES),
-        ("0", "acquire; acquire", "cannot begin as 0"),
+        ("0", "acquire; acquire", "cannot have the initial value 0"),
         ("5", "delete; read > 5", NO),
     ] {
         assert_says(&table(operations), |options| options.initial = Some(initial.into()), says);

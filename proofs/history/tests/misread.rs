@@ -4,7 +4,7 @@ use bisim_history::{Limits, Options, check, judge, read};
 
 use crate::meaning::{NO, YES, assert_says, table};
 
-const SHAPE: &str = "no write has the shape of";
+const SHAPE: &str = "no written value has the same structure as";
 
 #[test]
 fn an_answer_in_a_shape_that_no_write_has_is_refused() {
@@ -85,7 +85,7 @@ fn an_acquire_that_answers_false_has_failed() {
         ("acquire [1 nil] > [1 true]; acquire [1 nil] > [1 false]", YES),
         ("acquire > true; acquire > false; acquire > true", NO),
         // Here `false` may be the only answer that the lock gives.
-        ("acquire > false; release", "line 2: acquire → false: ok with"),
+        ("acquire > false; release", "line 2: acquire → false: the type ok with"),
     ] {
         assert_says(&table(operations), |_| {}, says);
     }
@@ -123,7 +123,7 @@ fn the_first_line_says_when_the_verdict_depends_on_ignoring_nil() {
         options.strict_nil = strict_nil;
         let report = check(text.as_bytes(), &options).unwrap();
         let verdict =
-            if depends { "linearizable only if a read of nil" } else { "linearizable ·" };
+            if depends { "linearizable only if reads that return nil" } else { "linearizable ·" };
         assert!(report.to_string().starts_with(verdict), "{report}");
         assert_eq!(report.to_json("")["depends_on_nil_default"], depends);
     }

@@ -166,7 +166,7 @@ fn an_ambiguous_field_is_refused_by_name() {
     ] {
         let why = meaning("", &write(fields)).unwrap_err();
         assert!(why.starts_with("line 2: ") && why.contains(says), "{fields}: {why}");
-        assert!(why.contains("write the status ok, fail if") || why.contains("remove"), "{why}");
+        assert!(why.contains("set `status` to ok if") || why.contains("remove"), "{why}");
     }
 }
 
@@ -227,7 +227,7 @@ fn harmless_fields_are_ignored() {
         assert_eq!(meaning(first, &write(second)), Ok(Meaning::Succeeded), "{second}");
     }
     let why = meaning(r#""k":"a""#, &write(r#""k":"b""#)).unwrap_err();
-    assert!(why.contains("the field k may be the key: call it key"), "{why}");
+    assert!(why.contains("`k` varies between records and may be the key: rename it"), "{why}");
 }
 
 #[test]
@@ -275,7 +275,7 @@ fn a_cas_has_the_same_outcomes() {
     assert_eq!(cas(r#""ok":false,"result":"timeout""#), Ok(Meaning::Unknown));
     assert!(cas(r#""ok":true,"result":false"#).unwrap_err().contains("contradicts"));
     assert!(cas(r#""status":"ok","result":"mismatch""#).unwrap_err().contains("ambiguous"));
-    assert!(cas(r#""status":"done""#).unwrap_err().contains("has no field ok"));
+    assert!(cas(r#""status":"done""#).unwrap_err().contains("whether it swapped"));
 }
 
 #[test]
@@ -366,8 +366,11 @@ fn events_have_the_same_outcomes() {
         (r#""type":"failed","error":"timeout""#, "1 unknown outcome"),
         (r#""type":"timeout""#, "1 unknown outcome"),
         (r#""type":"info""#, "1 unknown outcome"),
-        (r#""type":"ok","value":"timeout""#, "line 2: write 2 → \"timeout\": ok with this value"),
-        (r#""type":"ok","success":false"#, "although line 2 also has success false"),
+        (
+            r#""type":"ok","value":"timeout""#,
+            "line 2: write 2 → \"timeout\": the type ok with this result",
+        ),
+        (r#""type":"ok","success":false"#, "although line 2 also has the field success false"),
     ] {
         assert_says(&events(write, r#""type":"ok","value":2"#), |_| {}, says);
     }
@@ -377,7 +380,7 @@ fn events_have_the_same_outcomes() {
 fn no_violation_rests_on_an_omitted_answer() {
     let ok = r#""type":"ok""#;
     for text in [events(ok, ok), sequence(&[&write(""), r#""op":"read","status":"ok""#])] {
-        assert_says(&text, |_| {}, "read succeeded but has no field value");
+        assert_says(&text, |_| {}, "read succeeded but has no field `value`");
         assert_says(&text, |options| options.strict_nil = Some(true), NO);
     }
     assert_says(&events(r#""type":"fail""#, ok), |_| {}, YES);
@@ -404,9 +407,9 @@ fn an_explanation_prints_only_what_the_file_has() {
 #[test]
 fn the_report_names_a_slip_of_the_program_that_wrote_the_file() {
     for (read, says) in [
-        (r#""result":"2""#, "a text is no number, so \"2\" differs from 2"),
-        (r#""result":NaN"#, "line 2: this is no JSON object: JSON has no NaN and no Infinity"),
-        (r#""result":2, "#, "line 2: this is no JSON object: remove the comma before }"),
+        (r#""result":"2""#, "a string never equals a number, so \"2\" differs from 2"),
+        (r#""result":NaN"#, "line 2: invalid JSON: NaN and Infinity are not allowed"),
+        (r#""result":2, "#, "line 2: invalid JSON: remove the comma before }"),
     ] {
         assert_says(&sequence(&[&write(""), &format!(r#""op":"read",{read}"#)]), |_| {}, says);
     }

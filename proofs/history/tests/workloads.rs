@@ -6,7 +6,7 @@ use crate::meaning::{NO, YES, assert_says, table};
 
 #[test]
 fn a_drain_dequeues_until_the_queue_is_empty() {
-    assert_says(include_str!("data/queue-drain.edn"), |_| {}, "no dequeue and no drain answers 2");
+    assert_says(include_str!("data/queue-drain.edn"), |_| {}, "returns the enqueued element 2");
     for (operations, says) in [
         ("enqueue 1; enqueue 2; drain > [1 2]; dequeue; drain > []; drain", YES),
         ("enqueue 1; enqueue 1; drain > [1 1]", YES),
@@ -16,17 +16,17 @@ fn a_drain_dequeues_until_the_queue_is_empty() {
         ("enqueue 1; drain > [1 1]", NO),
         ("enqueue 1; drain > [1]; dequeue > 1", NO),
         ("enqueue 1; drain", NO),
-        ("drain > [1]", "(or --initial)"),
+        ("drain > [1]", "(set another with --initial)"),
         ("enqueue 1; drain > #{1}", "line 4: drain → #{1}: expected a list"),
         ("enqueue 1; drain > :exhausted", "expected a list"),
-        ("write 1; drain > []", "no object has drain"),
+        ("write 1; drain > []", "no data type supports both drain"),
     ] {
         assert_says(&table(operations), |_| {}, says);
     }
     let filled = table("enqueue 2; drain > [1 2]");
     assert_says(&filled, |options| options.initial = Some("[1]".into()), YES);
     let timeout = table("enqueue 1; enqueue 2") + "1 :invoke :drain nil\n" + &table("dequeue");
-    assert_says(&timeout, |_| {}, "may have taken any elements");
+    assert_says(&timeout, |_| {}, "may have removed any number of elements");
     assert!(read(filled.as_bytes()).unwrap_err().why.contains("drain: call `check`"));
 }
 
@@ -56,7 +56,7 @@ fn other_workloads_are_refused_by_name() {
 
 #[test]
 fn a_first_read_of_another_value_hints_at_the_initial_value() {
-    let hint = "(or --initial)";
+    let hint = "(set another with --initial)";
     let registers = include_str!("data/cases/initial-zero.edn");
     assert_says(registers, |_| {}, hint);
     assert_says(registers, |options| options.initial = Some("0".into()), YES);

@@ -50,8 +50,8 @@ fn object(requests: &[Request], conventions: Conventions) -> Result<Object, Read
         let lengths: Vec<_> = (1..calls.len()).collect();
         let odd = &requests[lengths.partition_point(|length| of_first(*length).is_some())];
         let why = format!(
-            "no object has {} (line {}) and the operations before it: give each object a key, \
-             or name one with --object",
+            "no data type supports both {} (line {}) and the earlier operations on its key: give \
+             each object its own key, or choose a type with --object",
             odd.verb, odd.begin.line
         );
         ReadError { line: requests[0].begin.line, why }

@@ -96,7 +96,10 @@ impl Plan {
         let timed = || entries.iter().filter(|entry| entry.time.is_some());
         if let Some((_, late)) = timed().zip(timed().skip(1)).find(|(a, b)| a.time > b.time) {
             let line = late.line;
-            let note = format!("the lines give the order, although time goes back in line {line}");
+            let note = format!(
+                "events happened in the order of their lines, although the field `time` decreases \
+                 in line {line}"
+            );
             plan.lenient.push(note.clone());
             plan.strict.push(note);
         }
@@ -106,7 +109,7 @@ impl Plan {
             requests.iter_mut().try_for_each(tuples::split)?;
         }
         if fail_try_locks(&mut requests) {
-            let note = "an acquire that answers false did not take the lock, and says nothing else";
+            let note = "an acquire that returns false did not take the lock, and is ignored";
             plan.lenient.push(note.to_owned());
             plan.strict.push(note.to_owned());
         }
@@ -159,29 +162,36 @@ impl Plan {
                 if is_strict { &mut self.strict } else { &mut self.lenient }.push(text.to_owned());
             }
         };
-        let text = "a read of nil says nothing, as in Knossos (--strict-nil true checks it)";
+        let text = "reads that return nil are ignored, as in Knossos (--strict-nil true checks \
+                    them)";
         note(false, text, &|_, request| conventions.ignores_nil_of(request));
-        let text = "acquire answers fencing tokens, which must grow; mutual exclusion is not \
+        let text = "acquire returns fencing tokens, which must increase; mutual exclusion is not \
                     checked (--object mutex checks it)";
         note(false, text, &|object, _| object == Object::Tokens);
-        let text = "the numbers that acquire answers are fencing tokens (or --object mutex)";
+        let text = "the numbers that acquire returns are fencing tokens, which must increase \
+                    (--object mutex ignores them)";
         note(true, text, &|object, _| object == Object::Tokens);
-        let text = "the values of acquire are neither keys nor tokens (or --object tokens)";
+        let text = "the values of acquire are ignored: they are neither keys nor fencing tokens \
+                    (--object tokens checks its results as tokens)";
         note(true, text, &|object, request| object == Object::Mutex && !request.input.is_nil());
-        let text = "a cas that fails without an error saw another value (or --strict-cas false)";
+        let text = "a cas that fails without an error found a value other than the expected one \
+                    (--strict-cas false ignores such failures)";
         note(true, text, &|_, request| request.is_mismatch);
-        let text = "a pair is one value (--key-tuples true reads it as [key value])";
+        let text = "a list of two elements is a single value (--key-tuples true reads it as [key \
+                    value])";
         note(true, text, &|_, request| {
             let stores = !matches!(request.function(), Function::Cas | Function::Txn);
             !self.has_tuples && stores && request.input.pair().is_some()
         });
-        let text = "a drain dequeues its elements in their order, and then finds the queue empty";
+        let text = "a drain dequeues the elements that it returns one at a time, in order, and \
+                    then finds the queue empty";
         note(true, text, &|_, request| request.verb == Verb::Drain);
-        let text = "a drain without an answer may have taken any elements";
+        let text = "a drain without a response may have removed any number of elements";
         note(false, text, &|_, request| request.verb == Verb::Drain && request.end.is_none());
         let text = format!("a deleted key reads as {}", missing.deleted);
+        let unchecked = "the value that an update returns is not checked; only its success counts";
         for is_strict in [false, true] {
-            note(is_strict, "the answer of an update says only that it succeeded", &|of, it| {
+            note(is_strict, unchecked, &|of, it| {
                 let says_more = |answer: &Datum| {
                     !answer.is_acknowledgement()
                         && ![&it.input, &Datum::Bool(false)].contains(&answer)

@@ -90,7 +90,8 @@ pub(crate) fn join(entries: impl IntoIterator<Item = Entry>) -> Result<Vec<Reque
         if kind == Kind::Invoke {
             if let Some(last) = open.insert((process.clone(), record), requests.len()) {
                 return wrong(&format!(
-                    "begins an operation before its last one has ended, that of line {}",
+                    "invokes an operation before its operation from line {} has completed: give \
+                     concurrent clients different process IDs",
                     requests[last].begin.line
                 ));
             }
@@ -111,15 +112,23 @@ pub(crate) fn join(entries: impl IntoIterator<Item = Entry>) -> Result<Vec<Reque
         let Some(request) = open.remove(&(process.clone(), record)).map(|at| &mut requests[at])
         else {
             return wrong(match process.text() {
-                Some("nemesis") => "injects faults: give this client another name",
-                _ => "ends an operation that it has not begun",
+                Some("nemesis") => {
+                    "is reserved for Jepsen's fault injector: give this client another name"
+                }
+                _ => "completes an operation that it has not invoked",
             });
         };
         if request.verb != verb {
-            return wrong(&format!("has begun {}, and ends {verb}", request.verb));
+            return wrong(&format!(
+                "invoked {} but completes {verb}: both events must name the same function",
+                request.verb
+            ));
         }
         if !key.is_nil() && key != request.key {
-            return wrong(&format!("has begun with the key {}, and ends with {key}", request.key));
+            return wrong(&format!(
+                "invoked an operation on the key {} but completes it on the key {key}",
+                request.key
+            ));
         }
         // Early logs have the error in place of the value.
         request.is_mismatch = (kind, verb) == (Kind::Fail, Verb::Call(Function::Cas))
@@ -132,11 +141,14 @@ pub(crate) fn join(entries: impl IntoIterator<Item = Entry>) -> Result<Vec<Reque
     Ok(requests)
 }
 
-/// Joins the beginnings and ends of operations, by object. What the events mean depends on the
-/// format.
+/// Pairs each invocation in `events` with its completion, and groups the operations by key.
+///
+/// Omits operations that cannot affect the verdict, such as failed writes and reads without a
+/// response. `format` determines the meaning of a failed `cas` and of a `read` of `nil`.
 ///
 /// # Errors
-/// An end without a beginning or with another key, or a process that begins two operations.
+/// Fails if a completion has no matching invocation, or if a process invokes an operation before
+/// its previous one has completed.
 pub fn operations(
     events: &[Event],
     format: Format,

@@ -69,8 +69,8 @@ impl Shapes {
         state.map(Some).map_err(|why| ReadError {
             line: requests.first().map_or(1, |first| first.begin.line),
             why: format!(
-                "the {} with these operations cannot begin as {initial}: {why}; \
-                 change --initial or --object",
+                "the object {} with these operations cannot have the initial value {initial}: \
+                 {why}; change --initial or --object",
                 self.object.name()
             ),
         })
@@ -83,7 +83,9 @@ impl Shapes {
             if let (Add | AddAndGet, Datum::Int(amount)) = (request.function(), &request.input) {
                 let bound = &mut bounds[usize::from(*amount > 0)];
                 let sum = bound.checked_add(*amount);
-                *bound = sum.ok_or_else(|| request.wrong_input("the sum may exceed 64 bits"))?;
+                *bound = sum.ok_or_else(|| {
+                    request.wrong_input("the sum of the adds may overflow a 64-bit counter")
+                })?;
             }
         }
         Ok(())
@@ -134,7 +136,9 @@ impl Shapes {
         };
         if !is_known {
             let (object, verb) = (self.object.name(), request.verb);
-            let why = format!("the object {object} has no function {verb}: change --object");
+            let why = format!(
+                "the object {object} does not support {verb}: choose another with --object"
+            );
             return Err(ReadError { line: request.begin.line, why });
         }
         let input = self.input(request).map_err(|why| request.wrong_input(why))?;
@@ -154,13 +158,13 @@ impl Shapes {
         match request.function() {
             _ if request.verb == Verb::Delete => match input.is_nil() || !request.key.is_nil() {
                 true => self.stored(&self.deleted),
-                false => Err("a delete has no argument: put a key in the field key"),
+                false => Err("delete takes no argument: put the key in the field `key`"),
             },
             Read | Get | Dequeue | Acquire | Release => Ok(Value::Nil),
             Append if input.text().is_none() => Err(TEXT),
             Write | Put | Append | Add | AddAndGet | Enqueue => self.stored(input),
             Cas => {
-                let [old, new] = input.pair().ok_or("expected [old new]")?;
+                let [old, new] = input.pair().ok_or("expected [old new] as the argument")?;
                 Ok(vec![old.exact(), self.stored(new)?].into())
             }
             Txn => self.steps(request.answer.as_ref().filter(|_| input.is_nil()).unwrap_or(input)),
@@ -175,22 +179,24 @@ impl Shapes {
             (Read | Get, _) => self.observed(answer).map(Output::Value),
             (_, Datum::Nil | Datum::List(_)) if request.verb == Verb::Drain => Ok(Output::Unknown),
             _ if request.verb == Verb::Drain => {
-                Err("expected a list of the elements in their order")
+                Err("expected a list of the drained elements, in dequeue order")
             }
             (Dequeue, _) => Ok(Output::Value(answer.exact())),
             (AddAndGet, _) => self.stored(answer).map(Output::Value),
             (Txn, _) => self.transaction(input, answer),
             (Acquire, Datum::Int(token)) => Ok(Output::Value(Value::Int(*token))),
-            (Acquire, _) if self.object == Tokens => Err("expected a whole number as the token"),
+            (Acquire, _) if self.object == Tokens => {
+                Err("expected an integer as the fencing token")
+            }
             (Cas, Datum::Bool(false)) => Ok(Output::Failed),
             (Cas, _) if !says_done && !input.members().contains(answer) => {
-                Err("expected the argument, true or false as the answer")
+                Err("expected true, false or a copy of the argument as the result")
             }
             _ if says_done => Ok(Output::Unknown),
-            (_, Datum::Bool(false)) => Err(
-                "ok with the answer false is ambiguous: use the type fail if the operation took no \
-                 effect, or omit the answer if it did",
-            ),
+            (_, Datum::Bool(false)) => {
+                Err("the type ok with the result false is ambiguous: use the type fail if the \
+                     operation took no effect, or omit the result if it succeeded")
+            }
             (Write | Put | Add | Enqueue, _) if input.is_nil() && request.verb != Verb::Delete => {
                 Err("only the completion has a value: put the argument in the invocation")
             }
@@ -227,8 +233,8 @@ impl Shapes {
     }
 
     fn steps(&self, steps: &Datum) -> Result<Value, &'static str> {
-        const STEPS: &str = "expected a list of the steps [r key value] and [w key value]; \
-                             Elle checks other transactions";
+        const STEPS: &str = "expected a list of [r key value] and [w key value] steps; use Elle to \
+                             check other transactions";
         let steps = steps.list().ok_or(STEPS)?.iter();
         let steps = steps.filter(|step| !self.conventions.ignores(step)).map(|step| {
             let Some([name, key, value]) = step.list() else { return Err(STEPS) };
@@ -242,7 +248,10 @@ impl Shapes {
         let reads = |step: &Datum| matches!(step.members()[0].text(), Some("r" | "read"));
         if answer.is_acknowledgement() {
             return match input.members().iter().any(reads) {
-                true => Err("the answer lacks the values that the transaction read"),
+                true => Err(
+                    "the result lacks the values that the transaction read: record its steps with \
+                     those values",
+                ),
                 false => Ok(Output::Unknown),
             };
         }
@@ -251,7 +260,7 @@ impl Shapes {
         let is_same = input.members().iter().map(asked).eq(answer.members().iter().map(asked));
         match is_same || input.is_nil() {
             true => Ok(Output::Value(steps)),
-            false => Err("the answer has other steps than the invocation"),
+            false => Err("the steps in the result differ from those in the invocation"),
         }
     }
 }
@@ -271,10 +280,10 @@ fn refuse_failures_as_answers(requests: &[Request], initial: &Datum) -> Result<(
         return Ok(());
     }
     Err(request.wrong_answer(
-        "ok with this value is ambiguous: use the type fail if the operation took no effect, or \
-         info if its outcome is unknown",
+        "the type ok with this result is ambiguous: use the type fail if the operation took no \
+         effect, or info if its outcome is unknown",
     ))
 }
 
-const WHOLE: &str = "expected a whole number of 64 bits";
-const TEXT: &str = "expected a text, since append joins texts";
+const WHOLE: &str = "expected a 64-bit integer";
+const TEXT: &str = "expected a string, because the history uses append on this key";

@@ -55,8 +55,9 @@ fn refuse_other_keys(requests: &[Request]) -> Result<(), ReadError> {
     // With `--key-tuples false`, reads of different keys would give a false violation.
     let mut parts = read.input.members().iter().flat_map(|it| it.members().iter().chain([it]));
     let is_key = keys.contains(&read.input) || parts.any(|part| keys.contains(part));
-    let other = if is_key { "" } else { ", or say --key-tuples false if this names no key" };
-    Err(read.wrong_input(&format!("a read has no argument: put a key in the field key{other}")))
+    let other = if is_key { "" } else { ", or pass --key-tuples false if this is not a key" };
+    let why = format!("a read takes no argument: put the key in the field `key`{other}");
+    Err(read.wrong_input(&why))
 }
 
 /// Moves the key out of the values of an operation.
@@ -75,10 +76,12 @@ pub(crate) fn split(request: &mut Request) -> Result<(), ReadError> {
     };
     match (answered, &request.answer) {
         (Some([same, answer]), _) if same == key => request.answer = Some(answer),
-        (Some(_), _) => return Err(request.wrong_answer("the answer has another key")),
+        (Some(_), _) => {
+            return Err(request.wrong_answer("call and result have different keys"));
+        }
         (None, Some(answer)) if request.function().answers() && !answer.is_nil() => {
             return Err(request.wrong_answer(
-                "this answer lacks the key that the others have: write [key value]",
+                "this result lacks the key that the other operations have: write it as [key value]",
             ));
         }
         (None, _) => {}

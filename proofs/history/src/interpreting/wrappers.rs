@@ -60,15 +60,16 @@ pub(crate) fn refuse_other_shapes(
     };
     let mut all = plan.subhistories.iter().flat_map(|key| &key.requests);
     let cure = if has_writes {
-        "record it as the writes record their values, or use the type info if it is an error"
+        "record it in the same form as the written values, or use the type info if it is an error"
     } else if all.all(|it| it.function().reads() && it.answer == request.answer) {
         "if it is the initial value, pass it with --initial, as JSON or EDN"
     } else {
         "record the operations that wrote it"
     };
     let is_answer = request.answer.as_ref() == Some(value);
-    let value = if is_answer { "this answer".to_owned() } else { value.to_string() };
-    Err(request.wrong_answer(&format!("no write has the shape of {value}: {cure}")))
+    let value = if is_answer { "this result".to_owned() } else { value.to_string() };
+    let why = format!("no written value has the same structure as {value}: {cure}");
+    Err(request.wrong_answer(&why))
 }
 
 /// Refuses a conflict if the initial value seems to map registers to their values, as in Knossos:
@@ -85,8 +86,8 @@ fn refuse_map_of_registers(
     match conflict.first() {
         Some(&id) if !is_seen && !plan.written.has_shape_of(initial) => Err(key.requests[id]
             .wrong_answer(&format!(
-                "--initial gives every register the whole value {initial}: pass one value for \
-                 all, or begin the history with a transaction that writes each"
+                "--initial gives every register the whole value {initial}: pass a single value for \
+                 all registers, or begin the history with a transaction that writes each register"
             ))),
         _ => Ok(()),
     }

@@ -42,5 +42,5 @@ pub(crate) fn title(text: &str) -> Option<usize> {
 
 /// Returns the assumption that the first `lines` lines are a title.
 pub(crate) fn title_note(lines: usize) -> String {
-    format!("the text above line {} is a title, and holds no event", lines + 1)
+    format!("the text above line {} is a title and contains no events", lines + 1)
 }

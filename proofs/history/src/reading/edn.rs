@@ -12,6 +12,7 @@ use crate::reading::number::number;
 
 /// The deepest nesting.
 const DEPTH: usize = 64;
+const BAD_ESCAPE: &str = "\\u must be followed by the four hex digits of a character";
 
 /// A reader that knows its line.
 pub(crate) struct Edn<'t> {
@@ -39,7 +40,7 @@ impl<'t> Edn<'t> {
         let mut edn = Edn { is_json, ..Edn::new(text, 1, &budget) };
         let value = edn.value().and_then(|value| match edn.peek(0)? {
             None if is_json || !(edn.has_symbols || text.contains("\":")) => Ok(value),
-            _ => Err(format!("cannot read {}", Datum::from(text))),
+            _ => Err(format!("cannot parse {}", Datum::from(text))),
         });
         let cure = r#"write JSON or EDN, such as null, 0, '"text"' or '{0 50, 1 50}'"#;
         value.map_err(|why| format!("{why}: {cure}"))
@@ -85,7 +86,9 @@ impl<'t> Edn<'t> {
             self.word()?;
         }
         if self.peek(0)? != Some('{') {
-            return Err("an event is a map with the fields process, type, f and value".to_owned());
+            return Err(
+                "expected an event: a map with the fields process, type, f and value".to_owned()
+            );
         }
         let fields = self.pairs(0);
         self.budget.refund(std::mem::take(&mut self.spent));
@@ -101,28 +104,30 @@ impl<'t> Edn<'t> {
         let why = why.to_string();
         let why = match why.split(" at line").next().unwrap_or(&why) {
             _ if rest.starts_with("NaN") || rest.starts_with("Infinity") => {
-                "JSON has no NaN and no Infinity: write null"
+                "NaN and Infinity are not allowed, so write null instead"
             }
             "key must be a string" if rest.starts_with('}') => "remove the comma before }",
             why => why,
         };
-        Err(format!("this is no JSON object: {why}"))
+        Err(format!("invalid JSON: {why}"))
     }
 
     fn nested(&mut self, depth: usize) -> Result<Datum, String> {
         if depth > DEPTH {
-            return Err(format!("more than {DEPTH} values inside each other"));
+            return Err(format!("the value is nested more than {DEPTH} levels deep"));
         }
         self.spent += 4 * size_of::<Datum>();
         self.budget.spend(4 * size_of::<Datum>())?;
-        match self.peek(depth)?.ok_or("the text ends in the middle of a value")? {
+        match self.peek(depth)?.ok_or("the input ends where a value is expected")? {
             '[' => Ok(Datum::List(self.sequence(']', depth)?.into())),
             '(' => Ok(Datum::List(self.sequence(')', depth)?.into())),
             '{' => self.map(None, depth),
             '"' => self.string(),
             '#' => self.dispatch(depth),
             '\\' => self.character(),
-            next @ (']' | ')' | '}') => Err(format!("{next} closes nothing")),
+            next @ (']' | ')' | '}') => {
+                Err(format!("the closing {next} has no matching opening bracket"))
+            }
             _ => Ok(match self.word()? {
                 "nil" => Datum::Nil,
                 "null" if self.is_json => Datum::Nil,
@@ -181,7 +186,7 @@ impl<'t> Edn<'t> {
     fn sequence(&mut self, end: char, depth: usize) -> Result<Vec<Datum>, String> {
         self.text = &self.text[1..];
         let mut values = Vec::with_capacity(16);
-        while self.peek(depth)?.ok_or_else(|| format!("{end} is missing"))? != end {
+        while self.peek(depth)?.ok_or_else(|| format!("the closing {end} is missing"))? != end {
             values.push(self.nested(depth + 1)?);
         }
         self.skip(end);
@@ -207,11 +212,11 @@ impl<'t> Edn<'t> {
                 'r' => '\r',
                 'b' => '\u{8}',
                 'f' => '\u{c}',
-                'u' => self.unicode().ok_or("\\u needs the four hex digits of a character")?,
+                'u' => self.unicode().ok_or(BAD_ESCAPE)?,
                 other => other,
             });
         }
-        Err("a text has no end".to_owned())
+        Err("a string has no closing quote".to_owned())
     }
 
     /// Reads the digits after `\u`, and the second half of a surrogate pair.
@@ -232,7 +237,7 @@ impl<'t> Edn<'t> {
         let first = self.text.chars().next().ok_or("a character is missing after \\")?;
         self.skip(first);
         let escaped = (first == 'u' && self.text.starts_with(char::is_alphanumeric))
-            .then(|| self.unicode().ok_or("\\u needs the four hex digits of a character"));
+            .then(|| self.unicode().ok_or(BAD_ESCAPE));
         let name = format!("{}{}", escaped.unwrap_or(Ok(first))?, self.word()?);
         Ok(Datum::from(match &*name {
             "newline" => "\n",
@@ -252,7 +257,7 @@ impl<'t> Edn<'t> {
         self.text = rest;
         if word.contains(|next: char| next.is_control() || matches!(next, '\u{200b}' | '\u{feff}'))
         {
-            return Err(format!("{} has a control character: remove it", Datum::from(word)));
+            return Err(format!("{} contains a control character: remove it", Datum::from(word)));
         }
         Ok(word)
     }

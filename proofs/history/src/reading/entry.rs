@@ -36,7 +36,7 @@ impl Verb {
     pub(crate) fn named(name: &Datum) -> Result<Self, String> {
         name.text().and_then(Self::parse).ok_or_else(|| {
             let known = Function::NAMES.map(|(name, _)| name).join(", ");
-            format!("{} is no known function: valid are {known}, delete, drain", name.name())
+            format!("unknown function {}: expected one of {known}, delete, drain", name.name())
         })
     }
 
@@ -126,7 +126,9 @@ impl Entry {
             let name = name.text().unwrap_or_default();
             match NAMES.iter().position(|known| *known == name) {
                 Some(at) if found[at].replace(value).is_some_and(|first| first != value) => {
-                    return Err(format!("the field {name} has two values: remove one"));
+                    return Err(format!(
+                        "the field `{name}` appears twice with different values: remove one"
+                    ));
                 }
                 None if ANSWERS.contains(&name) && !value.is_nil() => answer = Some(name),
                 _ => {}
@@ -144,11 +146,14 @@ impl Entry {
             workloads::refuse(f, value)?;
         }
         if let Some(at) = found[..3].iter().position(Option::is_none) {
-            return Err(format!("an event has a field {}, and this one has none", NAMES[at]));
+            return Err(format!(
+                "the event has no field `{}`: every event needs process, type and f",
+                NAMES[at]
+            ));
         }
         let named = |name| kind(name).or_else(|| other_kind(name, !is_no_error(error)));
         let kind = kind_of.text().and_then(named).ok_or_else(|| {
-            format!("the type of an event is invoke, ok, fail or info, not {kind_of}")
+            format!("unknown event type {kind_of}: expected invoke, ok, fail or info")
         })?;
         let verb = Verb::named(f)?;
         if found[4].is_none() {
@@ -173,7 +178,10 @@ impl Entry {
         let mut extras = Fields(extras.map(Field::new).collect());
         let claims = claims(&mut extras, !self.verb.function().answers());
         let (line, field) = (self.line, &claims.iter().find(|it| it.status.is_trouble())?.field);
-        Some(format!("the type ok means success, although line {line} also has {field}"))
+        Some(format!(
+            "an event of type ok counts as a success, although line {line} also has the field \
+             {field}"
+        ))
     }
 }
 
@@ -182,10 +190,12 @@ fn may_omit_value(kind: Kind, verb: Verb, answer: Option<&str>) -> Result<(), St
     use Function::{Add, Cas, Dequeue, Enqueue, Get, Put, Read, Write};
     match (kind, verb, answer) {
         (Kind::Invoke, Verb::Call(Write | Put | Add | Enqueue), _) => {
-            Err(format!("{verb} has no field value: put the argument there"))
+            Err(format!("{verb} has no field `value`: add one with the argument"))
         }
         (Kind::Ok, Verb::Call(Read | Get | Dequeue | Cas) | Verb::Drain, Some(name)) => {
-            Err(format!("{verb} has no field value: if {name} is the answer, call it value"))
+            Err(format!(
+                "{verb} has no field `value`: if `{name}` holds the result, rename it to `value`"
+            ))
         }
         _ => Ok(()),
     }

@@ -3,57 +3,59 @@
 use crate::object::Function;
 use crate::value::Value;
 
-/// The kind of an event.
+/// The type of an event in a history: an invocation, or one of three kinds of completion.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// An operation begins.
+    /// A client invokes an operation.
     Invoke,
-    /// It has succeeded.
+    /// The operation succeeded.
     Ok,
-    /// It has failed.
+    /// The operation failed, and did not take effect.
     Fail,
-    /// Nobody knows its outcome: it may have happened, or still will.
+    /// The outcome is unknown: the operation may have taken effect, or may still do so.
     Info,
 }
 
-/// A line of a history.
+/// An event in a history: the invocation or the completion of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// The line in its file, from 1.
+    /// The line of the event in its file, counted from 1.
     pub line: usize,
-    /// The process, which does one thing at a time.
+    /// The ID of the client. A client runs one operation at a time.
     pub process: Value,
-    /// The kind.
+    /// Whether the event invokes an operation or completes it, and with which outcome.
     pub kind: Kind,
-    /// The function.
+    /// The function that the operation calls.
     pub function: Function,
-    /// The object, if there are several.
+    /// The key of the object that the operation accesses, or [`Value::Nil`] if the event has none.
     pub key: Value,
-    /// The argument, or the answer.
+    /// The argument of an invocation, or the result of a successful completion.
     pub value: Value,
 }
 
-/// A format, in which some events have a meaning of their own.
+/// The file format of a history. It determines the meaning of a failed compare-and-set (`cas`) and
+/// of a `read` that returns `nil`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// Lines of Jepsen's log, such as `INFO  jepsen.util - 3 :ok :read 4`. A failed `cas` says that
-    /// the comparison has failed, and a `read` of `nil` that there was no value.
+    /// Lines of Jepsen's log, such as `INFO  jepsen.util - 3 :ok :read 4`. A failed `cas` means
+    /// that the comparison failed, and a `read` of `nil` means that the object had no value.
     Log,
-    /// Maps in EDN, one after the other or in one sequence, as Jepsen stores them and Knossos reads
-    /// them. What has failed did not happen, and a `read` of `nil` says nothing.
+    /// EDN maps, one after another or in one list, as Jepsen writes them and Knossos reads them.
+    /// The check ignores failed operations, and a `read` of `nil` matches any value.
     Edn,
-    /// Objects of JSON with the same fields. What has failed did not happen.
+    /// JSON objects with Jepsen's fields `process`, `type`, `f` and `value`. The check ignores
+    /// failed operations, and a `read` of `nil` means that the object had no value.
     Json,
 }
 
-/// A history as it was read.
+/// A parsed history: the invocations and completions of all clients' operations.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct History {
-    /// Its format.
+    /// The format of the file, which determines the meaning of some events.
     pub format: Format,
-    /// Its events, in the order of time.
+    /// The events, in real-time order.
     pub events: Vec<Event>,
-    /// The first value of each object, or of each register if an object has several. Without it
-    /// they begin as [`Object`](crate::Object) says.
+    /// The initial value of each object, or of each register of a multi-register object. `None`
+    /// uses the default of the [`Object`](crate::Object).
     pub initial: Option<Value>,
 }

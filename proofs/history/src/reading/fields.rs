@@ -69,7 +69,10 @@ impl Fields {
     pub(crate) fn remove(&mut self, at: usize) -> Result<Field, String> {
         let field = self.0.remove(at);
         if self.0.iter().any(|other| other.name == field.name && other.value != field.value) {
-            return Err(format!("the field {} has two values: remove one", field.spelling.name()));
+            let name = field.spelling.name();
+            return Err(format!(
+                "the field `{name}` appears twice with different values: remove one"
+            ));
         }
         Ok(field)
     }

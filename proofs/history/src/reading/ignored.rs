@@ -182,8 +182,8 @@ impl Hints {
     ) -> Result<(), ReadError> {
         let refusal = |field: &Field| {
             wrong(format!(
-                "{verb} has the unknown field {field}, which may state its outcome: write the \
-                 status ok, fail or info in each record, or remove the field"
+                "{verb} has the unknown field {field}, which may report a failure or a timeout: \
+                 set `status` to ok, fail or info in every record, or remove the field"
             ))
         };
         // A stored text is data, such as the value that a write replaced.
@@ -243,7 +243,10 @@ impl Keys {
             let first = self.0.entry(field.name.clone()).or_insert_with(|| field.value.clone());
             if *first != field.value {
                 let name = field.spelling.name();
-                return Err(format!("the field {name} may be the key: call it key, or remove it"));
+                return Err(format!(
+                    "the field `{name}` varies between records and may be the key: rename it to \
+                     `key`, or remove it"
+                ));
             }
         }
         Ok(())

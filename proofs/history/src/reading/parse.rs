@@ -79,8 +79,8 @@ pub(crate) fn parse(
             format!("begins with {}", Datum::from(&line[..line.floor_char_boundary(40)]))
         });
         let why = format!(
-            "there is no event in the history, which {}: expected events in JSON or EDN, or \
-             Jepsen's rows such as `0 :ok :read 1`",
+            "no events found in the history, which {}: expected events in JSON or EDN, or Jepsen's \
+             rows such as `0 :ok :read 1`",
             first.as_deref().unwrap_or("is empty")
         );
         return Err(ReadError { line: 1, why });
@@ -134,7 +134,7 @@ fn maps(
         })?;
     }
     if let Some(end) = open {
-        return Err(ReadError { line: edn.line, why: format!("{end} is missing") });
+        return Err(ReadError { line: edn.line, why: format!("the closing {end} is missing") });
     }
     if parsed.layout == Layout::Records {
         records.finish(&mut parsed, initial, budget)?;

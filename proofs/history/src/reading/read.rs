@@ -12,23 +12,28 @@ use crate::reading::events::{Event, Format, History, Kind};
 use crate::reading::parse::parse;
 use crate::reading::parsed::{Layout, Parsed};
 
-/// Reads a history in any format. In [`Format::Log`] a failed `cas` is a failed comparison, so the
-/// result omits each `cas` of a log that merely did not happen.
+/// Parses a history into a list of events, and detects its format.
+///
+/// In [`Format::Log`] a failed compare-and-set means that the comparison failed. The result
+/// therefore omits each `cas` of a log that may have failed for another reason.
 ///
 /// # Errors
-/// The first line that is no event, or that an [`Event`] cannot represent: a delete, a drain, a
-/// record with times, or a value that would become equal to a different one.
-/// [`check`](crate::check()) takes them all.
+/// Fails at the first line that is not a valid event, or that an [`Event`] cannot represent: a
+/// `delete`, a `drain`, a record with call and return times, or a value that
+/// [`Value`](crate::Value) cannot distinguish from a different one. [`check`](crate::check())
+/// supports these four cases.
 pub fn read(input: impl Read) -> Result<History, ReadError> {
     let Parsed { layout, entries, .. } = parse(input, None, &Budget::unlimited())?;
     if entries.is_empty() {
-        return Err(ReadError { line: 1, why: "there is no event of a client".to_owned() });
+        return Err(ReadError { line: 1, why: "the history contains no client events".to_owned() });
     }
     let (format, omitted) = match layout {
         Layout::Json => (Format::Json, BTreeSet::new()),
         Layout::Edn => (Format::Edn, BTreeSet::new()),
         Layout::Records => {
-            let why = "an `Event` cannot represent a record with times: call `check`".to_owned();
+            let why = "an `Event` cannot represent a record with call and return times: call \
+                       `check` instead of `read`"
+                .to_owned();
             return Err(ReadError { line: entries[0].line, why });
         }
         _ => (Format::Log, without_effect(&entries, layout)),
@@ -43,10 +48,10 @@ fn event(Entry { line, process, kind, verb, key, value, .. }: &Entry) -> Result<
     let wrong = |why: &str| Err(ReadError { line: *line, why: why.to_owned() });
     match (*verb, kind, value) {
         (Verb::Delete | Verb::Drain, ..) => {
-            wrong(&format!("an `Event` cannot represent {verb}: call `check`"))
+            wrong(&format!("an `Event` cannot represent {verb}: call `check` instead of `read`"))
         }
         (Verb::Call(Function::Cas), Kind::Invoke, Datum::Map(_) | Datum::Set(_)) => {
-            wrong("the argument of cas is [old new]")
+            wrong("the argument of cas must be a list [old new]")
         }
         (Verb::Call(function), ..) => {
             let [process, key, value] = [process, key, value].map(Datum::plain);
@@ -71,7 +76,7 @@ fn without_effect(entries: &[Entry], layout: Layout) -> BTreeSet<usize> {
     found
 }
 
-/// Refuses two different values that are the same [`Value`](crate::Value), such as `1.5` and `"1.5"`.
+/// Refuses two different values that are the same `Value`, such as `1.5` and `"1.5"`.
 fn refuse_collisions(entries: &[Entry]) -> Result<(), ReadError> {
     // The read of a set may be a list or a set.
     let has_sets = entries.iter().any(|entry| entry.verb == Verb::Call(Function::Add));
@@ -86,7 +91,10 @@ fn refuse_collisions(entries: &[Entry]) -> Result<(), ReadError> {
             }
             let first = *seen.entry((is_key, datum.plain())).or_insert(datum);
             if first != datum {
-                let why = format!("a `Value` cannot tell {datum} from {first}: call `check`");
+                let why = format!(
+                    "a `Value` cannot distinguish {datum} from {first}: call `check` instead of \
+                     `read`"
+                );
                 return Err(ReadError { line: entry.line, why });
             }
         }

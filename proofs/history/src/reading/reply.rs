@@ -15,8 +15,8 @@ use crate::reading::status::{
 
 const VALUE: Names = &["value", "val"];
 
-const CURE: &str = "write the status ok, fail if the operation took no effect, or info if its \
-                    outcome is unknown";
+const CURE: &str = "set `status` to ok if the operation succeeded, fail if it took no effect, or \
+                    info if its outcome is unknown";
 
 /// Everything that a record says about the end of its operation.
 pub(crate) struct Reply {
@@ -255,10 +255,10 @@ impl Reply {
         let unrecognized = self.says(Status::Unrecognized).filter(|_| !is_stated);
         let Some(field) = self.says(Status::Unclear).or(unrecognized) else { return Ok(()) };
         let other = match self.verb.function().answers() {
-            true => "; write found false for a missing value",
+            true => "; set `found` to false if it found no value",
             false => "",
         };
-        Err(format!("{} with {field} is ambiguous: in its place {CURE}{other}", self.verb))
+        Err(format!("{} with {field} is ambiguous: instead, {CURE}{other}", self.verb))
     }
 
     /// Returns the ending of a `cas`, whose flags say whether it swapped.
@@ -270,7 +270,9 @@ impl Reply {
         let flags: Vec<_> = self.claims.extract_if(.., is_flag).collect();
         if let (None, [first, rest @ ..]) = (self.swapped, &flags[..]) {
             if let Some(other) = rest.iter().find(|other| other.status != first.status) {
-                return Err(conflict(&first.field, &other.field) + ", and write swapped");
+                return Err(
+                    conflict(&first.field, &other.field) + ", and set `swapped` to true or false"
+                );
             }
             self.swapped = Some(first.status == Status::Ok);
         }
@@ -281,9 +283,11 @@ impl Reply {
         match (self.swapped, self.says(Status::Ok)) {
             (Some(swapped), _) => Ok(Ending::Answered(Datum::Bool(swapped))),
             (None, Some(_)) => Ok(self.acknowledgement()),
-            (None, None) => Err("the output of cas has no field ok: set it to true or false, or \
-                                 write the status info if there was no response"
-                .to_owned()),
+            (None, None) => Err(
+                "the output of cas does not say whether it swapped: set `ok` to true or false, or \
+                 set `status` to info if there was no response"
+                    .to_owned(),
+            ),
         }
     }
 
@@ -311,7 +315,10 @@ impl Reply {
             (Some(value), _) => Ending::Answered(value),
             (None, Some([name, ..])) => {
                 let verb = self.verb;
-                return Err(format!("{verb} has no value: if {name} is the answer, call it value"));
+                return Err(format!(
+                    "the output of {verb} has no field `value`: if `{name}` holds the result, \
+                     rename it to `value`"
+                ));
             }
             _ if has_status || self.found.is_some() => Ending::AnswerOmitted,
             (None, Some([])) => Ending::EmptyOutput,
@@ -329,5 +336,5 @@ fn is_code(field: &Field) -> bool {
 }
 
 fn conflict(one: &Field, other: &Field) -> String {
-    format!("{one} contradicts {other}: remove the field that is wrong")
+    format!("the field {one} contradicts {other}: remove the wrong one")
 }

@@ -57,7 +57,10 @@ fn in_table(text: &str, may_continue: bool) -> Result<Option<&str>, String> {
     match resembles_row(text) {
         true => Ok(Some(text)),
         false if may_continue => Ok(None),
-        false => Err(format!("{} is no event such as `0 :ok :read 1`", Datum::from(text))),
+        false => Err(format!(
+            "{} is not an event: expected a row such as `0 :ok :read 1`",
+            Datum::from(text)
+        )),
     }
 }
 
@@ -68,11 +71,12 @@ fn in_log<'t>(text: &'t str, has_ended: &mut bool) -> Result<Option<&'t str>, St
     let outside = &text[..text.len() - found.map_or(0, str::len)];
     match () {
         () if *has_ended && found.is_some() => {
-            Err("a second run begins here: give each run a file of its own".to_owned())
+            Err("a second Jepsen run begins here: put each run in a separate file".to_owned())
         }
-        () if !*has_ended && holds_event(outside) => {
-            Err(format!("this event does not follow the logger {}", LOGGERS.join(" or ")))
-        }
+        () if !*has_ended && holds_event(outside) => Err(format!(
+            "this line looks like an event, but events must come from the logger {}",
+            LOGGERS.join(" or ")
+        )),
         () => Ok(found),
     }
 }
@@ -126,7 +130,9 @@ fn row(
     budget: &Budget<'_>,
 ) -> Result<Option<Entry>, String> {
     let mut edn = Edn::new(text, line, budget);
-    let mut field = |name| edn.value().map_err(|why| format!("there is no {name}: {why}"));
+    let mut field = |name| {
+        edn.value().map_err(|why| format!("cannot read the column `{name}` of this event: {why}"))
+    };
     let [process, kind, f] = [field("process")?, field("type")?, field("f")?];
     // The nemesis prints arbitrary objects.
     let value = if is_nemesis(&process, &kind, &f) { None } else { Some(field("value")?) };
@@ -141,10 +147,15 @@ fn row(
     if matches!(kind.text(), Some("invoke" | "ok")) {
         if !rest.is_empty() && !rest.starts_with('\t') {
             let rest = Datum::from(rest);
-            return Err(format!("{rest} follows the value: quote a text, or put a tab between"));
+            return Err(format!(
+                "unexpected {rest} after the value: quote a string that contains spaces, or \
+                 separate the columns with a tab"
+            ));
         }
         if is_cut(&value) && !text.contains("\"...\"") {
-            return Err("the printer has cut the value short: check history.edn".to_owned());
+            return Err("the value was truncated with `...` when it was printed: check the run's \
+                        history.edn instead"
+                .to_owned());
         }
     }
     let error = if rest.is_empty() { Datum::Nil } else { Datum::Bool(true) };

@@ -13,12 +13,12 @@ use crate::error::ReadError;
 /// The longest text, in bytes.
 const LONGEST: usize = 1 << 28;
 const CHUNK: usize = 1 << 16;
-pub(crate) const NO_UTF8: &str = "this is no text (UTF-8)";
+pub(crate) const NO_UTF8: &str = "the input is not valid UTF-8";
 
-/// Reads a whole text in UTF-8 or UTF-16, without its byte order mark.
+/// Reads all of `input` as UTF-8 or UTF-16 text, and removes any byte order mark.
 ///
 /// # Errors
-/// The line at which it is no text any more, or too long.
+/// Fails if the input cannot be read, is not valid in either encoding, or has 256 MiB or more.
 pub fn text(input: impl Read) -> Result<String, ReadError> {
     let (text, damage) = text_within(input, &Budget::unlimited())?;
     damage.map_or(Ok(text), Err)
@@ -41,7 +41,7 @@ pub(crate) fn text_within(mut input: impl Read, budget: &Budget<'_>) -> Result<D
         // Growing and decoding each hold a second copy for a moment.
         budget.spend(2 * length).map_err(ReadError::at(1))?;
         if bytes.len() + length >= LONGEST {
-            let why = format!("the text is longer than {LONGEST} bytes: split it");
+            let why = format!("the input is longer than the limit of {LONGEST} bytes: split it");
             return Err(after(&bytes, &why));
         }
         bytes.extend_from_slice(&chunk[..length]);
@@ -62,7 +62,7 @@ fn after(bytes: &[u8], why: &str) -> ReadError {
 fn decode(bytes: Vec<u8>) -> Result<Decoded, ReadError> {
     match bytes[..] {
         [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
-            Err(after(&[], "the text is in UTF-32: save it as UTF-8"))
+            Err(after(&[], "UTF-32 is not supported: save the file as UTF-8"))
         }
         [0x1f, 0x8b, ..] | [b'P', b'K', 3, 4, ..] => {
             Err(after(&[], "the file is compressed: unpack it first"))
@@ -84,7 +84,7 @@ fn decode(bytes: Vec<u8>) -> Result<Decoded, ReadError> {
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<Decoded, ReadError> {
     let (units, rest) = bytes.as_chunks();
     let mut text = String::with_capacity(units.len());
-    let wrong = |text: &str| after(text.as_bytes(), "this is no text (UTF-16)");
+    let wrong = |text: &str| after(text.as_bytes(), "the input is not valid UTF-16");
     for next in char::decode_utf16(units.iter().copied().map(unit)) {
         text.push(next.map_err(|_| wrong(&text))?);
     }

@@ -101,7 +101,11 @@ impl Records {
         let (call, end) = times(&mut record)?;
         let (kind, process) = (take_kind(&mut record)?, record.take(PROCESS)?.unwrap_or_default());
         if matches!(kind, Some((Kind::Invoke, _))) {
-            return Err("a record is a whole operation, no invoke".to_owned());
+            return Err(
+                "a record with call and return times describes a whole operation, so its type \
+                 cannot be invoke"
+                    .to_owned(),
+            );
         }
         let (input, output) = (record.take(&["input"])?, record.take_field(&["output", "result"])?);
         // The function and its key stand in the input, or beside it.
@@ -113,9 +117,11 @@ impl Records {
         let is_nested = nested.is_some();
         let input = nested.as_mut().unwrap_or(&mut record);
         if input.0.iter().any(|field| field.name == "leasegrant") {
-            return Err("this is a report of etcd's robustness tests, with revisions and leases: \
-                        use etcd's tests/robustness/validate"
-                .to_owned());
+            return Err(
+                "this is a report of etcd's robustness tests, whose revisions and leases this \
+                 checker does not support: use etcd's tests/robustness/validate"
+                    .to_owned(),
+            );
         }
         let function = if is_nested { function.or(input.take(FUNCTION)?) } else { function };
         let key = key.or(input.take(&["key"])?).unwrap_or_default();
@@ -174,8 +180,8 @@ impl Records {
             has_answers |= verb.function().answers() && matches!(ending, Ending::Answered(_));
             if matches!(ending, Ending::NoResponse) && has_ignored_fields && suspect.is_none() {
                 suspect = Some(wrong(format!(
-                    "{verb} has no result: if an ignored field ({ignored}) holds the answer, call \
-                     it result; if there was no response, write the status info"
+                    "{verb} has no result: if an ignored field ({ignored}) holds it, rename that \
+                     field to `result`; if there was no response, set `status` to info"
                 )));
             }
             if let Some(completion) = completion(begin, ending) {
@@ -215,16 +221,20 @@ fn note(ending: &Ending, verb: Verb) -> Option<&'static str> {
     Some(match ending {
         Ending::Error => "an operation with an error may take effect at any later time, or never",
         Ending::NoResponse => {
-            "an operation without a result got no response (write null if it found no value)"
+            "an operation without a result got no response (record the result null if it found no \
+             value)"
         }
         Ending::Unconfirmed => {
-            "an update that does not state its success, as others do, has an unknown outcome"
+            "an update has an unknown outcome if it lacks the field in which other updates report \
+             success"
         }
         Ending::EmptyOutput => {
-            "an empty output is the answer nil (omit it if there was no response)"
+            "an empty output means that the operation returned nil (omit the output if there was \
+             no response)"
         }
         Ending::Failed { .. } if !verb.function().reads() => {
-            "an operation that failed took no effect (write the status info if it may have)"
+            "an operation that failed took no effect (set `status` to info if it may have taken \
+             effect)"
         }
         _ => return None,
     })
@@ -233,10 +243,15 @@ fn note(ending: &Ending, verb: Verb) -> Option<&'static str> {
 /// Returns the time of the call, and that of the return if there was one.
 fn times(record: &mut Fields) -> Result<(Time, Option<Time>), String> {
     let at = find_time(record, CALL);
-    let at = at.ok_or("the first record has the time of its call, and this none")?;
+    let at = at.ok_or(
+        "this record has no call time, unlike the first record: add a field `call` or `start`",
+    )?;
     let time_in = |field: Field| {
         time(&field.value).ok_or_else(|| {
-            format!("{field} is no time: write a number from 0, such as nanoseconds")
+            format!(
+                "{field} is not a valid time: write a non-negative number, such as a count of \
+                 nanoseconds"
+            )
         })
     };
     let call = time_in(record.remove(at)?)?;
@@ -244,7 +259,9 @@ fn times(record: &mut Fields) -> Result<(Time, Option<Time>), String> {
     let end = end.filter(|end| !is_never(&end.value)).map(time_in).transpose()?;
     let end = end.filter(|(whole, _)| ![-1, i64::MAX.into()].contains(whole));
     if end.as_ref().is_some_and(|end| *end < call) {
-        return Err("the return is before the call: omit it if there was none".to_owned());
+        return Err("the return time is before the call time: omit it if the operation never \
+                    returned"
+            .to_owned());
     }
     Ok((call, end))
 }
@@ -273,12 +290,12 @@ fn time(value: &Datum) -> Option<Time> {
 }
 
 fn verb(function: Option<&Datum>, input: &Fields) -> Result<Verb, String> {
-    const FORMAT: &str = "a record with times of call and return, as Porcupine's Operation,";
+    const FORMAT: &str = "a record with call and return times, like Porcupine's Operation,";
     let function = function.ok_or_else(|| {
-        format!("{FORMAT} needs a function: add a field op, such as \"get\", to its input")
+        format!("{FORMAT} needs a function: add a field `op`, such as \"get\", to its input")
     })?;
     let name = function.text().map(str::to_ascii_lowercase).ok_or_else(|| {
-        format!("{FORMAT} names its function: replace {function} by a text such as \"get\"")
+        format!("{FORMAT} must name its function: replace {function} with a string such as \"get\"")
     })?;
     let value = input.0.iter().find(|field| field.name == "value").map(|field| &field.value);
     workloads::refuse(&(&*name).into(), value.unwrap_or(&Datum::Nil))?;
@@ -297,7 +314,7 @@ fn argument(verb: Verb, input: &mut Fields) -> Result<Datum, String> {
     }
     let value = input.take(ARGUMENT)?;
     let value =
-        value.ok_or_else(|| format!("{verb} has no field value: put the argument there"))?;
+        value.ok_or_else(|| format!("{verb} has no field `value`: add one with the argument"))?;
     let old = if function == Cas { input.take(OLD)? } else { None };
     Ok(old.map_or(value.clone(), |old| Datum::List([old, value].into())))
 }

@@ -26,7 +26,7 @@ pub(crate) fn refuse(function: &Datum, value: &Datum) -> Result<(), String> {
         _ => return Ok(()),
     };
     let function = function.name();
-    Err(format!("{function}: this checker has no object for the {workload} workload: use {tool}"))
+    Err(format!("{function}: this checker does not support the {workload} workload: use {tool}"))
 }
 
 /// Returns whether a transaction, or one in `[key transaction]`, has a step of these names.

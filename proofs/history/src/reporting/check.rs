@@ -26,24 +26,29 @@ use crate::reporting::report::{Outcome, Report};
 use crate::searching::decide::{Decision, decide, decide_briefly};
 use crate::searching::search::Effort;
 
-/// Reads a history in any format, checks it, and explains a violation.
+/// Reads a history in any supported format, checks whether it is linearizable, and returns a report
+/// that explains any violation.
 ///
 /// # Errors
-/// An event that is unknown or ambiguous, with its line. A limit is no error: the outcome
-/// is then [`Unknown`](crate::Outcome::Unknown).
+/// Fails if an event is malformed or ambiguous, or does not fit its object. Reaching the time or
+/// memory limit is not an error: the outcome is then [`Unknown`](Outcome::Unknown).
 pub fn check(input: impl Read, options: &Options) -> Result<Report, ReadError> {
     check_until(input, options, &AtomicBool::new(false))
 }
 
-/// Does what [`check`] does, and ends soon after `interrupt` is set. The file may be a pipe: if
-/// that is silent at a limit, the thread that waits for it stays behind.
+/// Checks whether the history in the file at `path` is linearizable, as [`check`] does. Stops with
+/// the outcome [`Unknown`](Outcome::Unknown) soon after `interrupt` becomes `true`.
+///
+/// The file may be a pipe. If the check stops while the pipe has no data, a background thread
+/// remains blocked on it.
 ///
 /// # Errors
-/// The file cannot be opened, or a [`ReadError`] of the kind [`io::ErrorKind::InvalidData`].
+/// Fails if the file cannot be opened or is a directory. An invalid history gives an error of the
+/// kind [`io::ErrorKind::InvalidData`] that wraps a [`ReadError`].
 pub fn check_file(path: &Path, options: &Options, interrupt: &AtomicBool) -> io::Result<Report> {
     let report = match path.metadata()? {
         kind if kind.is_dir() => {
-            let why = "this is a directory: name a file in it, such as history.edn";
+            let why = "this is a directory: pass a history file in it, such as history.edn";
             return Err(io::Error::new(io::ErrorKind::IsADirectory, why));
         }
         kind if kind.is_file() => check_until(File::open(path)?, options, interrupt),
@@ -70,8 +75,8 @@ fn check_until(
     let decisions = decide(&plan.subhistories, effort);
     let limit = match () {
         () if interrupt.load(Ordering::Relaxed) => "the check was interrupted",
-        () if stop() => "the time ran out: raise --seconds",
-        () => "the memory ran out: raise --memory",
+        () if stop() => "the check reached its time limit: raise --seconds",
+        () => "the check reached its memory limit: raise --memory",
     };
     let mut report = Report { plan, decisions, limit, with_strict_nil: None };
     if options.strict_nil != Some(true) {
@@ -113,8 +118,9 @@ fn refuse_omitted_answers(report: &Report) -> Result<(), ReadError> {
         let dequeues = key.operations().filter(|span| !span.0.function().reads());
         if let Some(span) = key.witness().into_iter().chain(dequeues).find(|it| it.0.omits_answer) {
             let why = format!(
-                "{} succeeded but has no field value, and the verdict may depend on it: write its \
-                 answer, or info if that is unknown; --strict-nil true reads it as nil",
+                "{} succeeded but has no field `value`, and the verdict may depend on its result: \
+                 record the result, use the type info if it is unknown, or pass --strict-nil true \
+                 to treat it as nil",
                 span.0.verb
             );
             return Err(ReadError { line: span.0.end.unwrap_or(span.0.begin).line, why });

@@ -18,37 +18,41 @@ use crate::searching::search::{Effort, Limits};
 use crate::specification::Operation;
 use crate::value::Value;
 
-/// The verdict on one object.
+/// The result of the linearizability check for one key of a history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// Its history is linearizable: in this order each operation has its answer.
+    /// The key's history is linearizable. Holds its operations in a valid sequential order.
     Linearizable(Vec<Operation<Call>>),
-    /// It is not, because of these operations: see [`smallest_part`](crate::smallest_part).
+    /// The key's history is not linearizable. Holds a small set of operations that has no valid
+    /// order, as [`smallest_part`](crate::smallest_part) describes.
     NotLinearizable(Vec<Operation<Call>>),
-    /// The search has met its limits when it had an order for so many operations. A history in
-    /// which no operation succeeded is also unknown.
+    /// The check did not decide: it reached a limit, another key was not linearizable, or no
+    /// operation succeeded. Holds the number of operations in the longest valid prefix found.
     Unknown(usize),
 }
 
-/// The judgement of one object.
+/// The result of [`judge`] for one key: its object, its operations and its verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
-    /// The object's name in the history; `nil` if there is only one.
+    /// The key, or [`Value::Nil`] if the operations have none.
     pub key: Value,
-    /// The object that it should be.
+    /// The data type against which the key was checked.
     pub object: Object,
-    /// Its operations.
+    /// The operations on this key that may have changed or observed the object.
     pub calls: Vec<Operation<Call>>,
-    /// The verdict.
+    /// Whether these operations are linearizable.
     pub verdict: Verdict,
 }
 
-/// Judges each object of a history by itself, which is enough (Herlihy and Wing 1990, locality).
-/// The first object that is not linearizable ends the others, whose verdict is then unknown.
+/// Checks whether a parsed history is linearizable, and returns one result for each key.
+///
+/// `object` is the data type of every key; `None` infers it from the operations. Keys are checked
+/// separately, because linearizability is a local property (Herlihy and Wing 1990). The first
+/// violation ends the check, and the undecided keys get [`Verdict::Unknown`].
 ///
 /// # Errors
-/// The events make no operations, or do not fit the object, or a violation rests on an answer in a
-/// shape that no write has.
+/// Fails if the events do not pair into operations, if an operation does not fit the object, or if
+/// a violation depends on a result whose structure differs from that of every written value.
 pub fn judge(
     history: &History,
     object: Option<Object>,

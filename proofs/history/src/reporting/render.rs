@@ -19,8 +19,9 @@ use crate::value::Value;
 const LISTED: usize = 12;
 
 impl Report {
-    /// Returns the assumptions behind the verdict. The first line names the format, the objects,
-    /// their initial values and the keys.
+    /// Returns the assumptions on which the verdict depends, one for each line of the report. The
+    /// first names the format, the objects, their initial values and the number of keys. The list
+    /// is empty if the check stopped while it was reading the history.
     pub fn assumptions(&self) -> Vec<String> {
         let Some(format) = self.plan.format else { return Vec::new() };
         let object = |key: KeyReport<'_>| {
@@ -29,8 +30,10 @@ impl Report {
         let objects: BTreeSet<_> = self.keys().map(object).collect();
         let keys = match self.keys().filter(|key| !key.of.key.is_nil()).count() {
             0 => "no keys".to_owned(),
-            keys if self.plan.has_tuples => format!("{} from [key value]", count(keys, "key")),
-            keys => format!("{} from the field key", count(keys, "key")),
+            keys if self.plan.has_tuples => {
+                format!("{} from [key value] pairs", count(keys, "key"))
+            }
+            keys => format!("{} from the field `key`", count(keys, "key")),
         };
         let first = [format!("format {format}")].into_iter().chain(objects).chain([keys]);
         let mut lines = vec![first.collect::<Vec<_>>().join(" · ")];
@@ -40,18 +43,27 @@ impl Report {
                 lines.extend(self.plan.strict.iter().cloned());
                 let witness = key.witness();
                 if witness.iter().any(|span| span.0.reads_nil()) {
-                    lines.push("a read of nil found no value (or --strict-nil false)".to_owned());
+                    lines.push(
+                        "a read that returns nil means that the object had no value (--strict-nil \
+                         false ignores such reads)"
+                            .to_owned(),
+                    );
                 }
                 lines.extend(text_and_number(key));
                 if may_show_initial_value(key) {
-                    lines.push("the history begins at the initial value (or --initial)".to_owned());
+                    lines.push(
+                        "the object starts with the initial value shown above (set another with \
+                         --initial)"
+                            .to_owned(),
+                    );
                 }
             }
         }
         lines
     }
 
-    /// Returns the report as `bisim history --json` prints it for a file of this name.
+    /// Returns the report as JSON, as `bisim history --json` prints it for each history. `file` is
+    /// the file name to put in the report.
     pub fn to_json(&self, file: &str) -> serde_json::Value {
         let object = |key: KeyReport<'_>| {
             let is_violated = key.outcome() == Outcome::NotLinearizable;
@@ -109,18 +121,22 @@ impl fmt::Display for Report {
             Outcome::Linearizable => "linearizable",
             Outcome::NotLinearizable => "not linearizable",
             Outcome::Vacuous => "vacuous: no operation succeeded",
-            Outcome::Unknown => "unknown within the limits",
+            Outcome::Unknown => "undecided: the check stopped early",
         })?;
         if let Some(strict) = self.with_strict_nil {
             let doubt = if strict == Outcome::Unknown { ", perhaps" } else { "" };
-            write!(f, "{doubt} only if a read of nil says nothing (the default for EDN)")?;
+            write!(
+                f,
+                "{doubt} only if reads that return nil are ignored (the default for EDN; \
+                 --strict-nil true checks them)"
+            )?;
         }
         let mut operations = count(self.plan.successes, "operation");
         if self.plan.failures + self.unknown_outcomes() > 0 {
             operations += " succeeded";
         }
         match &self.plan.subhistories[..] {
-            _ if self.plan.format.is_none() => f.write_str(" · the reading did not finish"),
+            _ if self.plan.format.is_none() => f.write_str(" · the file was not read to its end"),
             _ if outcome == Outcome::Vacuous => Ok(()),
             [one] => write!(f, " · {}, {operations}", one.object.name()),
             all => write!(f, " · {}, {operations}", count(all.len(), "object")),
@@ -138,10 +154,11 @@ impl fmt::Display for Report {
             match key.decision {
                 Decision::Order(_) => {}
                 Decision::Unknown(length) => {
-                    write!(f, "\n  {name}there is an order for {}", count(*length, "operation"))?;
+                    let length = count(*length, "operation");
+                    write!(f, "\n  {name}the search had found a valid order for {length}")?;
                 }
                 Decision::Conflict(ids) => {
-                    write!(f, "\n  {name}no order explains these answers, ")?;
+                    write!(f, "\n  {name}no sequential order explains these results, ")?;
                     f.write_str("whether or not the other operations took effect")?;
                     if ids.len() > LISTED {
                         let more = count(ids.len() - LISTED, "earlier operation");
@@ -213,7 +230,7 @@ fn text_and_number(key: KeyReport<'_>) -> Option<String> {
             |text: &Datum, other: &Datum| text.text().and_then(number).as_ref() == Some(other);
         let mut inputs = key.of.requests.iter().map(|request| &request.input);
         let input = inputs.find(|input| is_twin(input, answer) || is_twin(answer, input))?;
-        Some(format!("a text is no number, so {answer} differs from {input}"))
+        Some(format!("a string never equals a number, so {answer} differs from {input}"))
     })
 }
 
@@ -224,7 +241,7 @@ fn lost_element(key: KeyReport<'_>) -> Option<String> {
     let taken: BTreeSet<_> = key.of.operations.iter().filter_map(|it| it.call.expects()).collect();
     let mut enqueues = witness.iter().filter(|span| span.0.function() == Function::Enqueue);
     let lost = enqueues.rfind(|span| !taken.contains(&span.0.input.exact()))?;
-    Some(format!("no dequeue and no drain answers {}", lost.0.input))
+    Some(format!("no dequeue or drain returns the enqueued element {}", lost.0.input))
 }
 
 /// Names an element that is wrong in the read of a set, which may be too long to print.
@@ -237,12 +254,12 @@ fn odd_element(key: KeyReport<'_>) -> Option<String> {
         _ => std::slice::from_ref(&request.input),
     });
     if let Some(lost) = present.find(|element| !seen.contains(element)) {
-        return Some(format!("the last read lacks {lost}"));
+        return Some(format!("the last read is missing the element {lost}"));
     }
     let begun = key.operations().filter(|span| Some(span.begin()) < read.end());
     let added = begun.map(|span| &span.0.input).chain(key.of.initial.0.members()).collect();
     let invented = seen.difference(&added).next()?;
-    Some(format!("the last read has {invented}, which no operation had added"))
+    Some(format!("the last read contains {invented}, which no operation had added"))
 }
 
 /// Prints a number of things: `1 key`, `10,000 keys`.

@@ -7,22 +7,22 @@ use crate::interpreting::request::Request;
 use crate::object::Object;
 use crate::searching::decide::Decision;
 
-/// The verdict on a history, or on one of its keys.
+/// The verdict of a linearizability check on a history, or on one of its keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Outcome {
-    /// Some order of the operations explains every answer.
+    /// Some sequential order of the operations respects real time and explains every result.
     Linearizable,
-    /// No order does.
+    /// No sequential order of the operations respects real time and explains every result.
     NotLinearizable,
-    /// No operation of the history succeeded, so it shows nothing.
+    /// No operation of the history succeeded, so the check proves nothing.
     Vacuous,
-    /// A limit, an interrupt or the violation of another key ended the check.
+    /// The check stopped undecided, because of a limit, an interrupt or a violation on another key.
     Unknown,
 }
 
-/// The result of [`check`](crate::check()). It prints as the verdict, the assumptions and the
-/// explanation, with control characters escaped.
+/// The result of the linearizability check [`check`](crate::check()). `Display` prints the verdict,
+/// the assumptions and the explanation of a violation, with control characters escaped.
 #[derive(Debug)]
 pub struct Report {
     pub(crate) plan: Plan,
@@ -45,13 +45,15 @@ impl Report {
         }
     }
 
-    /// Returns the number of operations whose outcome was taken as unknown. Each may have taken
-    /// effect at any time after its call, or never. A history with many of them shows little.
+    /// Returns the number of operations with an unknown outcome, such as those that timed out. Each
+    /// may take effect at any time after its invocation, or never, so many of them weaken the
+    /// check.
     pub fn unknown_outcomes(&self) -> usize {
         self.plan.unknown_outcomes
     }
 
-    /// Returns the result for each key. There is none if a limit ended the reading.
+    /// Returns the result for each key of the history. The iterator is empty if the check stopped
+    /// while it was reading the history.
     pub fn keys(&self) -> impl Iterator<Item = KeyReport<'_>> {
         let has_success = self.plan.successes > 0;
         let keys = self.plan.subhistories.iter().zip(&self.decisions);
@@ -59,7 +61,7 @@ impl Report {
     }
 }
 
-/// The result for one key.
+/// The result of the linearizability check for one key of a history.
 #[derive(Clone, Copy, Debug)]
 pub struct KeyReport<'r> {
     pub(crate) of: &'r Subhistory,
@@ -73,12 +75,12 @@ impl<'r> KeyReport<'r> {
         (!self.of.key.is_nil()).then(|| self.of.key.name())
     }
 
-    /// Returns the object against which the key was checked.
+    /// Returns the data type, such as a register or a queue, against which the key was checked.
     pub fn object(self) -> Object {
         self.of.object
     }
 
-    /// Returns the verdict.
+    /// Returns the verdict of the linearizability check on this key.
     pub fn outcome(self) -> Outcome {
         match self.decision {
             Decision::Order(_) if self.has_success => Outcome::Linearizable,
@@ -88,13 +90,17 @@ impl<'r> KeyReport<'r> {
         }
     }
 
-    /// Returns the operations that may have changed or observed the object.
+    /// Returns the operations on this key that may have changed or observed the object, in the
+    /// order of their invocations.
     pub fn operations(self) -> impl Iterator<Item = Span<'r>> {
         self.of.requests.iter().map(Span)
     }
 
-    /// Returns the evidence: a linearization, or operations that have none, whether or not the
-    /// other operations took effect as recorded. A drain stands where it finds the queue empty.
+    /// Returns the operations that justify the verdict, or none if the verdict is unknown.
+    ///
+    /// For a linearizable key, this is a valid sequential order, in which a `drain` appears where
+    /// it finds the queue empty. For a violation, it is a set of operations that has no valid
+    /// order, whether or not the other operations took effect.
     pub fn witness(self) -> Vec<Span<'r>> {
         let (Decision::Order(ids) | Decision::Conflict(ids)) = self.decision else {
             return Vec::new();
@@ -102,8 +108,8 @@ impl<'r> KeyReport<'r> {
         ids.iter().map(|id| Span(&self.of.requests[*id])).collect()
     }
 
-    /// Returns at most `most` operations of the witness: the first of a linearization, or those of
-    /// a violation that complete last.
+    /// Returns at most `most` operations of the [`witness`](Self::witness): the first ones of a
+    /// valid order, or the last ones to complete in a violation.
     pub fn excerpt(self, most: usize) -> Vec<Span<'r>> {
         let mut spans = self.witness();
         if self.outcome() == Outcome::NotLinearizable {
@@ -116,27 +122,30 @@ impl<'r> KeyReport<'r> {
     }
 }
 
-/// An operation in a report. It prints as its call and its answer.
+/// An operation in a [`Report`], with its position in the history. `Display` prints its function,
+/// its argument and its result.
 #[derive(Clone, Copy, Debug)]
 pub struct Span<'r>(pub(crate) &'r Request);
 
 impl Span<'_> {
-    /// Returns the process as printable text; `nil` if the file names none.
+    /// Returns the ID of the calling client as printable text, or `"nil"` if the file has none.
     pub fn process(self) -> String {
         self.0.process.name()
     }
 
-    /// Returns the place of the invocation among the events of the clients, from 0.
+    /// Returns the index of the operation's invocation among all client events, counted from 0.
     pub fn begin(self) -> usize {
         self.0.begin.event
     }
 
-    /// Returns the place of the completion; `None` if the outcome is unknown.
+    /// Returns the index of the operation's completion among all client events, or `None` if its
+    /// outcome is unknown.
     pub fn end(self) -> Option<usize> {
         self.0.end.map(|end| end.event)
     }
 
-    /// Returns the lines of the invocation and the completion, from 1.
+    /// Returns the line numbers of the invocation and the completion in the file, counted from 1.
+    /// The second is `None` if the outcome is unknown.
     pub fn lines(self) -> (usize, Option<usize>) {
         (self.0.begin.line, self.0.end.map(|end| end.line))
     }

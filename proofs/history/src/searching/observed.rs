@@ -6,8 +6,10 @@ use crate::object::{Call, Function, Object, Output};
 use crate::specification::{Operation, Specification};
 use crate::value::Value;
 
-/// An object with its first state, which treats all values that no answer mentions as one value. So
-/// the order of operations that nobody has observed does not multiply the search.
+/// A [`Specification`] that wraps an [`Object`] and its initial value to speed up the search.
+///
+/// For a register or a key-value store, it merges all values that no operation of the history
+/// observes into one state. The search then need not distinguish the orders of unobserved writes.
 #[derive(Clone, Debug)]
 pub struct Observed {
     pub(crate) object: Object,
@@ -21,8 +23,9 @@ pub struct Observed {
 }
 
 impl Observed {
-    /// The object as these operations observe it. `initial` is the first value of the object, or of
-    /// each of its registers.
+    /// Creates the specification of `object` for checking `history`, and no other history.
+    /// `initial` is the initial value of the object, or of each of its registers; `None` uses its
+    /// default.
     pub fn new(object: Object, initial: Option<&Value>, history: &[Operation<Call>]) -> Self {
         let calls = || history.iter().map(|operation| &operation.call);
         let initial =

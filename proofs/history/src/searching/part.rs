@@ -7,11 +7,12 @@ use crate::specification::{Operation, Specification};
 /// The work for all attempts to do without some operations.
 const WORK: usize = 10_000_000;
 
-/// The operations that cannot all have happened as the history says. Nothing is claimed of the
-/// others: each may have happened at any time after its beginning, or never. Without any one of
-/// these operations there would be an order, or it takes too long to say.
+/// Shrinks a history that is not linearizable to a small set of operations that explains the
+/// violation, and returns their indices in `history`. `end` is the value in [`Answer::No`].
 ///
-/// The history is not linearizable: `end` is the one that [`Answer::No`] names.
+/// These operations have no linearization even if each other operation may take effect at any time
+/// after its invocation, or never. Removing any one of them would allow a linearization, unless
+/// `limits` or a fixed budget of work ended the shrinking early.
 pub fn smallest_part<S: Specification>(
     specification: &S,
     history: &[Operation<S::Operation>],

@@ -6,24 +6,27 @@ use crate::searching::rules::Rules;
 use crate::searching::seen::Seen;
 use crate::specification::{Operation, Specification};
 
-/// The answer of a search.
+/// The result of a [`search`] for a linearization.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// The history is linearizable: the object could have carried out these operations in this
-    /// order, by their places in the slice. Operations without an end may be missing.
+    /// The history is linearizable. Holds the indices of the operations in a valid sequential
+    /// order, which may omit operations whose outcome is unknown.
     Yes(Vec<usize>),
-    /// No order explains the answers: none does up to this end.
+    /// The history is not linearizable. Holds the time ([`Operation::end`]) of the first response
+    /// that no sequential order can explain.
     No(usize),
-    /// The search has met its limits. It had found an order for so many operations.
+    /// The search reached a limit before it could decide. Holds the number of operations in the
+    /// longest valid prefix that it found.
     Unknown(usize),
 }
 
-/// The limits of a search.
+/// The resource limits of a search for a linearization.
 #[derive(Clone, Copy)]
 pub struct Limits<'l> {
-    /// The number of different situations that the search remembers. Each takes some 100 bytes.
+    /// The maximum number of search states to cache, not a number of bytes. Each state takes about
+    /// 100 bytes. The default is 20 million.
     pub memory: usize,
-    /// Asked now and then: true ends the search.
+    /// A callback that the search polls regularly. The search stops when it returns `true`.
     pub stop: &'l (dyn Fn() -> bool + Sync),
 }
 
@@ -33,8 +36,10 @@ impl Default for Limits<'_> {
     }
 }
 
-/// Looks for an order of the operations in which the object gives the same answers, and in which no
-/// operation comes before one that had ended when it began.
+/// Checks whether `operations` are linearizable with respect to `specification`.
+///
+/// Searches for a sequential order in which each operation returns its recorded result, and which
+/// respects real time: an operation that completed before another began comes first.
 pub fn search<S: Specification>(
     specification: &S,
     operations: &[Operation<S::Operation>],
