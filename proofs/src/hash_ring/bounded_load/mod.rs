@@ -10,8 +10,7 @@ use crate::evidence::Target;
 use crate::sequences::Sequences;
 use crate::shared::entry::Entry;
 
-pub use bugs::Variant;
-pub use mapping::Bins;
+pub use mapping::{Bins, Variant};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

@@ -12,6 +12,15 @@ pub(super) const BALLS: u8 = 12;
 pub(super) const SAMPLED: &str = "2 to 5 bins of 1 to 3 points, 12 keys or requests, factor 1 to \
                                   2, on 8 slots or 2^64, up to 60 operations";
 
+pub(super) fn bin_name(bin: u8) -> String {
+    format!("bin {bin}")
+}
+
+pub(super) fn ball_name(ball: u8) -> String {
+    // Two digits: the names have the order of the numbers.
+    format!("ball {ball:02}")
+}
+
 pub(super) fn bins() -> impl Strategy<Value = Bounds> {
     let factors = select(vec![100_u32, 110, 125, 200]);
     let bins = (select(vec![3_u32, 64]), 2..=5_u32, 1..=3_u32, factors, 0..=1_u32);

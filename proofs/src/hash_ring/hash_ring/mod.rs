@@ -11,8 +11,7 @@ use crate::evidence::Target;
 use crate::sequences::Sequences;
 use crate::shared::entry::Entry;
 
-pub use bugs::Variant;
-pub use mapping::Ring;
+pub use mapping::{Ring, Variant};
 pub use scenarios::Operation;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);

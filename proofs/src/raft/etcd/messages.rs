@@ -3,16 +3,8 @@
 use bisim_models::raft::{Action, Index, Message, ServerId, term_at};
 
 use super::event::{Event, Kind, Msg, Status};
-use super::run::{Run, Stop, expect, require};
+use super::run::{Run, Sent, Stop, expect, require};
 use crate::report::{brief, changes, to_value};
-
-/// A message in the network.
-pub(super) struct Sent {
-    /// The line that first sent it.
-    pub(super) line: usize,
-    /// The model's message; `None` if the receiver can learn only a term from it.
-    model: Option<Message>,
-}
 
 type Outgoing = Result<Option<Message>, Stop>;
 

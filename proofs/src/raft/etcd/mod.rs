@@ -6,6 +6,7 @@
 //! The reader drives the typed model, because the translation of an event depends on the model's
 //! state.
 
+mod disk;
 mod event;
 mod messages;
 mod restart;
@@ -19,7 +20,7 @@ use serde_json::Value;
 use crate::checker::log::{Followed, LoggedStep, Refusal};
 use crate::report::{TraceStep, brief, changes, numbered_lines};
 use event::{Event, Id, Name, events};
-use run::{Run, Stop};
+use run::{MERGE, Run, Stop};
 
 /// The verdict on a trace.
 #[derive(Clone, Debug)]
@@ -69,8 +70,6 @@ pub fn validate(text: &str, kept: usize, interrupt: &AtomicBool) -> Result<Valid
     let followed = Followed { refusal, ..last_events(&shown.collect::<Vec<_>>(), &run.ids, kept) };
     Ok(Validated { events: events.len(), lanes: run.ids.iter().map(lane).collect(), followed })
 }
-
-const MERGE: &str = "merge the traces of all nodes, sorted by time";
 
 fn refusal(events: &[Event], at: usize, stop: Stop) -> Result<Refusal, String> {
     let event = &events[at];

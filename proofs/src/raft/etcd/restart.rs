@@ -1,37 +1,14 @@
 //! Restarts. A node logs its steps before they are durable, so a crash may undo the last ones. That
 //! is allowed as long as no node has received a vote or an acknowledgement that depends on them.
 
-use bisim_models::raft::{Action, Durable, Log, ServerId};
+use bisim_models::raft::{Action, Durable, ServerId};
 
+use super::disk::Disk;
 use super::event::{Event, Status};
 use super::run::{Node, Run, Stop, require};
 
 /// The number of writes that a crash can undo one by one.
 const MOST_WRITES: usize = 64;
-
-/// The states that may be on a node's disk, each with its line. The first is known to be durable.
-#[derive(Default)]
-pub(super) struct Disk(Vec<(usize, Durable)>);
-
-impl Disk {
-    /// Notes that the node's state at a line is durable.
-    pub(super) fn confirm(&mut self, line: usize) {
-        self.0.retain(|(written, _)| *written >= line);
-    }
-
-    /// Returns the possible logs of a length, the latest first, each with the last line whose
-    /// entries it has for sure. The last resort is a write that the crash has cut short.
-    fn logs(&self, len: usize) -> Vec<(usize, Log)> {
-        let whole = self.0.iter().rev().filter(|(_, durable)| durable.log.len() == len);
-        let whole = whole.map(|(line, durable)| (*line, durable.log.clone()));
-        let torn = self.0.windows(2).rev().filter_map(|pair| {
-            let ((line, old), (_, new)) = (&pair[0], &pair[1]);
-            let kept = || old.log.iter().zip(new.log.iter()).take_while(|(a, b)| a == b).count();
-            (len < new.log.len() && kept() <= len).then(|| (*line, new.log.first(len)))
-        });
-        whole.chain(torn).collect()
-    }
-}
 
 impl Run {
     /// Notes that a node hands its state to its storage.

@@ -8,10 +8,10 @@ use bisim_models::raft::{
     Action, Constants, Index, Message, Raft, ServerId, State, Term, last_index,
 };
 
-use super::MERGE;
+use super::disk::Disk;
 use super::event::{Event, Id, Msg, Name, Status};
-use super::messages::Sent;
-use super::restart::Disk;
+
+pub(super) const MERGE: &str = "merge the traces of all nodes, sorted by time";
 
 /// The reason why the run does not follow an event.
 pub(super) enum Stop {
@@ -38,6 +38,14 @@ pub(super) struct Node {
     /// Its vote for itself, until it sends it.
     pub(super) own_vote: Option<Message>,
     pub(super) disk: Disk,
+}
+
+/// A message in the network.
+pub(super) struct Sent {
+    /// The line that first sent it.
+    pub(super) line: usize,
+    /// The model's message; `None` if the receiver can learn only a term from it.
+    pub(super) model: Option<Message>,
 }
 
 pub(super) struct Run {

@@ -1,18 +1,12 @@
 //! The known bugs of hash rings with bounded loads.
 
-mod variant;
-
 use bisim_models::common::Preset;
 use bisim_models::hash_ring::bounded_load::{Action, BoundedLoad, Placement, State, load};
 
-use super::Bins;
-use super::mapping::{BOUND, PLACED, WeightedBins};
+use super::mapping::{BOUND, Bins, PLACED, Variant, WeightedBins};
 use crate::checker::step_with;
 use crate::evidence::{Bug, explored, explored_at, known};
 use crate::sequences::Sequences;
-
-pub(super) use variant::Mutated;
-pub use variant::Variant;
 
 type Mutation = crate::checker::Mutation<BoundedLoad>;
 

@@ -1,6 +1,7 @@
 //! The map from the operations of the shipped bins to the steps of the model, and the checks that
 //! are made after each of them.
 
+mod variant;
 mod weighted;
 
 use bisim::hash_ring::{BoundedLoad, BoundedRequests, HashRing, LoadFactor, RingHash, places};
@@ -8,12 +9,12 @@ use bisim_models::common::Spec;
 use bisim_models::hash_ring::bounded_load::{self, Action, Placement, State, load};
 use proptest::prelude::Strategy;
 
-use super::bugs::Mutated;
-use super::scenarios::BALLS;
-use super::{Variant, scenarios};
+use super::scenarios::{self, BALLS, ball_name, bin_name};
 use crate::hash_ring::Truncated;
 use crate::sequences::{Bounds, Failed, Sequential, values};
+use variant::Mutated;
 
+pub use variant::Variant;
 pub(super) use weighted::WeightedBins;
 
 /// The placement is the model's.
@@ -45,15 +46,6 @@ pub struct Bins {
     model: bounded_load::BoundedLoad,
     state: State,
     only: Option<&'static str>,
-}
-
-pub(super) fn bin_name(bin: u8) -> String {
-    format!("bin {bin}")
-}
-
-pub(super) fn ball_name(ball: u8) -> String {
-    // Two digits: the names have the order of the numbers.
-    format!("ball {ball:02}")
 }
 
 /// The place of a ball in words.

@@ -8,8 +8,8 @@ use bisim_models::hash_ring::bounded_load::{Action, BoundedLoad, Placement, Stat
 use proptest::prelude::{Strategy, prop_oneof};
 use serde::{Deserialize, Serialize};
 
-use super::{BOUND, Bins, PLACED, System, bin_name, number};
-use crate::hash_ring::bounded_load::scenarios::{self, BALLS};
+use super::{BOUND, Bins, PLACED, System, number};
+use crate::hash_ring::bounded_load::scenarios::{self, BALLS, bin_name};
 use crate::sequences::{Bounds, Failed, Sequential};
 use crate::threads::same;
 

@@ -1,6 +1,5 @@
 //! The known bugs of hash rings.
 
-mod variant;
 mod without_ring;
 
 use bisim::hash_ring::jump_hash;
@@ -8,13 +7,9 @@ use bisim_models::common::{Disabled, Preset, Spec as _};
 use bisim_models::hash_ring::ring::{Action, HashRing, State, owner};
 use bisim_models::hash_ring::{Point, preference};
 
-use super::Ring;
-use super::mapping::{ALLOWED, Compatible, ELSEWHERE, MOVES, SHARES, Search};
+use super::mapping::{ALLOWED, Compatible, ELSEWHERE, MOVES, Ring, SHARES, Search, Variant};
 use crate::evidence::{Bug, Deferred, Mutant, deferred, explored, known};
 use crate::sequences::Sequences;
-
-pub use variant::Variant;
-pub(super) use variant::mutated;
 
 type Mutation = crate::checker::Mutation<HashRing>;
 

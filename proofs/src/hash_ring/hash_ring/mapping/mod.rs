@@ -10,6 +10,7 @@ mod small;
 // A symbolic link to the one-file ring, because a package cannot name files outside itself.
 #[allow(dead_code, unreachable_pub, reason = "the file is a program of its own")]
 mod small_ring;
+mod variant;
 
 use bisim::hash_ring::{HashRing, RingHash, places};
 use bisim_models::common::{Model, Spec};
@@ -17,18 +18,18 @@ use bisim_models::hash_ring::Point;
 use bisim_models::hash_ring::ring::{self, Action, State};
 use proptest::prelude::Strategy;
 
-use super::Variant;
-use super::bugs::mutated;
 use super::scenarios::{Adapter, HEAVIEST, Members, Operation, sampled_bounds, sampled_operations};
 use crate::hash_ring::Truncated;
 use crate::report::{brief, to_value};
 use crate::sequences::{Bounds, Failed, Sequential, values};
+use variant::mutated;
 
 pub(super) use batches::Batches;
 pub(super) use compatible::{Compatible, Search};
 pub(super) use jump::Jump;
 pub(super) use rendezvous::{Nodes, Owner, Scores};
 pub(super) use small::Small;
+pub use variant::Variant;
 
 /// The model allows the changes and answers of the implementation.
 pub(super) const ALLOWED: &str = "the model allows the ring's answer";

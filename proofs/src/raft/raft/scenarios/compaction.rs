@@ -1,9 +1,8 @@
 //! Log compaction: the steps that the model allows and the implementation leaves out.
 
 use bisim::raft::{LogIndex, Peer, Server};
-use bisim_models::raft::Action;
+use bisim_models::raft::{Action, ServerId};
 
-use super::withheld::first_follower;
 use super::{Add, RaftState};
 use crate::raft::raft::Implementation;
 
@@ -48,4 +47,9 @@ pub(super) fn needs_chunk(
     let same = snapshot.filter(|snapshot| snapshot.last_included_index == last_included_index);
     let next = same.map_or(0, |snapshot| received.min(snapshot.state.len()));
     needs_snapshot(leader, follower) && follower.chunk() != Some(next)
+}
+
+/// The follower that a heartbeat of this leader goes to first.
+pub(super) fn first_follower(i: ServerId) -> ServerId {
+    u8::from(i == 0)
 }

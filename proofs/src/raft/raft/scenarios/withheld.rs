@@ -7,7 +7,7 @@ use bisim::raft::{HardState, Message, Step, Term, Timer};
 use bisim::state_machine::Logged;
 use bisim_models::raft::{Action, ServerId};
 
-use super::compaction::needs_snapshot;
+use super::compaction::{first_follower, needs_snapshot};
 use super::{Add, RaftScope, RaftState};
 use crate::cluster::{ClusterAction, Envelope, Move, Network, NodeRefinement as _, Shared, Site};
 use crate::raft::raft::Implementation;
@@ -102,9 +102,4 @@ fn promises(
     let servers = if scope.pre_vote { scope.nodes } else { 0 };
     let others = (0..servers).map(NodeId).filter(move |from| *from != to);
     others.map(move |from| Envelope { from, to, message: Message::PreVoteResponse { term } })
-}
-
-/// The follower that a heartbeat of this leader goes to first.
-pub(super) fn first_follower(i: ServerId) -> ServerId {
-    u8::from(i == 0)
 }

@@ -30,11 +30,7 @@ use Variant::{
 };
 
 /// An empty ring with a bug.
-pub(in crate::hash_ring::hash_ring) fn mutated(
-    variant: Variant,
-    hash: Truncated,
-    virtual_nodes: u32,
-) -> Box<dyn Adapter> {
+pub(super) fn mutated(variant: Variant, hash: Truncated, virtual_nodes: u32) -> Box<dyn Adapter> {
     Box::new(Mutated::new(variant, hash, virtual_nodes))
 }
 

@@ -6,7 +6,7 @@ use bisim::hash_ring::{HashRing, RingHash};
 use bisim_models::hash_ring::bounded_load::Action;
 
 use crate::hash_ring::Truncated;
-use crate::hash_ring::bounded_load::mapping::{ball_name, bin_name};
+use crate::hash_ring::bounded_load::scenarios::{ball_name, bin_name};
 
 /// The bugs of the code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,7 +21,7 @@ pub enum Variant {
 
 /// Bins with a bug. Apart from the bug all keys are placed anew after each change, and requests
 /// stay where they are.
-pub(in crate::hash_ring::bounded_load) struct Mutated {
+pub(super) struct Mutated {
     variant: Variant,
     ring: HashRing<String, Truncated>,
     percent: usize,
@@ -34,7 +34,7 @@ pub(in crate::hash_ring::bounded_load) struct Mutated {
 }
 
 impl Mutated {
-    pub(in crate::hash_ring::bounded_load) fn new(
+    pub(super) fn new(
         variant: Variant,
         ring: HashRing<String, Truncated>,
         percent: usize,
@@ -45,7 +45,7 @@ impl Mutated {
     }
 
     /// The bin of a ball.
-    pub(in crate::hash_ring::bounded_load) fn bin(&self, ball: &str) -> Option<&String> {
+    pub(super) fn bin(&self, ball: &str) -> Option<&String> {
         self.placed.get(ball)
     }
 
@@ -84,7 +84,7 @@ impl Mutated {
     }
 
     /// Takes an action. Returns whether it has changed anything.
-    pub(in crate::hash_ring::bounded_load) fn take(&mut self, action: Action) -> bool {
+    pub(super) fn take(&mut self, action: Action) -> bool {
         let changes = match action {
             Action::AddBin(bin) => self.ring.insert(bin_name(bin), 1) == Ok(None),
             Action::RemoveBin(bin) => {
