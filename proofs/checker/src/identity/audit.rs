@@ -246,9 +246,9 @@ impl Audit {
         let most = if distinct < 1 << 20 { 1000 } else { 16 };
         if system.variants() >= most {
             let found =
-                system.lossy_hash().unwrap_or_else(|| "unequal values have one hash".into());
+                system.lossy_hash().unwrap_or_else(|| "unequal values have the same hash".into());
             let message = format!(
-                "{found}; one value has had {most} such variants, so the search may never end; use \
+                "{found}; {most} unequal values share that hash, so the search may never end; use \
                  `Classes::trusting_hash` if they are one state, or else let `Hash` cover the field"
             );
             self.collision.get_or_init(|| Fault::new(FaultKind::Collision, &message));
@@ -333,7 +333,7 @@ fn collision(first: &Value, second: &Value) -> Fault {
     let difference = changes(first, second);
     let difference = difference.first().map(|it| format!(" ({it})")).unwrap_or_default();
     let message = format!(
-        "states that look different have one hash{difference}, so the search may have lost states; \
+        "different states have the same hash{difference}, so the search may have missed states; \
          let `Hash` cover the whole state, or use `Classes::comparing_states` (`trusting_hash` if \
          this is intended)"
     );

@@ -19,7 +19,11 @@ pub(super) fn compare(path: &str, told: &Value, state: &Value) -> Result<(), Dif
         (Value::Object(told), Value::Object(fields)) => told.iter().try_for_each(|(key, told)| {
             let Some(field) = fields.get(key) else {
                 let names: Vec<_> = fields.keys().map(String::as_str).collect();
-                let why = format!("the model has no {}: it has {}", join(key), names.join(", "));
+                let why = format!(
+                    "the model's state has no field {}, only {}",
+                    join(key),
+                    names.join(", ")
+                );
                 // An object with one field is a variant: another state may have another one.
                 return Err(Differs { why, unknown: fields.len() > 1 });
             };
@@ -27,7 +31,8 @@ pub(super) fn compare(path: &str, told: &Value, state: &Value) -> Result<(), Dif
         }),
         (Value::Object(told), Value::Array(items)) => told.iter().try_for_each(|(key, told)| {
             let item = key.parse().ok().and_then(|place: usize| items.get(place));
-            let why = || format!("the model has {} in {path}, and no {key}", items.len());
+            let why =
+                || format!("{path} has no index {key} in the model: its length is {}", items.len());
             compare(&join(key), told, item.ok_or_else(|| Differs { why: why(), unknown: false })?)
         }),
         (Value::Array(told), Value::Array(items)) if told.len() == items.len() => {

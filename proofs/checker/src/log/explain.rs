@@ -101,7 +101,7 @@ pub(super) fn nearest_message(
         let more = found.split_off(MOST_DIFFERENCES).len();
         found.push(format!("and {more} more"));
     }
-    Some(format!("the nearest is {}: {}", shortened(&brief(&nearest)), found.join("; ")))
+    Some(format!("the closest match is {}: {}", shortened(&brief(&nearest)), found.join("; ")))
 }
 
 /// Lists the fields in which two actions differ. Returns `None` if they have different variants.

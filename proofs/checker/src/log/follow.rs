@@ -162,11 +162,13 @@ impl Instance {
         kept: usize,
         interrupt: &AtomicBool,
     ) -> Result<Followed, String> {
-        let steps = self.steps.as_deref().ok_or("this model does not read its actions back")?;
+        let steps = self.steps.as_deref().ok_or("only a `Spec` can validate a log")?;
         let names = &self.prepared().classes.names;
         let insert = insert.iter().map(|name| {
             let class = names.iter().position(|known| known == name);
-            class.ok_or_else(|| format!("insert {name}: the actions are {}", names.join(", ")))
+            class.ok_or_else(|| {
+                format!("cannot insert {name}: the actions are {}", names.join(", "))
+            })
         });
         let insert = insert.collect::<Result<Vec<_>, String>>()?;
         let (mut lines, mut out_of_range) = (Vec::new(), None);
@@ -200,7 +202,7 @@ impl Instance {
         let (at, failure) = search.run();
         let refusal = failure.map(|failure| search.refusal(at, failure)).transpose()?;
         if let (None, Some(why)) = (&refusal, out_of_range) {
-            return Err(format!("{why}: the model has no such number; the lines before it fit"));
+            return Err(format!("{why}: the number is out of range; earlier lines are valid"));
         }
         let followed = last_steps(self, &mut search.places, at, kept, &|line| lines[line].number);
         Ok(Followed { refusal, ..followed })
@@ -219,7 +221,12 @@ impl Search<'_> {
                 || self.places.all.len() > MOST_PLACES + 4 * self.lines.len();
             if is_spent || self.interrupt.load(Ordering::Relaxed) {
                 if farthest.as_ref().is_none_or(|((farthest, _), ..)| *farthest < line) {
-                    return (at, Some(Failure::Undecided("the search was ended".to_owned())));
+                    return (
+                        at,
+                        Some(Failure::Undecided(
+                            "the search was interrupted or reached its limit".to_owned(),
+                        )),
+                    );
                 }
                 break;
             }
@@ -268,7 +275,7 @@ impl Search<'_> {
         let (mut times, mut goes_on) = (0, true);
         while goes_on {
             if times == MOST_TIMES || self.interrupt.load(Ordering::Relaxed) {
-                let why = format!("the search was ended after {times} steps of this line");
+                let why = format!("the search stopped after {times} model steps for this line");
                 return Err(Failure::Undecided(why));
             }
             let next = self.step(&state, &action)?;
@@ -293,7 +300,9 @@ impl Search<'_> {
 
     fn step(&self, state: &Untyped, action: &UntypedAction) -> Result<Untyped, Failure> {
         self.steps.step(state, action).map_err(|guard| match guard.limit() {
-            Some(Limit::Range) => Failure::Undecided(format!("a limit of the model: {guard}")),
+            Some(Limit::Range) => {
+                Failure::Undecided(format!("the log exceeds a limit of the model: {guard}"))
+            }
             None => Failure::Guard(guard, state.clone()),
             Some(_) => Failure::Parameter(guard),
         })
@@ -337,7 +346,7 @@ impl Search<'_> {
             Failure::Malformed(why) => return Err(format!("line {number}: {why}")),
             Failure::Parameter(guard) => {
                 return Err(format!(
-                    "line {number}: the model's parameters leave no room for {action}: {guard}; \
+                    "line {number}: the model's parameters do not allow {action}: {guard}; \
                      change them in a first line {{\"set\": {{NAME: VALUE}}}} (see `bisim list`)"
                 ));
             }

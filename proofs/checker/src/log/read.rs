@@ -89,11 +89,11 @@ impl<'t> Reader<'t> {
             for (name, value) in head.set {
                 let (name, new) = (escaped(&name), brief(&value));
                 if let Some(old) = set.insert(name.clone(), new.clone()).filter(|old| *old != new) {
-                    return Err(format!("line {number}: {name} is {old} already: set it once"));
+                    return Err(format!("line {number}: {name} is already {old}: set it once"));
                 }
             }
         }
-        Err("there is no step in the log".to_owned())
+        Err("there is no step in the log: write a line with an `action` for each step".to_owned())
     }
 
     /// Returns the number of logged steps: the non-blank lines after the `set` and `insert` lines.

@@ -131,7 +131,7 @@ impl Prepared {
         assert_eq!(
             left + crate::state_properties(&self.model).len(),
             1,
-            "there is one property {property}"
+            "the model must have exactly one property named {property}"
         );
         Self { typed: None, trials: Vec::new(), ..self }
     }

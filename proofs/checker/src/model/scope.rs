@@ -94,7 +94,8 @@ fn make<S: Scopes>(
     mutation: Option<&dyn Any>,
 ) -> Result<Instance, ParameterError> {
     let Some(mutation) = mutation else { return Instance::new::<Scoped<S>>(params) };
-    let other = || ParameterError(format!("the mutation is not one of the model {}", S::NAME));
+    let other =
+        || ParameterError(format!("the mutation was not written for the model {}", S::NAME));
     let mutation: &Mutation<S> = mutation.downcast_ref().ok_or_else(other)?;
     let (steps, offers) = (mutation.clone(), mutation.clone());
     let lifted = Mutation::<Scoped<S>>::remembering(move |scoped, state, action, memory| {

@@ -256,7 +256,7 @@ impl UntypedModel {
     /// # Panics
     /// If the model is not of type `M`.
     pub fn get<M: 'static>(&self) -> &M {
-        self.model.as_any().downcast_ref().expect("a model is asked for by its own type")
+        self.model.as_any().downcast_ref().expect("the model must have the requested type")
     }
 }
 

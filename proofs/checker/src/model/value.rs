@@ -99,7 +99,7 @@ impl Untyped {
     /// If the value is not of type `T`, for example because it belongs to another model.
     pub fn get<T: 'static>(&self) -> &T {
         let value = self.value.as_any().downcast_ref();
-        value.expect("a model without its types is given its own states and actions")
+        value.expect("the state or action must have the requested type")
     }
 }
 

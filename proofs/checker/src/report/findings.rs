@@ -166,12 +166,12 @@ impl CheckReport {
             }
             Verdict::Vacuous => format!(
                 "! {target}: vacuous: an action or a state above is never reached within these \
-                 bounds; larger ones may reach it"
+                 bounds; larger bounds may reach it"
             ),
             Verdict::Truncated => {
                 let why = match self.outcome.cut {
                     Some(Cut::States) if self.outcome.engine != Engine::Bisim => {
-                        "past --max-states (Stateright is stopped from outside, and oversteps it)"
+                        "past --max-states (Stateright's search overshoots this limit)"
                     }
                     Some(Cut::States) => "at --max-states",
                     Some(Cut::Depth) if self.has(Note::Goal) => "at the goal",
@@ -228,7 +228,7 @@ fn actions_line(outcome: &UntypedOutcome) -> String {
     let counts: Vec<_> = actions.map(|a| format!("{} {}", a.name, count(a.taken))).collect();
     let names = match dead.as_slice() {
         [] => String::new(),
-        dead if outcome.cut.is_some() => format!(" · not yet: {}", dead.join(", ")),
+        dead if outcome.cut.is_some() => format!(" · not taken yet: {}", dead.join(", ")),
         dead => format!(" · never enabled: {}", dead.join(", ")),
     };
     format!("actions {}/{all} taken{names} · {}", all - dead.len(), counts.join(", "))

@@ -70,7 +70,7 @@ pub fn numbered_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
 /// If the line is not such an object. The one-line message has the line number and the cause.
 pub fn json_line<'l, T: Deserialize<'l>>(number: usize, line: &'l str) -> Result<T, String> {
     if !line.starts_with('{') || line == "{" {
-        return Err(format!("line {number} is no JSON object: write one object on each line"));
+        return Err(format!("line {number} is not a JSON object: write one object on each line"));
     }
     serde_json::from_str(line).map_err(|why| {
         if why.is_eof() {

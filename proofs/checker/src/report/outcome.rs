@@ -78,7 +78,7 @@ pub enum PropertyVerdict {
     /// The search found a counterexample: a path that ends in a violation of an invariant, or an
     /// infinite behaviour that violates a temporal property.
     Violated,
-    /// The search found a path to a state that satisfies this `sometimes` property.
+    /// The search found a state or a behaviour that satisfies this `sometimes` property.
     Reached,
     /// No explored state satisfies this `sometimes` property. For any other kind of property, this
     /// means that it is undecided.
@@ -128,7 +128,8 @@ impl<S: fmt::Debug, A: fmt::Debug> fmt::Display for Path<S, A> {
 pub struct PropertyOutcome<S, A> {
     /// The property's name.
     pub name: &'static str,
-    /// The kind of the property: `Always`, `Sometimes`, or `Eventually` for a temporal property.
+    /// The kind of the property: `Always` or `Sometimes`. A temporal property is `Eventually`, or
+    /// `Sometimes` if it asks for a behaviour to exist.
     pub expectation: Expectation,
     /// The verdict on the property.
     pub verdict: PropertyVerdict,

@@ -28,10 +28,14 @@ impl PartialAudit {
     pub(super) fn line(self) -> String {
         match self {
             Self::Sampled => format!(
-                "hash audit: only a sample (it is complete up to {} MiB of states, in one process)",
+                "hash audit: only a sample of the states was checked for hash collisions (the \
+                 limit for a full check is {} MiB of states, in one process)",
                 BUDGET >> 20
             ),
-            Self::Skipped => "hash audit: skipped; this search relies on the model's Hash".into(),
+            Self::Skipped => {
+                "hash audit: skipped; this search relies on the model's Hash to tell states apart"
+                    .into()
+            }
         }
     }
 }

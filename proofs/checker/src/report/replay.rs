@@ -53,12 +53,13 @@ pub fn replay_path<M: Model<State: Plain + Serialize, Action: PlainAction + Seri
 ) -> Result<PathOf<M>, TraceError> {
     let mut initial = model.init_states().into_iter();
     let initial = initial.find(|state| file.has_old_internals() || to_value(state) == file.initial);
-    let initial = initial.ok_or_else(|| stale("the recorded initial state is no longer one"))?;
+    let initial =
+        initial.ok_or_else(|| stale("the model no longer has the recorded initial state"))?;
     let steps = follow(model, &initial, &file.steps, "step")?;
     let path = Path { initial, steps };
     let differs = changes(&file.last, &to_value(path.last()));
     match differs.first().filter(|_| !file.has_old_internals()) {
-        Some(first) => Err(stale(format!("the steps now lead to another state: {first}"))),
+        Some(first) => Err(stale(format!("the recorded steps now lead to another state: {first}"))),
         None => Ok(path),
     }
 }
@@ -92,7 +93,10 @@ pub(crate) fn replay_cycle<
     from: &M::State,
 ) -> Result<Taken<M>, TraceError> {
     let Some(steps) = &file.cycle else {
-        return Err(stale(format!("{} is now a temporal property", file.property)));
+        return Err(stale(format!(
+            "{} is now a temporal property, but the trace is finite",
+            file.property
+        )));
     };
     let cycle = follow(model, from, steps, "step of the cycle")?;
     match cycle.last() {

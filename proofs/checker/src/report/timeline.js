@@ -54,7 +54,7 @@ function drawTimeline(parent, { healed, end, roles, cuts, members, progress, int
         [`${number}: ${who}`, number]);
   });
   if (configurations.length > 0) { name("members"); y += LANE; }
-  for (const [column, what] of [[1, "commits"], [2, "answers"]]) {
+  for (const [column, what] of [[1, "commits"], [2, "replies"]]) {
     const counts = progress.map((sums, at) => sums[column] - (progress[at - 1]?.[column] ?? 0));
     const most = counts.reduce((one, other) => Math.max(one, other), 0);
     if (most === 0) continue;

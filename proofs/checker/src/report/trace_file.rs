@@ -80,7 +80,10 @@ impl TraceFile {
         match serde_json::from_str::<Version>(text).map_err(wrong)?.schema {
             1 => serde_json::from_str(text).and_then(schema_1::migrate).map_err(wrong),
             Self::SCHEMA => serde_json::from_str(text).map_err(wrong),
-            other => Err(format!("trace format {other}, this program reads 1 to {}", Self::SCHEMA)),
+            other => Err(format!(
+                "unknown trace format {other}: this program reads 1 to {}",
+                Self::SCHEMA
+            )),
         }
     }
 

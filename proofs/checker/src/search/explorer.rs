@@ -128,7 +128,7 @@ where
 {
     try_walk(model, along, key).unwrap_or_else(|part| {
         let steps = part.map_or(0, |part| part.steps.len());
-        panic!("the model is not deterministic: after {steps} steps it leaves a path that it took")
+        panic!("the model is not deterministic: it repeats only {steps} steps of an earlier path")
     })
 }
 

@@ -35,7 +35,7 @@ pub fn on_signals() -> Arc<AtomicBool> {
             let mut stderr = std::io::stderr();
             let _ = writeln!(
                 stderr,
-                "warning: signal {signal} will end without a partial verdict: {why}"
+                "warning: signal {signal} will end the process without a partial verdict: {why}"
             );
         }
     }

@@ -82,7 +82,7 @@ impl Progress {
         let (states, rate) = (count(distinct), count(rate as u64));
         // In the first second the program itself takes most of the memory.
         let room = memory::room_for_states(distinct).filter(|_| self.distinct > 0);
-        let room = room.map(|room| format!(", memory for some {} more", count(round(room))));
+        let room = room.map(|room| format!(", memory for about {} more", count(round(room))));
         let room = room.unwrap_or_default();
         let states = format!("{states}{expected} distinct states");
         self.line.show(&format!("  {states}, {} {depth}, {rate} states/s{room}", self.length));

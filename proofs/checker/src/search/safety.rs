@@ -191,7 +191,7 @@ impl Findings<'_> {
                 if holds == (property.expectation == Expectation::Sometimes) {
                     return Ok(path);
                 }
-                let what = format!("{:?} has two values in the last state", property.name);
+                let what = format!("{:?} is both true and false in the last state", property.name);
                 Err(Fault::nondeterminism(&what).at(Some(path)))
             });
             push(property.name, &property.expectation, path);

@@ -181,7 +181,8 @@ impl<'m> Builder<'m> {
         if self.is_overfull() {
             let (name, most) = (self.instances[0].property.name, Graph::MOST);
             let message = format!(
-                "{name:?} is fair to more than {most} actions; let its fairness give fewer keys"
+                "the fairness of {name:?} covers more than {most} actions; make its key function \
+                 return fewer distinct keys"
             );
             return Err(Fault::new(FaultKind::Limit, &message).at(None));
         }

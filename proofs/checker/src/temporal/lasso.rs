@@ -20,7 +20,7 @@ pub fn breaks<M: Model<State: Plain + PartialEq, Action: PlainAction>>(
     cycle: &[(M::Action, M::State)],
 ) -> Result<(), String> {
     if !(0..property.instances).any(|instance| is_missed(model, property, instance, path, cycle)) {
-        return Err(format!("{}: it happens now", property.name));
+        return Err(format!("the trace is no longer a counterexample to {}", property.name));
     }
     property.fairness.to.iter().try_for_each(|fair| judge(model, fair, path.last(), cycle))
 }
@@ -86,7 +86,10 @@ fn judge<M: Model<State: Plain + PartialEq, Action: PlainAction>>(
         None => Ok(()),
         Some(key) => {
             let FairActions { strength, name, .. } = fair;
-            Err(format!("it is not fair now: {} fairness to {name}, {key}", strength.name()))
+            Err(format!(
+                "the trace now violates {} fairness to {name} (key {key})",
+                strength.name()
+            ))
         }
     }
 }

@@ -233,7 +233,9 @@ impl WalkReport {
         let (mark, why) = match (&self.fault, self.violated(), self.verdict) {
             (Some(fault), ..) => ("✗", fault.to_string()),
             (_, Some(property), _) => ("✗", property.info.located()),
-            (.., WalkVerdict::Vacuous) => ("!", "the walks had no step or no property".to_owned()),
+            (.., WalkVerdict::Vacuous) => {
+                ("!", "the walks took no step, or had no property to check".to_owned())
+            }
             (.., WalkVerdict::Truncated) => ("!", format!("interrupted; no violation in {walks}")),
             _ => ("~", format!("no violation in {walks}; other runs may have one")),
         };

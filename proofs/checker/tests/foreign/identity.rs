@@ -104,7 +104,7 @@ fn a_hash_that_leaves_out_a_field_is_named_and_can_be_overcome() {
         let report = model.report(options);
         assert_eq!(report.verdict, Verdict::Truncated, "{report}");
         assert_eq!(report.fault().unwrap().kind, FaultKind::Collision);
-        assert!(report.conclusion().contains("one hash (forgotten: 0→1)"), "{report}");
+        assert!(report.conclusion().contains("the same hash (forgotten: 0→1)"), "{report}");
     }
     let exact = model.report_by(classes().comparing_states());
     assert_eq!(exact.violated().unwrap().trace.as_ref().unwrap().len(), 2);

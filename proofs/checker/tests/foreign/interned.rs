@@ -106,7 +106,7 @@ fn a_field_that_hash_leaves_out_is_searched_and_named() {
     let report = Check::of_actors(model).run();
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 4));
     assert!(report.to_string().contains("0→1"), "{report}");
-    assert!(report.properties[1].info.source.contains("one hash (forgotten: 0→1)"), "{report}");
+    assert!(report.properties[1].info.source.contains("same hash (forgotten: 0→1)"), "{report}");
 }
 
 #[test]

@@ -401,9 +401,9 @@ fn a_path_that_breaks_nothing_is_refused() {
     };
     assert_eq!(judge(&weak(&[0, 1]), &round), Ok(()));
     let unfair = judge(&strong(&[1]), &round).expect_err("kind 1 is enabled in 1");
-    assert!(unfair.contains("strong fairness to each kind, 1"), "{unfair}");
+    assert!(unfair.contains("strong fairness to each kind (key 1)"), "{unfair}");
     assert!(judge(&weak(&[0]), &[]).is_err(), "kind 0 is enabled in 0");
     let there = Graph { goal: BTreeSet::from([1]), ..graph.clone() };
     let happens = breaks(&there, &property(Kind::Eventually, &Fairness::none()), &path, &round);
-    assert!(happens.is_err_and(|why| why.contains("it happens now")));
+    assert!(happens.is_err_and(|why| why.contains("no longer a counterexample")));
 }

@@ -173,8 +173,8 @@ impl<A: Actor<Timer: Ord>, H> Parts<A, H> {
             let fields =
                 if fields.is_empty() { String::new() } else { format!(" ({})", fields.join(", ")) };
             let _ = self.lossy_hash.set(format!(
-                "unequal {what} have one hash{fields}; this search tells them apart by `==`, and \
-                 Stateright's does not"
+                "unequal {what} have the same hash{fields}; this search tells them apart by `==`, \
+                 and Stateright's does not"
             ));
         }
     }

@@ -24,7 +24,7 @@ fn addresses(text: &str) -> Result<Vec<String>, String> {
         let mut words = line.split('#').next().unwrap_or_default().split_whitespace();
         let Some(address) = words.next() else { continue };
         if !is_address(address) {
-            return Err(format!("line {number}: `{address}` is no address: write HOST:PORT"));
+            return Err(format!("line {number}: `{address}` is not an address: write HOST:PORT"));
         }
         if let Some(word) = words.next() {
             return Err(format!(

@@ -185,10 +185,12 @@ fn read<T: DeserializeOwned>(reader: &mut BufReader<TcpStream>) -> Result<T, Str
         // A killed process may leave half a line. If it had unread input, the connection is reset.
         Ok(_) if !text.ends_with('\n') => Err(ENDED.to_owned()),
         Err(why) if why.kind() == ErrorKind::ConnectionReset => Err(ENDED.to_owned()),
-        Ok(_) => serde_json::from_str(&text).map_err(|why| format!("sends no word: {why}")),
+        Ok(_) => {
+            serde_json::from_str(&text).map_err(|why| format!("sent an invalid message: {why}"))
+        }
         Err(why) if matches!(why.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
             Err(format!("has been silent for {} seconds", SILENCE.as_secs()))
         }
-        Err(why) => Err(format!("is lost: {why}")),
+        Err(why) => Err(format!("is unreachable: {why}")),
     }
 }

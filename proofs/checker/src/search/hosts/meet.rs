@@ -54,14 +54,15 @@ impl Hosts {
         let processes = addresses.len();
         let own = addresses.get(process).ok_or_else(|| {
             format!(
-                "there is no process {process}: the file names {processes}, and they count from 0"
+                "there is no process {process}: the hosts file lists {processes}, numbered from 0"
             )
         })?;
         let listener = TcpListener::bind(own)
             .and_then(|listener| listener.set_nonblocking(true).map(|()| listener))
             .map_err(|why| format!("process {process} cannot listen at {own}: {why}"))?;
         let program = std::env::current_exe().and_then(std::fs::read);
-        let program = fingerprint(&program.map_err(|why| format!("the program file: {why}"))?);
+        let program =
+            fingerprint(&program.map_err(|why| format!("cannot read this executable: {why}"))?);
         let subject = subject.to_owned();
         let hello = Hello { process, processes, program, subject, workers };
         let all = Meeting { addresses, listener, interrupt, end: Instant::now() + PATIENCE };
@@ -127,7 +128,8 @@ impl Meeting<'_> {
         let line = Line::new(self.name(0), stream).map_err(|why| why.to_string())?;
         line.say(own);
         let begin = line.first::<Begin>();
-        let workers = begin.ok_or_else(|| format!("{} has ended", self.name(0)))??;
+        let workers =
+            begin.ok_or_else(|| format!("{} did not start the search", self.name(0)))??;
         Ok((vec![Arc::new(line)], workers))
     }
 
@@ -161,7 +163,7 @@ impl Meeting<'_> {
             if let Ok((stream, _)) = self.listener.accept() {
                 return ready(stream).map_err(|why| why.to_string());
             }
-            self.wait(|| format!("{} is missing", self.name(missing)))?;
+            self.wait(|| format!("{} has not connected", self.name(missing)))?;
         }
     }
 
@@ -174,13 +176,13 @@ impl Meeting<'_> {
             if let Some(stream) = connected {
                 return ready(stream).map_err(|why| why.to_string());
             }
-            self.wait(|| format!("{} is missing", self.name(process)))?;
+            self.wait(|| format!("{} has not connected", self.name(process)))?;
         }
     }
 
     fn wait(&self, missing: impl Fn() -> String) -> Result<(), String> {
         if self.interrupt.load(Relaxed) {
-            return Err("interrupted before all processes were there".to_owned());
+            return Err("interrupted before all processes had connected".to_owned());
         }
         if Instant::now() > self.end {
             return Err(format!("{} after {} seconds", missing(), PATIENCE.as_secs()));
@@ -202,18 +204,20 @@ fn difference(first: &Hello, other: &Hello) -> String {
     let number = other.process;
     if other.processes != first.processes {
         return format!(
-            "process {number} knows {} processes, and process 0 {}",
+            "process {number} expects {} processes, but process 0 expects {}: use one hosts file",
             other.processes, first.processes
         );
     }
     if other.subject != first.subject {
         return format!(
-            "process {number} checks {}, and process 0 {}",
+            "process {number} checks {}, but process 0 checks {}: give both the same arguments",
             other.subject, first.subject
         );
     }
     if other.program != first.program {
-        return format!("process {number} is another build of the program than process 0");
+        return format!(
+            "process {number} is another build than process 0: use the same executable"
+        );
     }
-    format!("two processes have the number {number}")
+    format!("two processes have the number {number}: give each its own --process")
 }

@@ -32,7 +32,7 @@ impl Table {
 
     fn with_capacity(capacity: usize, load: usize) -> Self {
         debug_assert!(capacity.is_power_of_two() && capacity > 1);
-        let memory = MmapMut::map_anon(8 * capacity).expect("a table needs more memory");
+        let memory = MmapMut::map_anon(8 * capacity).expect("no memory for the visited states");
         // Look-ups go all over the table. With small pages, each one also misses the processor's
         // cache of addresses. A system that has no huge pages refuses, and is only slower.
         #[cfg(target_os = "linux")]

@@ -35,7 +35,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     }
 
     fn codec(&self) -> &Codec<M::State> {
-        self.search.codec.as_ref().expect("the states of each model of the suite can travel")
+        self.search.codec.as_ref().expect("only a `Spec` can be searched by several processes")
     }
 
     fn name_of(&mut self, action: &M::Action) -> Option<u64> {

@@ -32,7 +32,11 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         let next = model.next_state(state, action.clone()).expect("a step that sleeps is enabled");
         let mut steps = self.search.steps.iter();
         let decides = steps.any(|property| property.is_decided_by(model, state, action, &next));
-        assert!(model.within_boundary(&next) && !decides, "{action:?} may not sleep in {state:?}");
+        assert!(
+            model.within_boundary(&next) && !decides,
+            "{action:?} is in the sleep set of {state:?}, but leaves the boundary or decides a \
+             property; correct `Spec::sleeps_after`"
+        );
         let fingerprint = self.search.key(&self.control, &next);
         if self.expected.len() < MOST_EXPECTED && !self.is_visited(fingerprint) {
             self.expected.push(fingerprint);
@@ -48,7 +52,10 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         let expected = std::mem::take(&mut self.expected);
         if !self.control.ended() && !self.control.too_deep(depth) {
             let reached = expected.into_iter().all(|next| self.is_visited(next));
-            assert!(reached, "a step slept, but the search does not reach its next state");
+            assert!(
+                reached,
+                "a sleep set has hidden a reachable state; correct `Spec::sleeps_after`"
+            );
         }
     }
 }
