@@ -1,32 +1,29 @@
 //! `bisim check`.
 
+mod findings;
 mod mutants;
 mod plan;
 mod quick;
 mod situations;
 mod walks;
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::{Value, json};
 
 use super::args::CheckArgs;
-use super::baseline::{self, Baseline};
+use super::baseline::Baseline;
 use super::exit::Exit;
-use super::findings::{document, print};
+use super::pages;
 use super::select::{self, Folders};
-use super::{pages, write};
-use crate::checker::{Cut, Engine, Hosts, Options, Verdict};
-use crate::evidence::{CheckReport, Instance};
+use crate::checker::{Hosts, Options};
 use crate::report::{Picture, count, line};
+pub(super) use findings::second_opinion;
+use findings::{Findings, document, print};
 use plan::Plan;
 pub(super) use quick::quick_scopes;
-use situations::Situations;
-
-/// Up to this many states Stateright's search counts them as well.
-const SECOND_OPINION: u64 = 100_000;
 
 /// The result of one search, or of one run of walks.
 struct Checked {
@@ -167,95 +164,4 @@ fn options(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Options {
 /// All cores, and progress for a user who can see it.
 pub(super) fn usual_options(interrupt: &Arc<AtomicBool>) -> Options {
     Options { interrupt: Arc::clone(interrupt), ..Options::on_all_cores() }
-}
-
-/// The comparisons of a report with other counts, and its trace file.
-pub(super) struct Findings {
-    pub(super) exit: Exit,
-    /// The count of Stateright's search, if it ran.
-    pub(super) stateright: Option<u64>,
-    /// The result of the comparison with the baseline, if there is one for these bounds.
-    pub(super) baseline: Option<String>,
-    /// The file with the trace of the violated property.
-    pub(super) file: Option<PathBuf>,
-    /// True if there is a seeded bug and it shows.
-    pub(super) shows: Option<bool>,
-    pub(super) situations: Situations,
-}
-
-impl Findings {
-    /// Searches, and compares the report.
-    fn of_search(
-        plan: &Plan<'_>,
-        options: &Options,
-        bless: bool,
-    ) -> Result<(CheckReport, Self), String> {
-        let (subject, interrupt) = (&plan.subject, &options.interrupt);
-        let mut report = subject.model.run(&subject.params, subject.slug(), options);
-        let situations = Situations::of_search(plan, &mut report);
-        let shows = subject.bug.map(|(_, mutated, _)| mutated.shows_in(&report));
-        // The check was to find a bug or a situation, and has not.
-        let misses = shows == Some(false) || situations.missed().is_some();
-        if shows == Some(true) {
-            // A state that is not reached any more is what the bug breaks.
-            report.verdict = Verdict::Violated;
-        } else if misses && report.holds_within_boundary() {
-            report.verdict = Verdict::Vacuous;
-        }
-        let mut exit = Exit::from(report.verdict);
-        // The signal may have gone to another process of the search.
-        if report.outcome.cut == Some(Cut::Interrupt) {
-            interrupt.store(true, Ordering::Relaxed);
-        }
-        // Stateright's search explores all states.
-        let other = || second_opinion(&subject.model, &report, interrupt);
-        let stateright = (!options.symmetry).then(other).flatten();
-        if stateright.is_some_and(|distinct| distinct != report.outcome.distinct) {
-            exit = exit.worst(Exit::Internal);
-        }
-        let mut compared = None;
-        if let Some(name) = plan.baseline.filter(|_| report.outcome.cut.is_none()) {
-            let (text, end) = compare(bless, name, &report)?;
-            compared = text;
-            exit = exit.worst(end);
-        }
-        let file = report.violated().and_then(|property| property.file.as_ref()).and_then(write);
-        Ok((report, Self { exit, stateright, baseline: compared, file, shows, situations }))
-    }
-}
-
-/// Counts the states with Stateright's search as well, if that takes no time.
-pub(super) fn second_opinion(
-    model: &Instance,
-    report: &CheckReport,
-    interrupt: &Arc<AtomicBool>,
-) -> Option<u64> {
-    let small = report.outcome.engine == Engine::Bisim
-        && report.bug.is_none()
-        && report.outcome.cut.is_none()
-        && report.outcome.distinct <= SECOND_OPINION;
-    let options = Options {
-        engine: Engine::StaterightBfs,
-        temporal: false,
-        interrupt: Arc::clone(interrupt),
-        ..Options::default()
-    };
-    let other = small.then(|| model.check(&options))?;
-    other.cut.is_none().then_some(other.distinct)
-}
-
-fn compare(
-    bless: bool,
-    name: &str,
-    report: &CheckReport,
-) -> Result<(Option<String>, Exit), String> {
-    let mut baseline = Baseline::read(report.target)?.unwrap_or_default();
-    if bless {
-        baseline.bless(name, report)?;
-    }
-    let Some(known) = baseline.named(name) else { return Ok((None, Exit::Holds)) };
-    Ok(match baseline::difference(known, report) {
-        None => (Some(format!("= baseline ({})", known.source)), Exit::Holds),
-        Some(difference) => (Some(difference), Exit::BaselineChanged),
-    })
 }

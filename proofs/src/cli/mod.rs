@@ -8,7 +8,6 @@ mod conform;
 mod exercise;
 mod exit;
 mod explore;
-mod findings;
 mod history;
 mod interrupt;
 mod list;

@@ -4,8 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args as ClapArgs;
 
-use crate::cli::simulate::NODES;
-use crate::simulation::{Healed, LINES, PATIENCE, SECOND};
+use crate::simulation::{Healed, LINES, PATIENCE, SECOND, Simulation};
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct SimulateArgs {
@@ -18,7 +17,7 @@ pub(crate) struct SimulateArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) seeds: Option<u64>,
     /// The nodes of the cluster. A service has up to 4 more, which may join.
-    #[arg(long, default_value_t = NODES, value_name = "N",
+    #[arg(long, default_value_t = Simulation::NODES, value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=15))]
     pub(crate) nodes: u32,
     /// The virtual seconds within which every user must be served after the cluster is healed.

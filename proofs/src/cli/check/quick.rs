@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicBool;
 use bisim_models::common::Preset;
 use bisim_models::scope::{Method, Scope};
 
-use super::Findings;
+use super::findings::Findings;
 use super::plan::Plan;
 use super::situations::Situations;
 use super::walks::exit_of;

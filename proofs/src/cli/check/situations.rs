@@ -31,7 +31,7 @@ struct Situation {
 
 /// All situations of a model; none if it has no scopes.
 #[derive(Serialize)]
-pub(in crate::cli) struct Situations(Vec<Situation>);
+pub(super) struct Situations(Vec<Situation>);
 
 impl Situations {
     /// Takes the situations out of the properties of a search.
@@ -73,7 +73,7 @@ impl Situations {
     }
 
     /// A required situation that was not reached.
-    pub(in crate::cli) fn missed(&self) -> Option<&'static str> {
+    pub(super) fn missed(&self) -> Option<&'static str> {
         self.0.iter().find(|s| s.required && s.verdict != Reach::Reached).map(|s| s.name)
     }
 
@@ -84,7 +84,7 @@ impl Situations {
     }
 
     /// Prints a line for each situation. After a violation, the undecided ones are left out.
-    pub(in crate::cli) fn print(&self, is_violated: bool) {
+    pub(super) fn print(&self, is_violated: bool) {
         let listed = self.0.iter().filter(|s| !(is_violated && s.verdict == Reach::Undecided));
         for Situation { name, verdict, required, walks, trace, .. } in listed {
             let missed = if *required { "!" } else { "–" };
