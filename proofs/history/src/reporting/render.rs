@@ -18,6 +18,10 @@ use crate::value::Value;
 /// The most operations, and the most undecided keys, that the text lists.
 const LISTED: usize = 12;
 
+/// The condition on a verdict that depends on the default of `--strict-nil`.
+const NIL_CAVEAT: &str = "only if reads that return nil are ignored (the default for EDN; \
+                          --strict-nil true checks them)";
+
 impl Report {
     /// Returns the assumptions on which the verdict depends, one for each line of the report. The
     /// first names the format, the objects, their initial values and the number of keys. The list
@@ -125,11 +129,7 @@ impl fmt::Display for Report {
         })?;
         if let Some(strict) = self.with_strict_nil {
             let doubt = if strict == Outcome::Unknown { ", perhaps" } else { "" };
-            write!(
-                f,
-                "{doubt} only if reads that return nil are ignored (the default for EDN; \
-                 --strict-nil true checks them)"
-            )?;
+            write!(f, "{doubt} {NIL_CAVEAT}")?;
         }
         let mut operations = count(self.plan.successes, "operation");
         if self.plan.failures + self.unknown_outcomes() > 0 {
