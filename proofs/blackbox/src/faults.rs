@@ -148,7 +148,7 @@ impl<S: Server> Faults<'_, '_, S> {
         let old = self.view(id).clone();
         self.cluster.act(action)?;
         let new = self.view(id);
-        let has_won = new.leads && (!old.leads || old.term != new.term);
+        let has_won = new.has_won_since(&old);
         let has_news = has_won || new.commit() > old.commit() || action == Action::Propose(id);
         let (leads, has_lost_entries) = (new.leads, new.first_removed(&old).is_some());
         if has_won {

@@ -5,6 +5,7 @@ mod view;
 mod server;
 mod property;
 mod network;
+mod test;
 mod transcript;
 mod panics;
 mod safety;
@@ -16,7 +17,7 @@ mod shrink;
 mod report;
 mod search;
 mod watchdog;
-mod test;
+mod entry;
 #[cfg(feature = "command")]
 #[doc(hidden)]
 pub mod command;

@@ -62,7 +62,7 @@ impl<'a> History<'a> {
     pub(crate) fn observe(&mut self, id: usize, new: View) -> Result<(), Stop> {
         let old = mem::replace(&mut self.views[id], new);
         let new = &self.views[id];
-        let has_won = new.leads && (!old.leads || old.term != new.term);
+        let has_won = new.has_won_since(&old);
         self.elections += u64::from(has_won);
 
         // The entries up to this index have been checked before.

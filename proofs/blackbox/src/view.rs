@@ -80,6 +80,11 @@ impl View {
         index <= self.snapshot.0 || self.get(index) == Some(entry)
     }
 
+    /// Returns whether the server has become leader, or leader of another term, since `old`.
+    pub(crate) fn has_won_since(&self, old: &Self) -> bool {
+        self.leads && (!old.leads || old.term != self.term)
+    }
+
     /// Returns the index of the first entry of `old` that this view no longer has.
     pub(crate) fn first_removed(&self, old: &Self) -> Option<u64> {
         let mut entries = (old.snapshot.0 + 1..).zip(&old.log);

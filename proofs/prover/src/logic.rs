@@ -131,6 +131,14 @@ impl Formula {
     }
 }
 
+/// A formula as a verification condition asserts it.
+pub(crate) struct Assertion<'a> {
+    pub(crate) term: &'a Term,
+    /// True if the whole formula is read in the state after the transition.
+    pub(crate) after: bool,
+    pub(crate) negated: bool,
+}
+
 /// The definition of a derived relation.
 #[derive(Clone, Debug)]
 pub(crate) struct Derived {

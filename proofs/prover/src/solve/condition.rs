@@ -3,7 +3,7 @@
 use std::sync::{Arc, OnceLock};
 
 use super::fragment;
-use crate::logic::{BOOL, Formula, Specification, Symbol, Term, Transition};
+use crate::logic::{Assertion, BOOL, Formula, Specification, Symbol, Transition};
 
 /// The kinds of conditions.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -34,13 +34,6 @@ pub(super) struct Condition<'a> {
     /// The sorts that have at least two elements.
     pub(super) plural: Vec<usize>,
     cycle: OnceLock<Vec<String>>,
-}
-
-pub(super) struct Assertion<'a> {
-    pub(super) term: &'a Term,
-    /// True if the whole formula is read in the state after the transition.
-    pub(super) after: bool,
-    pub(super) negated: bool,
 }
 
 impl<'a> Condition<'a> {
@@ -125,7 +118,7 @@ impl<'a> Condition<'a> {
 
     /// A cycle of sorts that puts the condition outside the decidable fragment, or nothing.
     pub(super) fn cycle(&self) -> &[String] {
-        self.cycle.get_or_init(|| fragment::cycle(self))
+        self.cycle.get_or_init(|| fragment::cycle(self.spec, self.transition, &self.assertions()))
     }
 
     /// The same condition with at least two elements of these sorts.

@@ -7,17 +7,20 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::condition::Condition;
-use crate::logic::{BOOL, Term};
+use crate::logic::{Assertion, BOOL, Specification, Term, Transition};
 
 type Sorts = BTreeSet<usize>;
 
 /// A cycle of sorts that ends where it begins; empty if the condition is in the fragment.
-pub(super) fn cycle(condition: &Condition<'_>) -> Vec<String> {
-    let sorts = &condition.spec.sorts;
+pub(super) fn cycle(
+    spec: &Specification,
+    transition: Option<&Transition>,
+    assertions: &[Assertion<'_>],
+) -> Vec<String> {
+    let sorts = &spec.sorts;
     let edges = vec![Sorts::new(); sorts.len()];
-    let mut graph = Graph { condition, edges, sources: BTreeMap::new() };
-    for assertion in condition.assertions() {
+    let mut graph = Graph { spec, transition, edges, sources: BTreeMap::new() };
+    for assertion in assertions {
         graph.walk(assertion.term, Some(!assertion.negated), assertion.after);
     }
     let mut visited = Sorts::new();
@@ -26,7 +29,8 @@ pub(super) fn cycle(condition: &Condition<'_>) -> Vec<String> {
 }
 
 struct Graph<'a> {
-    condition: &'a Condition<'a>,
+    spec: &'a Specification,
+    transition: Option<&'a Transition>,
     edges: Vec<Sorts>,
     /// For each bound variable, the sorts of the universal variables on which it depends.
     sources: BTreeMap<usize, Sorts>,
@@ -46,7 +50,7 @@ impl Graph<'_> {
 
     /// Adds the edges of a term. `positive` is its polarity, or `None` if it has both.
     fn walk(&mut self, term: &Term, positive: Option<bool>, after: bool) {
-        let Condition { spec, transition, .. } = self.condition;
+        let Self { spec, transition, .. } = *self;
         match term {
             Term::Bool(_) | Term::Variable(_) => {}
             Term::Not(term) => self.walk(term, positive.map(|positive| !positive), after),

@@ -1,0 +1,67 @@
+//! The entry points for a `#[test]`.
+
+use std::io::{self, Write as _};
+use std::{env, process, thread};
+
+use crate::{Failure, Property, Server, Summary, Test, run, watchdog};
+
+impl Test {
+    /// Tests the server `S`, and prints a summary.
+    ///
+    /// # Panics
+    /// With the report of the [`Failure`], if [`run`](Self::run) returns one.
+    #[track_caller]
+    pub fn check<S: Server>(&self) {
+        match self.run::<S>() {
+            Ok(summary) => println!("{summary}"),
+            Err(failure) => panic!("{failure}"),
+        }
+    }
+
+    /// Tests the server `S`.
+    ///
+    /// A call that never returns cannot be stopped. Then this function prints the run to standard
+    /// error, and ends the process with the exit code 101.
+    ///
+    /// # Errors
+    /// If a property is broken, if no run has committed a command, or if one of the two environment
+    /// variables is no number.
+    pub fn run<S: Server>(&self) -> Result<Summary, Failure> {
+        let seed = variable("BISIM_SEED")?.unwrap_or(self.seed);
+        let runs = variable("PROPTEST_CASES")?.unwrap_or(self.runs);
+        let test = Self { seed, runs, ..self.clone() };
+        watchdog::supervise(test, run::execute::<S>, &|| false).map_err(|failure| {
+            let failure = failure.replayed_by(cargo_command);
+            if failure.property() == Some(Property::NoHang) {
+                // The test harness would keep the output of `eprintln!` to itself.
+                _ = writeln!(io::stderr(), "{failure}");
+                process::exit(101);
+            }
+            failure
+        })
+    }
+}
+
+fn variable(name: &str) -> Result<Option<u64>, Failure> {
+    let Some(value) = env::var_os(name).filter(|value| !value.is_empty()) else { return Ok(None) };
+    let number = value.to_str().and_then(|text| text.trim().parse().ok());
+    let complaint = || Failure::unusable(format!("{name} is {value:?}: set it to a whole number"));
+    number.map(Some).ok_or_else(complaint)
+}
+
+/// Returns the command that runs the current test or program again, from `seed`.
+fn cargo_command(seed: u64) -> String {
+    let program = env::current_exe().unwrap_or_default();
+    let is_in =
+        |level, folder| program.ancestors().nth(level).is_some_and(|it| it.ends_with(folder));
+    let name = program.file_stem().unwrap_or_default().to_string_lossy();
+    let (verb, what) = match thread::current().name() {
+        _ if is_in(1, "examples") => ("run", format!(" --example {name}")),
+        _ if !is_in(1, "deps") => return format!("BISIM_SEED={seed} {}", program.display()),
+        Some(test) if test != "main" => ("test", format!(" {test}")),
+        _ => ("test", String::new()),
+    };
+    let release = if is_in(2, "release") { " --release" } else { "" };
+    let package = env::var("CARGO_PKG_NAME").map_or(String::new(), |name| format!(" -p {name}"));
+    format!("BISIM_SEED={seed} cargo {verb}{release}{package}{what}")
+}
