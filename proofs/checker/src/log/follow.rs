@@ -100,7 +100,7 @@ enum Failure {
     Malformed(String),
 }
 
-/// The next thing to do with a place: to take the line's step, or one that the log leaves out.
+/// The next move from a search node: insert a step that the log omits, or take the logged step.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Next {
     Insert,
@@ -221,12 +221,8 @@ impl Search<'_> {
                 || self.places.all.len() > MOST_PLACES + 4 * self.lines.len();
             if is_spent || self.interrupt.load(Ordering::Relaxed) {
                 if farthest.as_ref().is_none_or(|((farthest, _), ..)| *farthest < line) {
-                    return (
-                        at,
-                        Some(Failure::Undecided(
-                            "the search was interrupted or reached its limit".to_owned(),
-                        )),
-                    );
+                    let why = "the search was interrupted or reached its limit".to_owned();
+                    return (at, Some(Failure::Undecided(why)));
                 }
                 break;
             }

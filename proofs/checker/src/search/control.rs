@@ -212,7 +212,7 @@ impl Control {
         self.violation.fetch_min(depth, Relaxed);
     }
 
-    /// Returns the depth of a violation of which the other processes must hear, if there are any.
+    /// Returns the depth of a violation that the other processes have not been told about yet.
     pub(crate) fn untold_violation(&self) -> Option<u32> {
         self.options.hosts.as_ref()?;
         let depth = self.violation.load(Relaxed);

@@ -216,7 +216,7 @@ fn difference(first: &Hello, other: &Hello) -> String {
     }
     if other.program != first.program {
         return format!(
-            "process {number} is another build than process 0: use the same executable"
+            "process {number} is a different build from process 0: use the same executable"
         );
     }
     format!("two processes have the number {number}: give each its own --process")

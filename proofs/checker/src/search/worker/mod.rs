@@ -338,8 +338,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             }
             goes_on = true;
             let class = self.found.taken.get_mut((search.class_of)(action));
-            *class.expect("an action's class index must be less than the number of class names") +=
-                1;
+            *class.expect("an action's class must be an index into the class names") += 1;
             if next.sleeps() {
                 self.note_sleeping_step(state, action);
                 continue;
