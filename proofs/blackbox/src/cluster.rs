@@ -148,7 +148,7 @@ impl<'a, S: Server> Cluster<'a, S> {
                 self.call(label.to, |server, out| server.receive(label.from, packet.message, out))?;
             }
             Action::Break(a, b) => {
-                self.record(action, |_| format!("the link between {a} and {b} breaks"));
+                self.record(action, |_| format!("the link between servers {a} and {b} breaks"));
                 self.break_link(a, b);
             }
         }
@@ -178,7 +178,10 @@ impl<'a, S: Server> Cluster<'a, S> {
                 }
             }
         }
-        let harm = format!("one event has caused {MOST} messages to their own sender, or breaks");
+        let harm = format!(
+            "one event has caused a chain of {MOST} disconnections or messages from a server to \
+             itself"
+        );
         Err(Stop::broken(Property::MessageBudget, Rule::SEND, harm))
     }
 
@@ -187,7 +190,7 @@ impl<'a, S: Server> Cluster<'a, S> {
         let number = self.setting.calls.load(Relaxed) + 1;
         self.setting.calls.store(number, Relaxed);
         if self.setting.hangs_in == Some(number) {
-            let harm = format!("the last call of server {id} does not return");
+            let harm = format!("the last call to server {id} does not return");
             return Err(Stop::broken(Property::NoHang, None, harm));
         }
         Ok(())

@@ -6,10 +6,10 @@ use std::{env, process, thread};
 use crate::{Failure, Property, Server, Summary, Test, run, watchdog};
 
 impl Test {
-    /// Tests the server `S`, and prints a summary.
+    /// Runs the test on clusters of the server type `S`, and prints a summary if it passes.
     ///
     /// # Panics
-    /// With the report of the [`Failure`], if [`run`](Self::run) returns one.
+    /// Panics with the report of the [`Failure`] if [`run`](Self::run) returns one.
     #[track_caller]
     pub fn check<S: Server>(&self) {
         match self.run::<S>() {
@@ -18,14 +18,14 @@ impl Test {
         }
     }
 
-    /// Tests the server `S`.
+    /// Runs the test on clusters of the server type `S`, and returns a summary if it passes.
     ///
-    /// A call that never returns cannot be stopped. Then this function prints the run to standard
-    /// error, and ends the process with the exit code 101.
+    /// A call to a server that hangs cannot be cancelled. In that case this function prints the run
+    /// to standard error, and ends the process with exit code 101.
     ///
     /// # Errors
-    /// If a property is broken, if no run has committed a command, or if one of the two environment
-    /// variables is no number.
+    /// Fails if a property is violated, if no run elects a leader or commits a command, or if the
+    /// environment variable `BISIM_SEED` or `PROPTEST_CASES` is set but is not a whole number.
     pub fn run<S: Server>(&self) -> Result<Summary, Failure> {
         let seed = variable("BISIM_SEED")?.unwrap_or(self.seed);
         let runs = variable("PROPTEST_CASES")?.unwrap_or(self.runs);
@@ -45,8 +45,8 @@ impl Test {
 fn variable(name: &str) -> Result<Option<u64>, Failure> {
     let Some(value) = env::var_os(name).filter(|value| !value.is_empty()) else { return Ok(None) };
     let number = value.to_str().and_then(|text| text.trim().parse().ok());
-    let complaint = || Failure::unusable(format!("{name} is {value:?}: set it to a whole number"));
-    number.map(Some).ok_or_else(complaint)
+    let why = format!("the environment variable {name} is {value:?}: set it to a whole number");
+    number.map(Some).ok_or_else(|| Failure::unusable(why))
 }
 
 /// Returns the command that runs the current test or program again, from `seed`.

@@ -28,10 +28,10 @@ pub use server::{Outbox, Server};
 pub use test::Test;
 pub use view::View;
 
-/// Tests the server `S` with the default options of [`Test`].
+/// Tests the replicated log server `S` under random faults, with the default options of [`Test`].
 ///
 /// # Panics
-/// With a report, if the test fails.
+/// Panics with a report if the test fails.
 #[track_caller]
 pub fn check<S: Server>() {
     Test::new().check::<S>();

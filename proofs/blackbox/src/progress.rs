@@ -29,7 +29,7 @@ impl<S: Server> Cluster<'_, S> {
             }
             self.tick(&all)?;
         }
-        let harm = format!("no server says that it leads after {FIRST_ELECTION} ticks");
+        let harm = format!("no server has become leader after {FIRST_ELECTION} ticks");
         Err(Stop::broken(Property::Progress, Rule::ELECT, harm))
     }
 
@@ -41,10 +41,10 @@ impl<S: Server> Cluster<'_, S> {
         let size = self.size();
         let mut group: Vec<_> = (0..=size / 2).map(|offset| (first + offset) % size).collect();
         group.sort_unstable();
-        self.remark(&format!("the faults end, and only the servers {group:?} run"));
+        self.remark(&format!("the faults end, and only the servers {group:?} are connected"));
         self.break_links_outside(&group)?;
         self.commit(&group)?;
-        let all = self.connect(Some(&group), "all servers run")?;
+        let all = self.connect(Some(&group), "all servers are connected again")?;
         self.commit(&all)?;
         self.keep_leader(&all)
     }
@@ -58,16 +58,18 @@ impl<S: Server> Cluster<'_, S> {
         };
         let absent = (all.len() > 2).then_some((leader + 1) % all.len());
         let group: Vec<_> = all.iter().copied().filter(|&id| Some(id) != absent).collect();
-        self.remark(&format!("only the servers {group:?} run, and {BURST} commands come at once"));
+        self.remark(&format!(
+            "only the servers {group:?} are connected, and the leader gets {BURST} commands at once"
+        ));
         self.break_links_outside(&group)?;
         (0..BURST).try_for_each(|_| self.act(Action::Propose(leader)))?;
         self.commit(&group)?;
-        self.connect(Some(&group), "all servers run")?;
+        self.connect(Some(&group), "all servers are connected again")?;
         let batches = self.commit(&all)?;
         if batches > BATCHES {
             let harm = format!(
-                "a server that is {BURST} commands behind gets them in {batches} parts, and waits \
-                 for a timer after each; the budget is {BATCHES}"
+                "a server that is {BURST} commands behind needs {batches} batches to catch up, \
+                 and waits for a timer after each; the limit is {BATCHES} batches"
             );
             self.setting.test.fail(Property::CatchUpBudget, Rule::SEND, harm)?;
         }
@@ -205,8 +207,8 @@ impl<S: Server> Cluster<'_, S> {
             self.network.late.clear();
         }
         let harm = format!(
-            "the servers send more than {budget} messages while no time passes, for {commands} \
-             commands in the whole run"
+            "the servers send more than {budget} messages between two ticks, although clients \
+             have proposed only {commands} commands in the whole run"
         );
         self.setting.test.fail(Property::MessageBudget, Rule::SEND, harm)
     }

@@ -11,7 +11,7 @@ pub enum Property {
     /// No two servers ever commit different entries at one index. The Raft paper calls this State
     /// Machine Safety.
     Agreement,
-    /// Every committed command was proposed.
+    /// Every committed command was proposed by a client.
     Validity,
     /// Raft: a term has at most one leader.
     ElectionSafety,
@@ -21,22 +21,26 @@ pub enum Property {
     LogMatching,
     /// Raft: a leader has every entry that was committed in an earlier term.
     LeaderCompleteness,
-    /// Raft: a server that lacks a committed entry cannot win an election, because a majority of
-    /// the logs are more up-to-date than its own. This assumes the paper's rule of voting.
+    /// Raft: a server that lacks a committed entry cannot win an election, because too many logs
+    /// are more up-to-date than its own. This assumes the election restriction of the Raft paper.
     CandidateCompleteness,
-    /// When the faults end, a bare majority commits a new command, and then all servers do.
+    /// After fault injection stops, a minimal majority of the servers commits a new command. When
+    /// the other servers are reconnected, all servers commit one.
     Progress,
-    /// When all servers have been connected for a while, the leader stays.
+    /// Once all servers are connected and no faults occur, the leader eventually stops changing.
     StableLeader,
-    /// Without faults, the number of messages grows at most linearly with that of the commands.
+    /// Without faults, the number of messages between two ticks is at most linear in the number of
+    /// proposed commands.
     MessageBudget,
     /// A server that is far behind catches up without waiting for a heartbeat after each batch.
     CatchUpBudget,
-    /// No call panics. If you skip this, a panic only ends its run.
+    /// No call to a server panics. If you skip this, a panic ends its run without failing the test.
     NoPanic,
-    /// Every call returns. Skip this while you use a debugger.
+    /// Every call to a server returns within the [time limit](crate::Test::patience). Skip this
+    /// while you use a debugger.
     NoHang,
-    /// The same calls lead to the same views, and to messages for the same receivers.
+    /// A server is deterministic: when a run is repeated with the same calls, the server reports
+    /// the same views and sends messages to the same receivers.
     Determinism,
 }
 

@@ -8,19 +8,19 @@ use crate::property::{Rule, Violation};
 use crate::run::Outcome;
 use crate::{Property, View};
 
-/// The extent of a test that has found no violation.
+/// The statistics of a test that found no violation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Summary {
-    /// The number of random runs.
+    /// The number of random runs that the test completed.
     pub runs: u64,
-    /// The number of events in those runs.
+    /// The total number of events in all runs: message deliveries, timeouts, proposals and faults.
     pub events: u64,
-    /// The number of times that a server began to lead.
+    /// The number of times that a server became leader, summed over all runs.
     pub elections: u64,
-    /// The number of committed commands.
+    /// The number of committed commands, summed over all runs.
     pub commands: u64,
-    /// Whether the servers showed a [`View::raft`], so that Raft's own properties were checked.
+    /// Whether the servers returned a [`View::raft`], so that Raft's own properties were checked.
     pub is_raft: bool,
 }
 
@@ -56,7 +56,8 @@ pub(crate) enum Kind {
 }
 
 impl Failure {
-    /// Returns the broken property, or `None` if the test could not show anything.
+    /// Returns the violated property, or `None` if the test failed for another reason: no run
+    /// elected a leader or committed a command, or an environment variable was invalid.
     pub fn property(&self) -> Option<Property> {
         if let Kind::Broken(property) = self.kind { Some(property) } else { None }
     }
@@ -92,9 +93,9 @@ impl Failure {
     /// Reports that the run with this seed has had two outcomes.
     pub(crate) fn nondeterministic(first: Option<&Violation>, seed: u64) -> Self {
         let property = Property::Determinism;
-        let once = first.map_or(String::new(), |it| format!(" Once, {}.", it.harm));
+        let once = first.map_or(String::new(), |it| format!(" In one execution, {}.", it.harm));
         let text = format!(
-            "{}: the same calls have led to different views or messages.{once}\n\
+            "{}: repeating a run with the same calls gave different views or messages.{once}\n\
              The usual causes are random numbers that do not come from the seed, a real clock, \
              the order of a hash map, other threads, and state that outlives its server.\n\
              broken property: {property}",
@@ -122,7 +123,7 @@ impl fmt::Display for Failure {
     }
 }
 
-/// Writes the report, so that `expect` and a `main` that returns it print something readable.
+/// Writes the same report as `Display`, so that `expect` and an error from `main` are readable.
 impl fmt::Debug for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.text)

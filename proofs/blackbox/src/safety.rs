@@ -120,7 +120,7 @@ impl<'a> History<'a> {
             if *self.entries.entry((index, term)).or_insert(facts) != facts {
                 let harm = format!(
                     "the log of server {id} and an earlier log both have term {term} at index \
-                     {index}, but they are not equal up to there"
+                     {index}, but they differ at or before that index"
                 );
                 self.test.fail(Property::LogMatching, Rule::CHECK_PREVIOUS, harm)?;
             }
@@ -179,8 +179,8 @@ impl<'a> History<'a> {
                 && !view.has(index, entry)
             {
                 let harm = format!(
-                    "server {id} has won term {term} without {entry}, which server {by} has \
-                     committed at index {index}"
+                    "server {id} became leader of term {term} without the entry {entry}, which \
+                     server {by} has committed at index {index}"
                 );
                 self.test.fail(Property::LeaderCompleteness, rule, harm)?;
             }
@@ -197,7 +197,7 @@ impl<'a> History<'a> {
             if voters.clone().count() > self.views.len() / 2 {
                 let harm = format!(
                     "server {by} has committed {entry} at index {index}, but server {id} lacks it \
-                     and can win an election with the votes of {:?}",
+                     and can win an election with the votes of the servers {:?}",
                     voters.collect::<Vec<_>>()
                 );
                 self.test.fail(Property::CandidateCompleteness, rule, harm)?;

@@ -75,12 +75,15 @@ impl Search {
 
         let summary = self.status().summary.clone();
         let lack = match (summary.elections, summary.commands) {
-            (0, _) => "no server has led",
+            (0, _) => "no server became leader",
             (_, 0) => "no command was committed",
             _ => return Ok(summary),
         };
         let runs = summary.runs;
-        let text = format!("vacuous: {lack} in {runs} runs; check the view, or ask for more runs");
+        let text = format!(
+            "vacuous: {lack} in {runs} runs, so the test shows nothing; check the state that the \
+             server reports, or raise the number of runs"
+        );
         Err(Failure::new(Kind::Vacuous, text))
     }
 
@@ -139,7 +142,7 @@ impl Search {
                 Failure::nondeterministic(Some(violation), run.seed)
             }
             _ => Failure::broken(violation, outcome, run.seed)
-                .with("The run does not repeat, so its events are not shown."),
+                .with("The failure could not be reproduced, so its events are not shown."),
         }
     }
 

@@ -4,11 +4,11 @@ use std::fmt::Debug;
 
 use crate::View;
 
-/// One server of a replicated log.
+/// One server of the replicated log under test. Implement this trait as an adapter for your code.
 ///
-/// The tests own the network and the clock, and make one call at a time. A server must be
+/// The tests simulate the network and the clock, and make one call at a time. A server must be
 /// deterministic: the same calls must lead to the same messages and views. A call that saves state
-/// does so before it returns.
+/// must do so before it returns.
 pub trait Server: Sized + 'static {
     /// A message between servers. The tests only copy, deliver and print it.
     type Message: Clone + Debug;
@@ -19,10 +19,11 @@ pub trait Server: Sized + 'static {
     /// different one.
     fn new(id: usize, servers: usize, seed: u64) -> Self;
 
-    /// Lets one unit of time pass. The tests are quickest if an election timeout lasts 10 to 30.
+    /// Advances the server's clock by one tick. The tests run fastest if an election timeout lasts
+    /// 10 to 30 ticks.
     fn tick(&mut self, out: &mut Outbox<Self::Message>);
 
-    /// Handles a message of the server `from`.
+    /// Handles a message from the server with the id `from`, and sends any responses through `out`.
     fn receive(&mut self, from: usize, message: Self::Message, out: &mut Outbox<Self::Message>);
 
     /// Handles a client's command, which is never 0. The server may drop it.
@@ -30,13 +31,13 @@ pub trait Server: Sized + 'static {
     /// The tests call this only while the server's view says that it leads.
     fn propose(&mut self, command: u64, out: &mut Outbox<Self::Message>);
 
-    /// Forgets all that is not on disk, and starts again.
+    /// Simulates a crash and a restart: the server must discard all state that is not durable.
     ///
     /// The tests never call this after [`Test::no_disk`](crate::Test::no_disk).
     fn restart(&mut self, out: &mut Outbox<Self::Message>);
 
-    /// Learns that the link to `peer` has broken and lost its messages in flight. Later messages
-    /// use a new link.
+    /// Notifies the server that its link to `peer` has broken and lost the messages in flight.
+    /// Later messages use a new link. The default implementation does nothing.
     ///
     /// The tests call this only after [`Test::ordered_links`](crate::Test::ordered_links). They
     /// call it at both ends, before anything arrives over the new link.
@@ -61,7 +62,8 @@ impl<M> Outbox<M> {
         Self { servers, items: Vec::new() }
     }
 
-    /// Sends a message. A message to the sender itself arrives once, right after this call.
+    /// Sends `message` to the server with the id `to`. A message to the sender itself arrives
+    /// exactly once, right after the current [`Server`] method returns.
     ///
     /// # Panics
     /// If there is no server `to`.
@@ -70,8 +72,8 @@ impl<M> Outbox<M> {
         self.push(to, Some(message));
     }
 
-    /// Breaks the [ordered link](crate::Test::ordered_links) to `peer`, which alone gets a call of
-    /// [`Server::reconnect`]. Without ordered links, this does nothing.
+    /// Breaks the [ordered link](crate::Test::ordered_links) to `peer`. The tests then call
+    /// [`Server::reconnect`] on `peer`, but not on this server. Does nothing without ordered links.
     ///
     /// # Panics
     /// If there is no server `peer`.

@@ -6,10 +6,11 @@ use std::time::Duration;
 use crate::network::Delivery;
 use crate::property::{Property, Rule, Stop};
 
-/// The options of a check, and the assumptions of the code.
+/// A builder for a randomized test of a replicated log. It sets the number of runs, the faults to
+/// inject, and the properties to check.
 ///
 /// By default, clusters of one to five servers run on a network that loses, duplicates, delays and
-/// reorders messages. Groups of servers are cut off, and servers restart.
+/// reorders messages. The test also partitions the network and restarts servers.
 #[derive(Clone, Debug)]
 #[must_use]
 pub struct Test {
@@ -48,28 +49,29 @@ impl Test {
         Self { seed, ..self }
     }
 
-    /// Sets the number of random runs, by default 2,000. `PROPTEST_CASES` overrides it.
+    /// Sets the number of random runs, by default 2,000. The environment variable `PROPTEST_CASES`
+    /// overrides it.
     pub fn runs(self, runs: u64) -> Self {
         Self { runs, ..self }
     }
 
-    /// Sets the sizes of the clusters.
+    /// Sets the range from which each run draws its number of servers, by default `1..=5`.
     ///
     /// # Panics
     /// If the range is empty, or not within `1..=5`.
     #[track_caller]
     pub fn servers(self, servers: RangeInclusive<usize>) -> Self {
         let is_valid = !servers.is_empty() && *servers.start() >= 1 && *servers.end() <= 5;
-        assert!(is_valid, "a cluster has 1 to 5 servers, so choose a part of 1..=5: {servers:?}");
+        assert!(is_valid, "cannot test {servers:?} servers: pass a non-empty range within 1..=5");
         Self { servers, ..self }
     }
 
-    /// Assumes that no message arrives twice.
+    /// Turns off message duplication, for code that assumes that no message arrives twice.
     pub fn no_duplicates(self) -> Self {
         Self { delivery: self.delivery.max(Delivery::AtMostOnce), ..self }
     }
 
-    /// Assumes links like those of TCP, on which messages arrive once and in order.
+    /// Simulates links like TCP connections, on which messages arrive once and in order.
     ///
     /// A link may break at any time, and always does when one of its ends restarts. That loses its
     /// messages in flight, and both ends get a call of
@@ -78,19 +80,19 @@ impl Test {
         Self { delivery: Delivery::Ordered, ..self }
     }
 
-    /// Assumes that no server restarts.
+    /// Turns off server restarts, for code that keeps no durable state.
     pub fn no_disk(self) -> Self {
         Self { restarts: false, ..self }
     }
 
-    /// Turns a property off. Without [`Property::Progress`], no phase without faults is run, so
-    /// the stable leader and the budgets are not checked either.
+    /// Turns off the check of `property`. Skipping [`Property::Progress`] also skips the fault-free
+    /// phases, which check `StableLeader`, `MessageBudget` and `CatchUpBudget`.
     pub fn skip(mut self, property: Property) -> Self {
         self.skipped.push(property);
         self
     }
 
-    /// Sets the time after which a call counts as never returning, by default 10 seconds.
+    /// Sets the real time after which a call to a server counts as hung, by default 10 seconds.
     pub fn patience(self, patience: Duration) -> Self {
         Self { patience, ..self }
     }

@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-/// The state that a server shows to the tests.
+/// The part of a server's state that the tests check: whether it leads, and its log.
 ///
-/// Commands are the numbers that [`Server::propose`](crate::Server::propose) was given. The
-/// command 0 stands for an entry without one, such as a new leader's no-op.
+/// Commands are the numbers that were passed to [`Server::propose`](crate::Server::propose). Use 0
+/// for an entry without a command, such as a new leader's no-op.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct View {
     pub(crate) leads: bool,
@@ -29,17 +29,19 @@ pub(crate) struct Entry {
 impl View {
     /// Creates the view of a server of any replicated log.
     ///
-    /// A server `leads` if it takes proposals now, so without leaders this is always true.
-    /// `committed` has its committed commands in order. The list may be shorter after a restart.
+    /// `leads` is whether the server accepts proposals now; a leaderless protocol passes `true`.
+    /// `committed` lists its committed commands in order. The list may be shorter after a restart.
     pub fn new(leads: bool, committed: impl IntoIterator<Item = u64>) -> Self {
         let log = committed.into_iter().map(|command| Entry { term: 0, command }).collect();
         Self { leads, term: None, snapshot: (0, 0), log, commit: u64::MAX }
     }
 
-    /// Creates the view of a Raft server, which adds the checks of the paper's Figure 3.
+    /// Creates the view of a Raft server. With this view, the tests also check the safety
+    /// properties in Figure 3 of the Raft paper.
     ///
-    /// `log` has the term and the command of each entry, committed or not. The first entry has the
-    /// index 1, so `commit` is the number of committed entries.
+    /// `term` is the current term, and `leads` is whether the server is the leader. `log` lists the
+    /// term and the command of each entry, committed or not. `commit` is the commit index; the
+    /// first entry has index 1.
     pub fn raft(
         term: u64,
         leads: bool,
@@ -50,8 +52,8 @@ impl View {
         Self { leads, term: Some(term), snapshot: (0, 0), log, commit }
     }
 
-    /// Says that a snapshot has replaced the entries up to `index`, so the view's first entry has
-    /// the next index. `term` is that of the last replaced entry, and matters only for Raft.
+    /// Declares that a snapshot has replaced the entries up to and including `index`, so the view's
+    /// log starts at `index + 1`. `term` is the term of entry `index`, and matters only for Raft.
     #[must_use]
     pub fn after_snapshot(self, index: u64, term: u64) -> Self {
         // Later sums cannot overflow, even if a bug has made the index wrap around.

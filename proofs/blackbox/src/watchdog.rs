@@ -38,7 +38,9 @@ pub(crate) fn supervise(
         let status = search.status();
         if shown.elapsed() >= PROGRESS {
             match status.shrinking_since {
-                Some(first) => eprintln!("shrinking a failure: {} attempts", status.serial - first),
+                Some(first) => {
+                    eprintln!("shrinking a failing run: {} attempts so far", status.serial - first)
+                }
                 None => {
                     eprintln!("{} of {} runs have passed", status.summary.runs, search.test.runs)
                 }
@@ -61,7 +63,7 @@ pub(crate) fn supervise(
             let pulse = || Some((0, calls.load(Relaxed)));
             let failure = watch(move || search.explain_hang(&counter), patience, pulse);
             Err(failure.ok().flatten().unwrap_or_else(|| {
-                let text = "stuck: a call does not return, and its run does not repeat\n\
+                let text = "stuck: a call to a server does not return, but not reproducibly\n\
                             broken property: no-hang";
                 Failure::new(Kind::Broken(Property::NoHang), text.to_owned())
             }))

@@ -110,7 +110,7 @@ fn a_command_that_no_client_sent_is_invalid() {
 
 #[test]
 fn a_cluster_without_a_leader_never_passes() {
-    fails::<Faulty<NEVER_LEADS>>(&short(), Some(Property::Progress), "stuck: no server says");
+    fails::<Faulty<NEVER_LEADS>>(&short(), Some(Property::Progress), "stuck: no server has become");
     fails::<Faulty<NEVER_LEADS>>(&short().skip(Property::Progress), None, "vacuous: no server");
 }
 

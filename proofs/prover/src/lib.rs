@@ -1,9 +1,10 @@
 //! Proves safety for any number of nodes and steps, from a specification in the language of
 //! [mypyvy](https://github.com/wilcoxjay/mypyvy).
 //!
-//! [`Specification::read`] checks the syntax and the sorts. A [`Prover`] asks z3 whether the
-//! invariants are inductive. A [`Shadow`] needs no solver: it executes the specification on finite
-//! sorts, so that a test can step it beside a model or a program.
+//! [`Specification::read`] parses a specification and checks its sorts (types). A [`Prover`] asks
+//! the SMT solver z3 whether the invariants are inductive. A [`Shadow`] needs no solver: it
+//! executes the specification on finite sorts, so that a test can compare it with a model or a
+//! program after each step.
 //!
 //! ```
 //! use bisim_prover::{Specification, Universe};

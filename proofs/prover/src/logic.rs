@@ -213,19 +213,21 @@ impl Transition {
     }
 }
 
-/// The author's account of a specification, from its comments. Nothing checks these words.
+/// The informal description of a specification's theorem, taken from the comments in its file.
+/// Reports print this text, but the prover does not check it.
 #[derive(Clone, Debug, Default, Serialize)]
 #[non_exhaustive]
 pub struct Statement {
-    /// The paragraph that begins with `# Theorem:`.
+    /// The claim in prose: the comment paragraph after `# Theorem:`, if the file has one.
     pub theorem: Option<String>,
-    /// The paragraph that begins with `# Assumes:`.
+    /// The assumptions in prose: the comment paragraph after `# Assumes:`, if the file has one.
     pub assumes: Option<String>,
-    /// The paragraph that begins with `# Leaves out:`.
+    /// The parts of the algorithm that the theorem does not cover: the comment paragraph after `#
+    /// Leaves out:`, if the file has one.
     pub leaves_out: Option<String>,
 }
 
-/// A transition system with its invariants.
+/// A parsed `.pyv` file: a transition system in first-order logic, and the invariants to prove.
 #[derive(Clone, Debug, Default)]
 pub struct Specification {
     pub(crate) statement: Statement,
@@ -243,12 +245,12 @@ pub struct Specification {
 }
 
 impl Specification {
-    /// The theorem and its assumptions in the author's words.
+    /// Returns the informal description of the theorem, taken from the file's comments.
     pub fn statement(&self) -> &Statement {
         &self.statement
     }
 
-    /// The names of the transitions.
+    /// Returns the names of the transitions, in the order of their declarations.
     pub fn transitions(&self) -> impl Iterator<Item = &str> {
         self.transitions.iter().map(|transition| transition.name.as_str())
     }

@@ -7,17 +7,19 @@ use serde::Serialize;
 
 use crate::Statement;
 
-/// The result for a whole specification.
+/// The overall result of an attempt to prove a specification's invariants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Verdict {
     /// The invariants hold in every reachable state, for sorts of any size.
     Proved,
-    /// A condition has a counterexample. Its first state need not be reachable.
+    /// An invariant is false in an initial state, or a transition does not preserve it. The state
+    /// before that transition may be unreachable, so the algorithm may still be correct.
     NotInductive,
-    /// The axioms or the initial conditions are contradictory, the formula of a derived relation
-    /// excludes a state, or a transition that is no monitor can never fire.
+    /// A proof would be meaningless: the axioms or the initial conditions are contradictory, the
+    /// definition of a derived relation is unsatisfiable in some state, or a transition is never
+    /// enabled. A monitor (a transition whose every step would violate a property) is exempt.
     Vacuous,
     /// The solver gave up, the time ran out, or the run was interrupted.
     Unknown,
@@ -34,7 +36,7 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// The result for one condition.
+/// The solver's result for one verification condition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
@@ -43,7 +45,7 @@ pub enum Status {
     Holds,
     /// The solver has shown that the condition is false.
     Fails,
-    /// The solver has not decided the condition, or the run ended before its turn.
+    /// The solver gave up on the condition, or the run ended before the solver tried it.
     Unknown,
 }
 
@@ -51,89 +53,103 @@ pub enum Status {
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct ConditionReport {
-    /// The claim: `lock preserves exclusion`.
+    /// The condition in words, such as `lock preserves exclusion`.
     pub name: String,
-    /// The result.
+    /// Whether the solver proved the condition, refuted it, or left it undecided.
     pub status: Status,
-    /// True if the condition is in the decidable fragment.
+    /// Whether the condition is in the decidable fragment (EPR with stratified functions). Outside
+    /// that fragment a proof is equally valid, but the solver may not terminate.
     pub decidable: bool,
-    /// If it is not: a cycle of sorts, through functions and quantifier alternations.
+    /// The names of the sorts on a cycle of functions and quantifier alternations that puts the
+    /// condition outside the decidable fragment. Empty if the condition is inside the fragment.
     pub cycle: Vec<String>,
 }
 
-/// A counterexample to induction. A state is the list of its true facts.
+/// A counterexample to induction: an initial state that violates an invariant, or a transition from
+/// a state that satisfies the invariants to a state that violates one.
+///
+/// Each state is a list of facts: the tuples of each relation, and the values of each function.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Counterexample {
-    /// The formula that is false in the last state.
+    /// The source text of the invariant that is false in the counterexample's last state.
     pub violated: String,
-    /// The number of elements of each sort.
+    /// The number of elements of each sort in the counterexample, by the name of the sort.
     pub sizes: BTreeMap<String, usize>,
-    /// True if the solver has shown that no sort can shrink unless another one grows.
+    /// Whether the solver has shown that the sizes are minimal: any counterexample with fewer
+    /// elements of one sort needs more elements of another.
     pub minimal: bool,
-    /// The facts about immutable symbols.
+    /// The tuples and values of the immutable symbols, such as `le(ballot0, ballot1)`.
     pub immutable: Vec<String>,
-    /// The state before the transition; without a transition, an initial state.
+    /// The facts that are true before the transition. If `transition` is `None`, they describe an
+    /// initial state that violates the invariant.
     pub before: Vec<String>,
-    /// The transition with its arguments.
+    /// The transition that breaks the invariant, such as `receive(c = client1)`, or `None` if an
+    /// initial state already violates it.
     pub transition: Option<String>,
-    /// The state after the transition.
+    /// The facts that are true after the transition, or `None` if there is no transition.
     pub after: Option<Vec<String>>,
 }
 
-/// The result of a proof attempt. Its text has the details below the verdict.
+/// The result of [`Prover::prove`](crate::Prover::prove). Its `Display` output has the details, but
+/// not the verdict.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Report {
-    /// The verdict.
+    /// The overall result of the proof attempt.
     pub verdict: Verdict,
-    /// True if the invariants are proved, but a check for vacuity has no answer.
+    /// Whether the invariants are proved, but the solver could not decide if the proof is vacuous,
+    /// that is, if the axioms, the initial conditions and each transition are satisfiable.
     pub vacuity_undecided: bool,
-    /// Reasons why the proof may say less than it seems to: a sort that can have only one element,
-    /// or a dead monitor.
+    /// Warnings that the theorem may be weaker than intended, for example because a sort can have
+    /// only one element, or because a transition that would violate a property is never enabled.
     pub warnings: Vec<String>,
-    /// The author's words.
+    /// The informal description of the theorem, taken from the specification's comments.
     pub statement: Statement,
-    /// The names of the `safety` properties.
+    /// The names of the specification's `safety` properties, which are the goals of the proof.
     pub safety: Vec<String>,
-    /// The names of the other invariants.
+    /// The names of the `invariant` declarations, which support the `safety` properties.
     pub invariants: Vec<String>,
-    /// The axioms, as written.
+    /// The source text of each axiom that the proof assumes.
     pub axioms: Vec<String>,
-    /// The declarations that were not checked.
+    /// The `theorem` and `trace` declarations, which the prover ignores, each with its line number.
     pub skipped: Vec<String>,
-    /// The conditions. A transition has none for an invariant whose symbols it does not modify.
+    /// The verification conditions with their results. There is no condition for a transition and
+    /// an invariant if the transition modifies none of the invariant's symbols.
     pub conditions: Vec<ConditionReport>,
-    /// The number of undecided conditions that are too many to list.
+    /// The number of undecided conditions that `conditions` omits. It lists at most 1,000 of them,
+    /// and fewer if the time has run out.
     pub unlisted: usize,
-    /// A counterexample to the condition that fails, if a small one was found in time.
+    /// A counterexample to the failed condition. `None` unless the verdict is
+    /// [`Verdict::NotInductive`] and the solver found a small counterexample in time.
     pub counterexample: Option<Counterexample>,
-    /// The solver with its version.
+    /// The name and version of the solver, such as `z3 4.8.12`.
     pub solver: String,
-    /// The elapsed time.
+    /// The wall-clock duration of the proof attempt, in seconds.
     pub seconds: f64,
 }
 
-/// The result of a proof attempt without one guard.
+/// The result of repeating a proof with one guard (precondition) removed from a transition.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct GuardReport {
-    /// The transition.
+    /// The name of the transition from which the guard was removed.
     pub transition: String,
-    /// The guard, as written.
+    /// The source text of the removed guard.
     pub guard: String,
-    /// Its line.
+    /// The line number of the guard in the specification, starting at 1.
     pub line: usize,
-    /// True if the comment `# not needed for safety` follows the guard.
+    /// Whether the specification marks the guard with the comment `# not needed for safety`.
     pub listed: bool,
-    /// The verdict without the guard.
+    /// The result of the proof without the guard. `Proved` means that safety does not need it.
     pub verdict: Verdict,
-    /// The condition that then has a counterexample.
+    /// The name of the verification condition that fails without the guard, if one does.
     pub breaks: Option<String>,
 }
 
 impl GuardReport {
-    /// Returns whether the guard is needed and not listed, or listed and not needed.
+    /// Returns whether the result matches the specification's comment: the proof must succeed
+    /// without a guard marked `# not needed for safety`, and fail without any other guard.
     pub fn is_as_stated(&self) -> bool {
         self.verdict == if self.listed { Verdict::Proved } else { Verdict::NotInductive }
     }
@@ -141,11 +157,15 @@ impl GuardReport {
 
 impl fmt::Display for GuardReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}, {} without {}: ", self.line, self.transition, self.guard)?;
+        write!(f, "line {}, {} without the guard {}: ", self.line, self.transition, self.guard)?;
         match (&self.breaks, self.verdict, self.listed) {
-            (Some(name), _, false) => write!(f, "a counterexample to \"{name}\""),
-            (Some(name), _, true) => write!(f, "listed as not needed, but \"{name}\" fails"),
-            (None, Verdict::Proved, true) => f.write_str("not needed for safety, as listed"),
+            (Some(name), _, false) => write!(f, "the guard is needed: \"{name}\" fails"),
+            (Some(name), _, true) => {
+                write!(f, "\"{name}\" fails; remove the comment `# not needed for safety`")
+            }
+            (None, Verdict::Proved, true) => {
+                f.write_str("still proved, as the comment `# not needed for safety` claims")
+            }
             (None, Verdict::Proved, false) => {
                 f.write_str("still proved; remove the guard, or mark it `# not needed for safety`")
             }
@@ -195,9 +215,9 @@ impl fmt::Display for Counterexample {
         prose(f, "transition", transition)?;
         state(f, "after", after)?;
         prose(f, "violated", &self.violated)?;
-        let advice = "If the state before is reachable, the transition is wrong. If it is not, add \
-                      an invariant that excludes it.";
-        prose(f, "next", advice)
+        let advice = "If the state labelled `before` is reachable, the transition is wrong. \
+                      Otherwise, add an invariant that excludes that state.";
+        prose(f, "hint", advice)
     }
 }
 
@@ -224,10 +244,13 @@ impl fmt::Display for Report {
         let fragment =
             outside.first().map_or(format!("{which} are in the decidable fragment"), |first| {
                 let (count, name, cycle) = (outside.len(), &first.name, first.cycle.join(" -> "));
-                format!("{count} outside the decidable fragment: \"{name}\" has the cycle {cycle}")
+                format!(
+                    "{count} outside the decidable fragment, where the solver may not terminate: \
+                     \"{name}\" has the cycle of sorts {cycle}"
+                )
             });
         let (hold, all) = (named(Status::Holds).len(), self.conditions.len() + self.unlisted);
-        prose(f, "conditions", &format!("{hold} of {all} shown; {fragment}"))?;
+        prose(f, "conditions", &format!("{hold} of {all} proved; {fragment}"))?;
         if self.verdict == Verdict::Unknown || self.vacuity_undecided {
             let mut open = named(Status::Unknown);
             let more = open.split_off(open.len().min(5)).len() + self.unlisted;
@@ -235,16 +258,19 @@ impl fmt::Display for Report {
             list(f, "undecided", &open, ", ")?;
         }
         if self.vacuity_undecided {
-            let why = "The invariants are inductive, but vacuity is undecided: the solver has \
-                       found neither an example nor a contradiction. It finds no infinite model.";
+            let why = "The invariants are inductive, but the proof may be vacuous: the solver \
+                       could not decide whether the axioms, the initial conditions and each \
+                       transition are satisfiable. It cannot find infinite models.";
             prose(f, "warning", why)?;
         }
         self.warnings.iter().try_for_each(|warning| prose(f, "warning", warning))?;
         list(f, "not true", &named(Status::Fails), ", ")?;
         match &self.counterexample {
-            None if self.verdict == Verdict::NotInductive => {
-                prose(f, "", "The solver found a counterexample, but no small one to show.")
-            }
+            None if self.verdict == Verdict::NotInductive => prose(
+                f,
+                "",
+                "A counterexample exists, but the solver found none small enough to print.",
+            ),
             None => Ok(()),
             Some(counterexample) => counterexample.fmt(f),
         }

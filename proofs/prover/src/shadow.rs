@@ -5,32 +5,37 @@ mod assume;
 use crate::evaluate::{Element, Structure};
 use crate::logic::{BOOL, Formula, Specification, Update};
 
-/// Finite sorts and the values of the immutable symbols. A symbol that is not defined has the value
-/// 0, or false, everywhere.
+/// A builder for a [`Shadow`], which fixes the size of each sort of a specification and the values
+/// of its immutable symbols (relations, functions and constants).
+///
+/// The elements of a sort of size `n` are `0..n`. An undefined symbol is 0 or false everywhere.
 #[derive(Clone, Debug)]
 pub struct Universe<'a>(Structure<'a>);
 
 impl<'a> Universe<'a> {
-    /// A universe with these sizes of the sorts.
+    /// Creates a universe for `spec`. `sizes` gives each sort's name and number of elements.
     ///
     /// # Errors
-    /// If a sort is missing, empty or too large, or the specification has derived relations.
+    /// Fails if a sort is missing from `sizes`, empty or too large, or `spec` has derived
+    /// relations.
     pub fn new(spec: &'a Specification, sizes: &[(&str, usize)]) -> Result<Self, String> {
         if !spec.derived.is_empty() {
-            return Err("a derived relation cannot be executed: use a definition".into());
+            return Err("a derived relation cannot be executed: use a `definition` instead".into());
         }
         let sizes = spec.sorts.iter().map(|sort| {
             let size = [("bool", 2)].iter().chain(sizes).find(|(name, _)| name == sort);
-            size.map(|(_, size)| *size).ok_or_else(|| format!("the sort {sort} needs a size"))
+            size.map(|(_, size)| *size)
+                .ok_or_else(|| format!("give `Universe::new` a size for the sort {sort}"))
         });
         let structure = Structure::new(spec, sizes.collect::<Result<_, _>>()?);
-        structure.map(Self).ok_or_else(|| "a sort is empty or too large to execute".into())
+        structure.map(Self).ok_or_else(|| "a sort is empty or too large: change its size".into())
     }
 
-    /// Defines a symbol by a function of its arguments, which returns an element or a `bool`.
+    /// Defines the relation, function or constant `name` by calling `value` on every tuple of
+    /// arguments. `value` returns a `bool` for a relation, and an element's number otherwise.
     ///
     /// # Errors
-    /// If there is no such symbol with `N` arguments, or a value is outside its sort.
+    /// Fails if there is no symbol `name` with `N` arguments, or a value is out of range.
     pub fn define<const N: usize, T: Into<usize>>(
         mut self,
         name: &str,
@@ -41,18 +46,18 @@ impl<'a> Universe<'a> {
         self.set(symbol, &values).map(|()| self)
     }
 
-    /// Defines a binary relation as "less than or equal".
+    /// Defines the binary relation `name` as the order `<=` on the numbers of the elements.
     ///
     /// # Errors
-    /// As [`define`](Self::define).
+    /// Fails in the same cases as [`define`](Self::define).
     pub fn order(self, name: &str) -> Result<Self, String> {
         self.define(name, |[left, right]| left <= right)
     }
 
-    /// Defines constants as the elements 0, 1, 2 and so on.
+    /// Assigns the elements 0, 1, 2 and so on to the named constants, in the order given.
     ///
     /// # Errors
-    /// As [`define`](Self::define).
+    /// Fails in the same cases as [`define`](Self::define).
     pub fn enumerate(self, constants: &[&str]) -> Result<Self, String> {
         let mut constants = constants.iter().enumerate();
         constants.try_fold(self, |universe, (element, name)| universe.define(name, |[]| element))
@@ -61,16 +66,17 @@ impl<'a> Universe<'a> {
     fn set(&mut self, symbol: usize, values: &[usize]) -> Result<(), String> {
         let declared = &self.0.spec.symbols[symbol];
         if values.iter().any(|value| *value >= self.0.sizes[declared.sort]) {
-            return Err(format!("a value of {} is outside its sort", declared.name));
+            return Err(format!("a value of {} is out of range for its sort", declared.name));
         }
         self.0.tables[symbol] = values.iter().map(|value| *value as Element).collect();
         Ok(())
     }
 
-    /// Computes the initial state from the `init`s that have the form of an update.
+    /// Returns a [`Shadow`] in the specification's initial state. It computes that state from the
+    /// `init` declarations that assign a value, such as `!r(X)` or `r(X) <-> formula`.
     ///
     /// # Errors
-    /// The axiom or the `init` that is false in that state.
+    /// Fails if an axiom or an `init` declaration is false in that state, and names it.
     pub fn start(self) -> Result<Shadow<'a>, String> {
         let Self(mut state) = self;
         let spec = state.spec;
@@ -85,10 +91,13 @@ impl<'a> Universe<'a> {
     }
 }
 
-/// A state of a specification. It is reachable unless something was [assumed](Self::assume), since
-/// only transitions change it otherwise. Clones are cheap.
+/// An interpreter that executes a specification on finite sorts, one transition at a time and
+/// without a solver. Tests compare its state with that of a model or an implementation.
 ///
-/// Every method also fails on an unknown name, and on arguments that do not fit the declaration.
+/// The state is always reachable, unless [`assume`](Self::assume) has changed it. The elements of a
+/// sort are numbered from 0. Cloning is cheap.
+///
+/// A method that takes a name fails if the name is unknown or the arguments do not match it.
 #[derive(Clone, Debug)]
 pub struct Shadow<'a> {
     state: Structure<'a>,
@@ -96,19 +105,20 @@ pub struct Shadow<'a> {
 }
 
 impl<'a> Shadow<'a> {
-    /// Takes a transition: checks its guards, and applies its updates.
+    /// Executes the transition `name` with `arguments`: checks its guards, and applies its updates.
     ///
     /// # Errors
-    /// If a guard is false, or the transition consists of more than guards and updates.
+    /// Fails without changing the state if a guard is false, or the transition constrains the next
+    /// state in another way than by assignments such as `new(r(X)) <-> formula`.
     pub fn fire(&mut self, name: &str, arguments: &[usize]) -> Result<(), String> {
         let spec = self.state.spec;
         let fail = |why: &str| Err(format!("{}: {why}", call(name, arguments)));
         let Some(transition) = spec.transitions.iter().find(|t| t.name == name) else {
-            return fail("there is no such transition");
+            return fail("the specification has no transition of this name");
         };
         let sizes = transition.parameters.iter().map(|p| self.state.sizes[spec.variables[*p].sort]);
         if sizes.len() != arguments.len() || sizes.zip(arguments).any(|(size, a)| *a >= size) {
-            return fail("the arguments do not fit the parameters");
+            return fail("the number of arguments is wrong, or an argument is out of range");
         }
         if !transition.constraints.is_empty() {
             return fail("only guards and updates `new(r(X)) <-> formula` can be executed");
@@ -123,7 +133,7 @@ impl<'a> Shadow<'a> {
         Ok(())
     }
 
-    /// Returns the transitions that have fired since the last call.
+    /// Returns the names of the transitions executed since the previous call, oldest first.
     pub fn take_fired(&mut self) -> Vec<&'a str> {
         std::mem::take(&mut self.fired)
     }
@@ -135,23 +145,26 @@ impl<'a> Shadow<'a> {
         let mut row = &*self.state.tables[symbol];
         for (element, sort) in prefix.iter().zip(given) {
             let part = row.chunks(row.len() / self.state.sizes[*sort]).nth(*element);
-            row = part.ok_or_else(|| format!("{} is outside the sorts", call(name, prefix)))?;
+            row = part.ok_or_else(|| {
+                format!("{}: an argument is out of range for its sort", call(name, prefix))
+            })?;
         }
         Ok((row, open))
     }
 
-    /// Returns the value of a symbol; that of a relation is 0 or 1.
+    /// Returns the current value of the symbol `name` at `arguments`: the number of an element for
+    /// a function or constant, and 0 (false) or 1 (true) for a relation.
     ///
     /// # Errors
-    /// See [`Shadow`].
+    /// Fails if `name` is unknown, or the arguments do not match its declaration.
     pub fn value(&self, name: &str, arguments: &[usize]) -> Result<usize, String> {
         Ok(self.row(name, arguments, 0)?.0[0].into())
     }
 
-    /// Checks the value of a symbol.
+    /// Checks that the symbol `name` currently has the value `expected` at `arguments`.
     ///
     /// # Errors
-    /// If it has another value.
+    /// Fails with a message that gives both values if they differ.
     pub fn equals(&self, name: &str, arguments: &[usize], expected: usize) -> Result<(), String> {
         let found = self.value(name, arguments)?;
         if found == expected {
@@ -163,21 +176,22 @@ impl<'a> Shadow<'a> {
         Err(format!("{} is {found} in the specification, not {expected}", call(name, arguments)))
     }
 
-    /// Checks that a relation holds for a tuple.
+    /// Checks that the relation `name` is true for `tuple` in the current state.
     ///
     /// # Errors
-    /// If it does not.
+    /// Fails if the relation is false for `tuple`.
     pub fn has(&self, name: &str, tuple: &[usize]) -> Result<(), String> {
         self.equals(name, tuple, 1)
     }
 
-    /// Completes `prefix` to the greatest tuple of a relation, and returns the added elements.
+    /// Finds the lexicographically greatest tuple of the relation `name` that starts with `prefix`,
+    /// and returns its remaining `N` elements.
     ///
     /// # Errors
-    /// If no tuple begins so.
+    /// Fails if the relation has no tuple that starts with `prefix`.
     pub fn find<const N: usize>(&self, name: &str, prefix: &[usize]) -> Result<[usize; N], String> {
         let (row, sorts) = self.row(name, prefix, N)?;
-        let missing = || format!("no tuple of the specification begins {}", call(name, prefix));
+        let missing = || format!("the relation {name} has no tuple that starts with {prefix:?}");
         let mut index = row.iter().rposition(|value| *value == 1).ok_or_else(missing)?;
         let mut tuple = [0; N];
         for (element, sort) in tuple.iter_mut().zip(sorts).rev() {
@@ -186,10 +200,11 @@ impl<'a> Shadow<'a> {
         Ok(tuple)
     }
 
-    /// Compares a symbol, for all arguments, with a function that returns an element or a `bool`.
+    /// Checks that the symbol `name` equals the function `expected` on every tuple of arguments.
+    /// `expected` returns a `bool` for a relation, and an element's number otherwise.
     ///
     /// # Errors
-    /// The first difference.
+    /// Fails with a message that describes the first difference.
     pub fn agrees<const N: usize, T: Into<usize>>(
         &self,
         name: &str,
@@ -213,10 +228,10 @@ impl<'a> Shadow<'a> {
         result
     }
 
-    /// Evaluates every `invariant` and every `safety`.
+    /// Checks that every `safety` and `invariant` declaration is true in the current state.
     ///
     /// # Errors
-    /// The first one that is false.
+    /// Fails with a message that names the first false declaration.
     pub fn check_invariants(&self) -> Result<(), String> {
         self.check(&self.state.spec.safety)?;
         self.check(&self.state.spec.invariants)
@@ -234,7 +249,7 @@ type Row<'a> = (&'a [Element], &'a [usize]);
 fn symbol(structure: &Structure<'_>, name: &str, arity: usize) -> Result<usize, String> {
     let mut symbols = structure.spec.symbols.iter();
     let found = symbols.position(|symbol| symbol.arguments.len() == arity && symbol.name == name);
-    found.ok_or_else(|| format!("the specification has no {name} with {arity} argument(s)"))
+    found.ok_or_else(|| format!("the specification has no symbol {name} with {arity} argument(s)"))
 }
 
 fn array<const N: usize>(tuple: &[usize]) -> [usize; N] {

@@ -14,11 +14,11 @@ fn a_mistake_has_its_line_and_column() {
         ("init free", "init ¬free", "9:6: unexpected character '¬'"),
         ("init free", "init grant", "9:6: `grant` takes 1 argument(s), not 0"),
         ("init free", "init grant(free)", "9:12: expected sort client, but `free` has sort bool"),
-        ("init free", "init X = Y", "9:6: the sort of `X` is open"),
+        ("init free", "init X = Y", "9:6: cannot infer the sort of `X`"),
         ("init free", "init new(free)", "9:6: `new` reads the next state"),
         ("init free", "init free'", "9:6: `free` reads the next state"),
         ("init free", "axiom free", "9:7: `free` is mutable"),
-        ("init free", "init free <-> free <-> free", "9:20: `<->` does not chain"),
+        ("init free", "init free <-> free <-> free", "9:20: `<->` cannot be chained"),
         ("init free", "init (free", "10:1: expected `)`, found `init`"),
         ("init free", "definition d() = d", "9:18: `d` uses itself"),
         ("init free", "fbii { }", "9:1: `fbii` is not supported"),
@@ -74,18 +74,21 @@ fn error(text: &str) -> String {
 
 #[test]
 fn a_derived_formula_that_is_no_definition_is_refused() {
-    assert!(error(example!("derived-free-variable")).starts_with("4:18: `C` is no argument"));
+    assert!(error(example!("derived-free-variable")).starts_with("4:18: `C` is not an argument"));
     for (declaration, words) in [
-        ("d: holds(C) <-> d", "`C` is no argument of `d`"),
-        ("d(client): forall A, B. d(A) = (holds(A) & grant(B))", "`B` is no argument of `d`"),
+        ("d: holds(C) <-> d", "`C` is not an argument of the derived relation `d`"),
+        (
+            "d(client): forall A, B. d(A) = (holds(A) & grant(B))",
+            "`B` is not an argument of the derived relation `d`",
+        ),
         ("d: d <-> !d & !free", "`d` depends on itself"),
         ("d(client): d(C) <-> (d(C) <-> holds(C))", "`d` depends on itself"),
         ("d: d <-> (if d then free else true)", "`d` depends on itself"),
         ("d: d <-> e derived relation e: e <-> !d & free", "`e` depends on itself"),
         ("d: d -> e derived relation e: e <-> d", "`d` depends on itself"),
         ("d: d <-> p definition p() = !d", "`d` depends on itself"),
-        ("d(client): d(A) & !d(B) | free", "no definition of `d`"),
-        ("d(client): exists C. d(C) & holds(C)", "no definition of `d`"),
+        ("d(client): d(A) & !d(B) | free", "does not define `d`"),
+        ("d(client): exists C. d(C) & holds(C)", "does not define `d`"),
     ] {
         let found = error(&format!("{LOCK} derived relation {declaration}"));
         assert!(found.contains(words), "{declaration}: {found}");
@@ -94,7 +97,9 @@ fn a_derived_formula_that_is_no_definition_is_refused() {
 
 #[test]
 fn a_trace_hides_no_declaration() {
-    assert!(error(example!("trace-hides-transition")).starts_with("13:1: `transition` cannot"));
+    assert!(
+        error(example!("trace-hides-transition")).starts_with("13:1: `transition` is not allowed")
+    );
     for declaration in [
         "safety !free",
         "assert free safety !free",
@@ -112,7 +117,7 @@ fn a_trace_hides_no_declaration() {
         "sat trace",
     ] {
         let found = error(&format!("{LOCK} unsat trace {{ send {declaration} }}"));
-        assert!(found.contains("cannot stand within the trace"), "{declaration}: {found}");
+        assert!(found.contains("is not allowed inside the trace"), "{declaration}: {found}");
     }
     let steps =
         "assert init send(*) | receive any transition assert safety assert !(free & safety)";

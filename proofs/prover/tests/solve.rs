@@ -20,7 +20,7 @@ pub(super) fn failed(report: &Report) -> Option<&str> {
 
 #[test]
 fn a_program_that_is_no_solver_is_an_error() {
-    for (program, error) in [("./no-z3", "cannot be started"), ("true", "without an answer")] {
+    for (program, error) in [("./no-z3", "cannot be started"), ("true", "without a response")] {
         let mut options = Options::default();
         options.solver = program.into();
         let found = Prover::new(options).err().unwrap().to_string();

@@ -64,7 +64,10 @@ fn long_only_a_monitor_may_be_dead() {
     for text in [monitor, &both_safety, &monitor.replace("safety", "invariant")] {
         let report = prove(text);
         assert_eq!(report.verdict, Verdict::Proved, "{report}");
-        assert!(report.warnings[0].starts_with("detect is dead"), "{report}");
+        assert!(
+            report.warnings[0].starts_with("The transition detect is never enabled"),
+            "{report}"
+        );
         assert!(report.conditions.iter().all(|condition| condition.status == Status::Holds));
     }
     for (from, to, condition) in [

@@ -18,35 +18,35 @@ use signal_hook::consts::{SIGINT, SIGTERM};
 use crate::report::Kind;
 use crate::{Property, Test, run, watchdog};
 
-/// Tests a Raft, Paxos or other replicated log in any language.
+/// Tests an implementation of Raft, Paxos or another replicated log, written in any language.
 ///
 /// Each server is a process that reads requests and writes replies, as lines of JSON. The protocol
 /// is in docs/blackbox-protocol.md, and proofs/blackbox/raft.py is a template.
 #[derive(Parser)]
 #[command(name = "bisim-blackbox", version, args_override_self = true)]
 struct Arguments {
-    /// The seed of the first run.
+    /// The random seed of the first run. Pass the seed from a report to reproduce its failure.
     #[arg(long, default_value_t = 0)]
     seed: u64,
-    /// The number of random runs. A call costs more than in Rust, so there are fewer.
+    /// The number of random runs, each with a new cluster.
     #[arg(long, default_value_t = 1_000)]
     runs: u64,
-    /// The number of servers, or a range such as 3-5.
+    /// The number of servers in a cluster, from 1 to 5, or a range such as 3-5.
     #[arg(long, default_value = "1-5", value_parser = sizes)]
     servers: RangeInclusive<usize>,
-    /// Assume that no message arrives twice.
+    /// Never deliver a message twice.
     #[arg(long)]
     no_duplicates: bool,
-    /// Assume links like those of TCP, which keep the order, break and reconnect.
+    /// Deliver messages once and in order, as TCP does. Links may still break and reconnect.
     #[arg(long)]
     ordered_links: bool,
-    /// Assume that no server restarts.
+    /// Never restart a server. Use this if the program saves no durable state.
     #[arg(long)]
     no_disk: bool,
-    /// Turn these properties off.
+    /// Do not check these properties, separated by commas.
     #[arg(long, value_name = "PROPERTY", value_delimiter = ',', value_parser = property())]
     skip: Vec<Property>,
-    /// The seconds after which a server that has not replied counts as hung.
+    /// The time to wait for a server's reply before reporting a hang, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = Test::new().patience.as_secs())]
     #[arg(value_parser = value_parser!(u64).range(1..))]
     patience: u64,
@@ -102,7 +102,7 @@ fn quote(word: &OsString) -> String {
     }
 }
 
-/// Runs the command, and returns one of the exit codes of `bisim`.
+/// Runs `bisim-blackbox` with the arguments of this process, and returns its exit code.
 pub fn main() -> ExitCode {
     let arguments = match Arguments::try_parse() {
         Ok(arguments) => arguments,
@@ -118,7 +118,7 @@ pub fn main() -> ExitCode {
     }
     if let Err(error) = child::begin(&arguments.program) {
         let program = quote(&arguments.program[0]);
-        let cure = "give its path or its interpreter, and each argument as a word of its own";
+        let cure = "give its path or its interpreter, and pass each argument separately";
         _ = writeln!(io::stderr(), "error: cannot start {program}: {error}; {cure}");
         return 69.into();
     }
@@ -143,8 +143,8 @@ pub fn main() -> ExitCode {
                 ));
             } else if code == 2 && !arguments.no_disk && !protocol::HAS_SAVED.load(Relaxed) {
                 failure = failure.with(
-                    "No reply has had a `disk`, so a restart forgets everything. Save the \
-                     server's state there, or pass --no-disk.",
+                    "No reply had a `disk` field, so a restarted server loses all its state. Put \
+                     the durable state in that field, or pass --no-disk.",
                 );
             }
             (failure.replayed_by(|seed| arguments.with_seed(seed)).to_string(), code)

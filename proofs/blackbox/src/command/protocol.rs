@@ -83,9 +83,9 @@ impl Process {
         stop(if !line.is_empty() {
             Stop::Unusable(format!("server {id} has replied to {request} with {fault}{tail}"))
         } else if HAS_REPLIED.load(Relaxed) {
-            Stop::broken(Property::NoPanic, None, format!("server {id} ends ({status}).{tail}"))
+            Stop::broken(Property::NoPanic, None, format!("server {id} exited ({status}).{tail}"))
         } else {
-            Stop::Unusable(format!("the program ends ({status}) before its first reply.{tail}"))
+            Stop::Unusable(format!("the program exited ({status}) before its first reply.{tail}"))
         })
     }
 
@@ -97,7 +97,7 @@ impl Process {
         {
             if to >= self.servers {
                 return Err(format!(
-                    "the receiver {to}, but the ids are 0 to {}.",
+                    "a message for server {to}, but the ids are 0 to {}.",
                     self.servers - 1
                 ));
             }
@@ -115,7 +115,7 @@ impl Process {
         let raft = [state.term.is_some(), state.log.is_some(), state.commit.is_some()];
         if raft != [state.committed.is_none(); 3] {
             return Err(
-                "no valid view. Give either `committed`, or `term`, `log` and `commit`.".into()
+                "an invalid state. Give either `committed`, or `term`, `log` and `commit`.".into(),
             );
         }
         Ok(())

@@ -58,7 +58,7 @@ fn vocabulary<'a>(file: &'a File<'a>) -> Read<Resolver<'a>> {
         .or(file.symbols.get(MAX_DECLARATIONS).map(|symbol| symbol.name))
         .or(file.declarations.get(MAX_DECLARATIONS).map(|declaration| declaration.keyword));
     if let Some(token) = excess {
-        let message = format!("over {MAX_DECLARATIONS} declarations: split the specification");
+        let message = format!("the file has more than {MAX_DECLARATIONS} declarations: split it");
         return Err(token.error(message));
     }
     let twice =

@@ -22,7 +22,7 @@ pub(super) fn check(spec: &mut Specification, file: &File<'_>) -> Read<()> {
             if let Some(free) = value.free_variables().difference(&arguments).next() {
                 let free = &spec.variables[*free].name;
                 return Err(token.error(format!(
-                    "`{free}` is no argument of `{name}`, so this is no definition: bind it on the \
+                    "`{free}` is not an argument of the derived relation `{name}`: bind it on the \
                      right side with `exists {free}.` or `forall {free}.`"
                 )));
             }
@@ -31,7 +31,7 @@ pub(super) fn check(spec: &mut Specification, file: &File<'_>) -> Read<()> {
         } else {
             let Some(term) = has_a_value(spec, symbol, &formula.term) else {
                 let cure = format!("write it as `{name}(X, ...) <-> formula`");
-                return Err(token.error(format!("this is no definition of `{name}`: {cure}")));
+                return Err(token.error(format!("the formula does not define `{name}`: {cure}")));
             };
             spec.derived[index].is_total = Some(Formula::new(name.into(), formula.text, term));
             barred.extend(formula.reads.iter().filter(|other| **other != symbol));
@@ -46,7 +46,7 @@ pub(super) fn check(spec: &mut Specification, file: &File<'_>) -> Read<()> {
         }
         if reached.contains(&symbol) {
             let token = file.symbols[symbol].name;
-            let why = "depends on itself, so this is no definition: remove the recursion";
+            let why = "depends on itself, so it may be undefined: remove the recursion";
             return Err(token.error(format!("`{}` {why}", token.text)));
         }
     }

@@ -14,15 +14,15 @@ use crate::{Specification, Statement};
 /// The size of the largest specification.
 const MAX_BYTES: usize = 1 << 20;
 
-/// A mistake in a specification, or a construct that the prover does not support.
+/// An error from [`Specification::read`]: the text is invalid, or uses an unsupported construct.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ReadError {
-    /// The line, from 1.
+    /// The line number of the error, starting at 1.
     pub line: usize,
-    /// The column in characters, from 1.
+    /// The column of the error, counted in characters and starting at 1.
     pub column: usize,
-    /// The cause and the cure.
+    /// A description of the error, usually with advice on how to fix it.
     pub message: String,
 }
 
@@ -37,10 +37,11 @@ impl std::error::Error for ReadError {}
 type Read<T> = Result<T, ReadError>;
 
 impl Specification {
-    /// Reads the text of a `.pyv` file.
+    /// Parses the text of a `.pyv` file (mypyvy's language), and checks its names and sorts.
     ///
     /// # Errors
-    /// The first mistake, or the first construct that the prover does not support.
+    /// Returns the first error or unsupported construct found, with its position. A text that is
+    /// larger than 1 MiB, or has no `safety` or `invariant` declaration, is also an error.
     pub fn read(text: &str) -> Result<Self, ReadError> {
         let refuse = |message: &str| Err(ReadError { line: 1, column: 1, message: message.into() });
         if text.len() > MAX_BYTES {

@@ -154,7 +154,7 @@ impl<'a> Parser<'a> {
             };
             if declares {
                 return Err(token.error(format!(
-                    "`{}` cannot stand within the trace of line {line}: close the trace with `}}`",
+                    "`{}` is not allowed inside the trace at line {line}: close that with `}}`",
                     token.text
                 )));
             }
@@ -218,7 +218,7 @@ impl<'a> Parser<'a> {
     fn binary(&mut self, least: u8) -> Read<Expression<'a>> {
         self.nesting += 1;
         if self.nesting > MAX_NESTING {
-            let message = format!("the formula has over {MAX_NESTING} levels: split it");
+            let message = format!("the formula is nested over {MAX_NESTING} levels deep: split it");
             return Err(self.peek().error(message));
         }
         let start = self.next;
@@ -228,7 +228,7 @@ impl<'a> Parser<'a> {
             while operator(self.peek().text).is_some_and(|next| next.1 == level) {
                 let token = self.advance();
                 if operands.len() > 1 && !matches!(form, Form::And | Form::Or | Form::Implies) {
-                    let message = format!("`{}` does not chain: add parentheses", token.text);
+                    let message = format!("`{}` cannot be chained: add parentheses", token.text);
                     return Err(token.error(message));
                 }
                 operands.push(self.binary(level + 1)?);
@@ -255,7 +255,9 @@ impl<'a> Parser<'a> {
             "!" | "~" => (Form::Not, vec![self.binary(u8::MAX)?]),
             "new" => (Form::New, vec![self.enclosed("(", ")")?]),
             "distinct" => match self.arguments(Self::expression)? {
-                none if none.is_empty() => return Err(token.error("`distinct` needs arguments")),
+                none if none.is_empty() => {
+                    return Err(token.error("`distinct` needs arguments: write `distinct(a, b)`"));
+                }
                 operands => (Form::Distinct, operands),
             },
             "if" => {

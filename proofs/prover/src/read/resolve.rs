@@ -58,8 +58,8 @@ impl Scope<'_> {
     fn allows(&self, states: u8, token: &Token<'_>) -> Read<()> {
         let why = match states {
             _ if states <= self.states => return Ok(()),
-            1 => "is mutable: an axiom or a zerostate definition reads only immutable symbols",
-            _ => "reads the next state: only a transition can do so, and not within `new`",
+            1 => "is mutable: use only immutable symbols in an axiom or a zerostate definition",
+            _ => "reads the next state: use it only in a transition, and not inside `new`",
         };
         Err(token.error(format!("`{}` {why}", token.text)))
     }
@@ -82,7 +82,8 @@ impl<'a> Resolver<'a> {
         for (token, sort) in &self.variables {
             let name = token.text;
             let Sort::Known(sort) = self.root(*sort) else {
-                let message = format!("the sort of `{name}` is open: bind it as `{name}: SORT`");
+                let message =
+                    format!("cannot infer the sort of `{name}`: bind it as `{name}: SORT`");
                 return Err(token.error(message));
             };
             self.spec.variables.push(Variable { name: name.into(), sort });
@@ -133,7 +134,9 @@ impl<'a> Resolver<'a> {
 
     fn variable(&mut self, name: &'a Token<'a>, sort: Sort, scope: &Scope<'a>) -> Read<usize> {
         if scope.locals.len() + scope.implicit.len() >= MAX_VARIABLES {
-            return Err(name.error(format!("over {MAX_VARIABLES} variables: split the formula")));
+            return Err(name.error(format!(
+                "more than {MAX_VARIABLES} variables are in scope: split the formula"
+            )));
         }
         self.variables.push((name, sort));
         Ok(self.variables.len() - 1)
@@ -267,7 +270,9 @@ impl<'a> Resolver<'a> {
             given if given != arity => {
                 Err(token.error(format!("`{name}` takes {arity} argument(s), not {given}")))
             }
-            _ if primed && !mutable => Err(token.error(format!("`{name}` is fixed: remove the '"))),
+            _ if primed && !mutable => Err(token.error(format!(
+                "`{name}` is not mutable, so it has no next value: remove the `'`"
+            ))),
             _ => Ok(()),
         };
         if let Some(local) = scope.locals.iter().rfind(|local| local.name == name) {
@@ -301,9 +306,11 @@ impl<'a> Resolver<'a> {
                 self.implicit(token, scope)
             }
             None => Err(token.error(match name {
-                "safety" => "`safety` as a formula is not supported: name the property".into(),
+                "safety" => "`safety` is not supported in a formula: use a property's name".into(),
                 "old" => "`old` is not supported: mark the next state with `new`".into(),
-                _ => format!("unknown name `{name}`: declare it, or write a variable in capitals"),
+                _ => format!(
+                    "unknown name `{name}`: declare it, or use capitals if it is a variable"
+                ),
             })),
         }
     }

@@ -5,24 +5,26 @@ use std::sync::Arc;
 use super::{Element, Shadow, call, symbol};
 
 impl Shadow<'_> {
-    /// Sets the value of a mutable symbol without a transition; that of a relation is 0 or 1. The
-    /// state may then be unreachable, and may violate the invariants.
+    /// Sets the mutable symbol `name` to `value` at `arguments`, without executing a transition.
+    /// For a relation, `value` is 0 (false) or 1 (true). The resulting state may be unreachable,
+    /// and may violate the invariants.
     ///
     /// # Errors
-    /// If the symbol is immutable, or an element is outside its sort.
+    /// Fails if the symbol is immutable, or an argument or `value` is out of range for its sort.
     pub fn assume(&mut self, name: &str, arguments: &[usize], value: usize) -> Result<(), String> {
         let symbol = symbol(&self.state, name, arguments.len())?;
         let (declared, sizes) = (&self.state.spec.symbols[symbol], &self.state.sizes);
         if !declared.mutable {
-            return Err(format!("{name} is immutable: define it in the universe"));
+            return Err(format!("{name} is immutable: set it with `Universe::define`"));
         }
         let entry =
             arguments.iter().zip(&declared.arguments).try_fold(0, |entry, (element, sort)| {
                 (*element < sizes[*sort]).then(|| entry * sizes[*sort] + element)
             });
         let entry = entry.filter(|_| value < sizes[declared.sort]);
-        let entry =
-            entry.ok_or_else(|| format!("{} is outside the sorts", call(name, arguments)))?;
+        let entry = entry.ok_or_else(|| {
+            format!("{}: an argument or the value is out of range", call(name, arguments))
+        })?;
         Arc::make_mut(&mut self.state.tables[symbol])[entry] = value as Element;
         Ok(())
     }

@@ -36,24 +36,26 @@ const GRACE: Duration = Duration::from_millis(500);
 /// The time in which the solver must tell its version.
 const GREETING: Duration = Duration::from_secs(20);
 
-/// Receives the number of solved conditions, the number of all, and the name of the next one.
+/// A progress callback. Its arguments are the number of solved verification conditions in the
+/// current batch, the size of that batch, and the name of the condition that is tried next.
 pub type Progress = Arc<dyn Fn(usize, usize, &str) + Send + Sync>;
 
 /// The options of a [`Prover`].
 #[derive(Clone)]
 #[non_exhaustive]
 pub struct Options {
-    /// The z3 program. By default it is found on the `PATH`.
+    /// The path of the z3 executable. The default is `z3`, which is looked up on the `PATH`.
     pub solver: PathBuf,
-    /// The number of solver processes; by default, one for each core.
+    /// The number of solver processes that run in parallel. The default is one for each core.
     pub workers: NonZeroUsize,
-    /// The time for one proof attempt; by default, five minutes.
+    /// The time limit for one proof attempt. The default is five minutes.
     pub timeout: Duration,
-    /// The end of all attempts, whatever is left of their time; by default, none.
+    /// The instant at which every proof attempt stops, even if its `timeout` has not expired. The
+    /// default is `None`, for no deadline.
     pub deadline: Option<Instant>,
-    /// Set from outside to end the run.
+    /// A flag that another thread or a signal handler can set to stop the proof early.
     pub interrupt: Arc<AtomicBool>,
-    /// Called before each attempt at a condition.
+    /// An optional callback that the prover calls before each attempt at a verification condition.
     pub progress: Option<Progress>,
 }
 
@@ -78,17 +80,17 @@ impl Options {
     }
 }
 
-/// A solver that is known to start, with its options.
+/// A prover of inductive invariants, which runs the SMT solver z3 in child processes.
 pub struct Prover {
     options: Options,
     version: String,
 }
 
 impl Prover {
-    /// Asks the solver for its version.
+    /// Creates a prover. It starts the solver once, to check that it works and to get its version.
     ///
     /// # Errors
-    /// If the solver is not installed, or does not answer as z3 does.
+    /// Fails if the solver cannot be started, or does not respond as z3 does.
     pub fn new(options: Options) -> Result<Self, SolverError> {
         let limit = Limit { timeout: GREETING, ..options.limit() };
         let lines = Z3::start(&options.solver, limit)?.ask("(get-info :version)")?;
@@ -97,14 +99,15 @@ impl Prover {
             Some(version) => {
                 Ok(Self { options, version: format!("z3 {}", version.escape_debug()) })
             }
-            None => Err(SolverError::new(&options.solver, "does not tell its version")),
+            None => Err(SolverError::new(&options.solver, "did not report its version as z3 does")),
         }
     }
 
     /// Checks that the invariants are inductive, and that the specification is not vacuous.
     ///
     /// # Errors
-    /// If the solver fails. A solver that gives up is no error: the verdict is unknown.
+    /// Fails if the solver cannot be started, exits, or gives an unexpected response. If it gives
+    /// up or times out, the result is a report with [`Verdict::Unknown`], not an error.
     pub fn prove(&self, spec: &Specification) -> Result<Report, SolverError> {
         let limit = self.options.limit();
         let mut pool = Pool::start(&self.options, limit)?;
@@ -155,11 +158,14 @@ impl Prover {
         })
     }
 
-    /// Drops each guard of a proved specification in turn, and checks its transition again. Each
-    /// guard gets the whole time-out, up to the deadline.
+    /// Finds out which guards (preconditions of transitions) the proof of `spec` needs.
+    ///
+    /// Removes each guard in turn, checks whether its transition still preserves the invariants,
+    /// and returns one report for each guard. `spec` must already be proved. Each check may take
+    /// the whole [`Options::timeout`], but stops at [`Options::deadline`].
     ///
     /// # Errors
-    /// As [`prove`](Self::prove).
+    /// Fails in the same cases as [`prove`](Self::prove).
     pub fn drop_guards(&self, spec: &Specification) -> Result<Vec<GuardReport>, SolverError> {
         let pool = || Pool::start(&self.options, self.options.limit());
         let (Induction { invariants, .. }, _) =

@@ -76,7 +76,8 @@ impl<'p, 'z> Vacuity<'p, 'z> {
                 && let Some(property) = self.always_violated(condition, spec)?
             {
                 self.warnings.push(format!(
-                    "{} is dead. It counts as a monitor, since each of its steps would violate {}.",
+                    "The transition {} is never enabled. The proof does not count as vacuous, \
+                     because each of its steps would violate {}: it only detects errors.",
                     condition.subject(),
                     property.name
                 ));
@@ -135,7 +136,8 @@ impl<'p, 'z> Vacuity<'p, 'z> {
             _ => format!("The solver has found no {example} with two elements of every sort"),
         };
         self.warnings.push(format!(
-            "{finding}. With only one element, most faults cannot show: check the quantifiers."
+            "{finding}. Most bugs cannot occur with only one element, so the theorem may be \
+             weaker than intended. Check the quantifiers."
         ));
         if condition.transition.is_none() {
             self.plural.retain(|sort| !single.is_empty() && !single.contains(sort));

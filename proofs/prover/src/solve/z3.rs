@@ -13,7 +13,7 @@ const END: &str = "end-of-answer";
 /// The time between two checks of the [`Limit`].
 const POLL: Duration = Duration::from_millis(50);
 
-/// The solver cannot be started, has ended, or does not answer as z3 does.
+/// An error that means the solver could not be started, exited early, or did not respond like z3.
 #[derive(Clone, Debug)]
 pub struct SolverError(String);
 
@@ -92,7 +92,7 @@ impl<'a> Z3<'a> {
                 Ok(line) => lines.push(line),
                 Err(RecvTimeoutError::Timeout) => {}
                 Err(RecvTimeoutError::Disconnected) if ended => {
-                    return Err(SolverError::new(self.program, "ended without an answer"));
+                    return Err(SolverError::new(self.program, "exited without a response"));
                 }
                 // Ctrl-C may end the solver a moment before it sets the interrupt.
                 Err(RecvTimeoutError::Disconnected) => {
@@ -128,7 +128,10 @@ impl<'a> Z3<'a> {
             lines if lines.first().is_some_and(gave_up) => Ok(Answer::Unknown),
             lines => {
                 let answer = format!("{:.200}", lines.join(" "));
-                Err(SolverError::new(self.program, &format!("answered {answer:?}")))
+                Err(SolverError::new(
+                    self.program,
+                    &format!("gave the unexpected response {answer:?}"),
+                ))
             }
         }
     }
