@@ -1,6 +1,7 @@
 //! Refinement, on every edge: is each step of a system a step that its model allows, and does
 //! the system offer each step that the model allows?
 
+mod bounded;
 mod coverage;
 mod edge;
 mod evidence;
@@ -13,9 +14,10 @@ mod report;
 mod search;
 mod stutters;
 
+pub use bounded::BoundedRefinement;
 pub use edge::check_edge;
 pub(crate) use evidence::replayed;
-pub use evidence::{BoundedRefinement, Edges, concrete};
+pub use evidence::{Edges, concrete};
 pub use mapping::{
     AbstractAction, AbstractState, ConcreteAction, ConcreteState, Exception, LabelledEnd,
     MOST_EXCEPTIONS, Mismatch, Refinement,

@@ -4,6 +4,7 @@ mod adapter;
 mod calls;
 pub(crate) mod cause;
 mod choices;
+mod chooser;
 mod exhaustive;
 mod kinds;
 mod operations;

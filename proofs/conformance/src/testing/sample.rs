@@ -1,6 +1,6 @@
 //! The random cases of a test, and the verdict on them.
 
-use super::choices::{Chooser, DRAWS, Stop};
+use super::chooser::{Chooser, DRAWS, Stop};
 use super::panics::{PanicWatch, caught, runtime_cure};
 use super::runs::{Failed, Plan, Rules, Seen, System, run};
 use super::shrink::shrink;

@@ -1,6 +1,5 @@
-//! The four traits that describe an algorithm for threads: [`Algorithm`] names its types and its
-//! scenarios, [`System`] is its code, [`Step`] is an observed step of the code, and [`Mapping`]
-//! ties the steps to the model.
+//! The traits that describe an algorithm for threads: [`Algorithm`] names its types and its
+//! scenarios, [`System`] is its code, and [`Mapping`] maps the steps of the code to the model.
 
 use std::convert::Infallible;
 use std::marker::PhantomData;
@@ -11,10 +10,7 @@ use proptest::collection::vec;
 use proptest::prelude::{BoxedStrategy, Strategy};
 use proptest::sample::select;
 
-use super::{
-    ActionOf, Atomic, Group, Loom, Observed, Runtime, Scenario, ScenarioOf, Setup, Shuttle,
-    StateOf, Survivor,
-};
+use super::{ActionOf, Group, Loom, Runtime, Scenario, ScenarioOf, Setup, Shuttle, StateOf, Step};
 
 /// A concurrent algorithm: its model, the calls that threads make, and the scenarios that are run.
 pub trait Algorithm: Sized + Send + Sync + 'static {
@@ -111,6 +107,10 @@ pub trait Algorithm: Sized + Send + Sync + 'static {
     }
 }
 
+/// An ordering as it displays itself, with `, made Release` and the like after it if that weakening
+/// is meant and no other; and the reason why it makes no difference.
+pub type Survivor = (&'static str, &'static str);
+
 /// Scenarios that are sampled.
 pub struct Samples<A: Algorithm> {
     /// The scenarios in words.
@@ -142,23 +142,6 @@ pub fn model_of<A: Algorithm>(scenarios: &[ScenarioOf<A>]) -> Result<A::Model, P
         params = params.with(name, parameter.parse(&value.to_string())?);
     }
     A::Model::new(&params)
-}
-
-/// A step of the code, as an observer sees it.
-pub trait Step: Value {
-    /// The step that an explorer sees; none where it is none of the algorithm's.
-    fn of(observed: Observed) -> Option<Self>;
-
-    /// The atomic operation that the step is, if it is one.
-    fn atomic(&self) -> Option<&Atomic> {
-        None
-    }
-
-    /// The step as a trace shows it.
-    fn title(&self) -> serde_json::Value;
-
-    /// The shared objects that the step shows, each with its value after the step.
-    fn shown(&self) -> Vec<(String, serde_json::Value)>;
 }
 
 /// Tells the observer a step of a thread that no explorer sees.

@@ -7,25 +7,11 @@ use bisim_models::common::{Model, Spec};
 
 use super::sequential::sequential;
 use super::{
-    ActionOf, Algorithm, At, EventOf, Mapping, Observer, ScenarioOf, StateOf, Step as _, What,
+    ActionOf, Algorithm, At, EventOf, Mapping, Observer, ScenarioOf, StateOf, Step as _, Taken,
+    Tally, What,
 };
 use crate::checker::Mutation;
 use crate::report::brief;
-
-/// The size of a comparison with the model.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Tally {
-    /// The executions that ran to their end.
-    pub executions: u64,
-    /// The steps that were taken on the model.
-    pub steps: u64,
-    /// The executions among them that no sequentially consistent order explains. They are judged by
-    /// the results of their calls alone.
-    pub weak: u64,
-}
-
-/// Steps of the model of an algorithm: states, each with an action that was taken there.
-pub type Taken<A> = HashSet<(StateOf<A>, ActionOf<A>)>;
 
 /// The result of taking the events of a failed execution on the model once more.
 pub(super) struct Followed<A: Algorithm> {

@@ -16,6 +16,7 @@
 //! spurious only where a system asks its copy's `probe` for one. A run that was cut says so.
 
 mod algorithm;
+mod bounds;
 mod conform;
 mod counterexample;
 mod coverage;
@@ -39,24 +40,25 @@ mod stalls;
 mod weaken;
 
 pub use algorithm::{
-    Absent, Algorithm, At, Mapping, Samples, Step, System, Tell, Unmapped, model_of,
+    Absent, Algorithm, At, Mapping, Samples, Survivor, System, Tell, Unmapped, model_of,
 };
+pub use bounds::Bounds;
 pub use conform::{Threads, conform_group};
 #[doc(hidden)]
 pub use counterexample::counterexample;
 pub use coverage::{Possible, possible};
 pub use event::{Event, What, trace_of};
-pub use explore::{Bounds, Exploration, explore};
+pub use explore::{Exploration, explore};
 pub use failure::Failure;
 pub use group::{Compared, Group, pairs, trios};
-pub use lockstep::{Lockstep, Taken, Tally};
+pub use lockstep::Lockstep;
 pub use mutant::{CodeMutant, SampledMutant, interleaved, relaxed};
 pub use observed::{
-    Atomic, ChannelSeen, ChannelStep, Noted, Observed, Operation, same, same_sleepers,
+    Atomic, ChannelSeen, ChannelStep, Noted, Observed, Operation, Step, same, same_sleepers,
 };
-pub use orderings::{Ordered, Survivor, orderings};
+pub use orderings::{Ordered, orderings};
 pub use recorded::{Recorded, Schedule};
-pub use recorder::{Observer, Unobserved};
+pub use recorder::{Observer, Taken, Tally, Unobserved};
 pub use run::stress;
 pub use runtime::{Body, Loom, Plain, Runtime, Shuttle, Std, TIMEOUT, Watch, Word};
 pub use sample::{Choices, Sampled, sample, sampled};

@@ -6,7 +6,6 @@ pub use bisim::channel::{Note as Noted, Seen as ChannelSeen, Step as ChannelStep
 pub use bisim::sync::{AtomicStep as Atomic, Operation};
 use serde_json::{Value, json};
 
-use super::Step;
 use crate::report::to_value;
 
 /// Compares the threads that sleep on a word with those that sleep in the model.
@@ -38,6 +37,23 @@ pub enum Observed {
     Atomic(Atomic),
     /// The critical section of a channel.
     Channel(Noted),
+}
+
+/// A step of the code, as an observer sees it.
+pub trait Step: bisim_models::common::Value {
+    /// The step that an explorer sees; none where it is none of the algorithm's.
+    fn of(observed: Observed) -> Option<Self>;
+
+    /// The atomic operation that the step is, if it is one.
+    fn atomic(&self) -> Option<&Atomic> {
+        None
+    }
+
+    /// The step as a trace shows it.
+    fn title(&self) -> Value;
+
+    /// The shared objects that the step shows, each with its value after the step.
+    fn shown(&self) -> Vec<(String, Value)>;
 }
 
 impl Step for Atomic {

@@ -8,10 +8,6 @@ use bisim_loom::sync::probe::{self, SOURCES, Site, Weakening};
 
 use super::{Algorithm, Bounds, Group, Unobserved, explore};
 
-/// An ordering as it displays itself, with `, made Release` and the like after it if that weakening
-/// is meant and no other; and the reason why it makes no difference.
-pub type Survivor = (&'static str, &'static str);
-
 /// A memory ordering in the source that is not relaxed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ordered(Site);

@@ -1,10 +1,26 @@
 //! The record of the executions of one scenario.
 
+use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::failure::{latest_panic, note_events};
-use super::{Algorithm, Event, EventOf, ScenarioOf, Taken, Tally, What, trace_of};
+use super::{ActionOf, Algorithm, Event, EventOf, ScenarioOf, StateOf, What, trace_of};
 use crate::heartbeat::{self, Running};
+
+/// The size of a comparison with the model.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Tally {
+    /// The executions that ran to their end.
+    pub executions: u64,
+    /// The steps that were taken on the model.
+    pub steps: u64,
+    /// The executions among them that no sequentially consistent order explains. They are judged by
+    /// the results of their calls alone.
+    pub weak: u64,
+}
+
+/// Steps of the model of an algorithm: states, each with an action that was taken there.
+pub type Taken<A> = HashSet<(StateOf<A>, ActionOf<A>)>;
 
 /// Watches executions, event by event.
 pub trait Observer<A: Algorithm>: Send {

@@ -1,6 +1,9 @@
 //! The three runtimes of the same code.
 
+use std::any::Any;
+use std::cell::Cell;
 use std::fmt::Debug;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -214,9 +217,27 @@ explorer! {
     Loom, bisim_loom, loom, std::convert::identity
 }
 
+thread_local! {
+    /// The panic of a thread, from when [`quiet`] catches it until the scheduler raises it.
+    pub(super) static PANIC: Cell<Option<Box<dyn Any + Send>>> = const { Cell::new(None) };
+}
+
+/// Wraps the body of a thread, so that the scheduler raises its panic. shuttle prints a line about
+/// each panic of a thread, and none about a panic of the scheduler.
+fn quiet(body: Body) -> impl FnOnce() + Send {
+    move || {
+        // No other thread runs after the panic.
+        if let Err(panic) = catch_unwind(AssertUnwindSafe(body)) {
+            PANIC.set(Some(panic));
+            // shuttle asks the scheduler only if some thread can run.
+            shuttle::thread::spawn(|| {});
+        }
+    }
+}
+
 explorer! {
     /// shuttle: chosen interleavings of larger cases, sequentially consistent.
-    Shuttle, bisim_shuttle, shuttle, super::sample::quiet
+    Shuttle, bisim_shuttle, shuttle, quiet
 }
 
 /// Makes a copy's word and its plain memory usable in a runtime.

@@ -1,8 +1,7 @@
 //! Chosen interleavings: shuttle, with a scheduler whose choices come from proptest.
 
-use std::any::Any;
 use std::cell::Cell;
-use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
+use std::panic::resume_unwind;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -15,10 +14,11 @@ use shuttle::{Config, FailurePersistence, MaxSteps, Runner};
 use super::failure::catch;
 use super::recorder::{Record, Shared};
 use super::run::run;
+use super::runtime::PANIC;
 use super::stalls::{Stalls, stalling};
 use super::{
-    Algorithm, Body, EventOf, Failure, Lockstep, Mapping, Observer, Runtime as _, ScenarioOf,
-    Shuttle, System, Taken, Tally, model_of,
+    Algorithm, EventOf, Failure, Lockstep, Mapping, Observer, Runtime as _, ScenarioOf, Shuttle,
+    System, Taken, Tally, model_of,
 };
 use crate::cases::Cases;
 
@@ -30,24 +30,6 @@ use crate::cases::Cases;
 /// unless all other threads are blocked or one of them yields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Choices(pub Vec<u8>);
-
-thread_local! {
-    /// The panic of a thread, from when [`quiet`] catches it until the scheduler raises it.
-    static PANIC: Cell<Option<Box<dyn Any + Send>>> = const { Cell::new(None) };
-}
-
-/// Wraps the body of a thread, so that the scheduler raises its panic. shuttle prints a line about
-/// each panic of a thread, and none about a panic of the scheduler.
-pub(super) fn quiet(body: Body) -> impl FnOnce() + Send {
-    move || {
-        // No other thread runs after the panic.
-        if let Err(panic) = catch_unwind(AssertUnwindSafe(body)) {
-            PANIC.set(Some(panic));
-            // shuttle asks the scheduler only if some thread can run.
-            shuttle::thread::spawn(|| {});
-        }
-    }
-}
 
 /// A [`Choices`] being used up.
 struct Chosen {
@@ -186,7 +168,10 @@ pub(super) fn sampled_for<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapp
         sample::<A, S>(scenario, choices, Lockstep::<A, P>::new(scenario, Arc::new(model)))
     };
     let counts = Cell::new((0, 0));
-    let stalled = (stalling(2 * A::CHOICES).boxed(), cases.saturating_mul(A::STALLED_CASES));
+    let stalled = (
+        stalling(2 * A::CHOICES).prop_map(Choices).boxed(),
+        cases.saturating_mul(A::STALLED_CASES),
+    );
     let failing = [(choices.boxed(), cases), stalled].into_iter().find_map(|(choices, number)| {
         let cases = Cases { seed, number, shrinks: SHRINKS, interrupt };
         cases.failing(&(scenarios.clone(), choices), |(scenario, choices), is_sampled| {

@@ -5,8 +5,6 @@ use proptest::prelude::{Strategy, any};
 use proptest::sample::select;
 use shuttle::scheduler::TaskId;
 
-use super::Choices;
-
 /// The smallest choice that stalls the running thread. `STALL + n` stalls it for `n + 1` steps.
 const STALL: u8 = 128;
 /// The lengths of stalls in steps: from a part of another thread's call to many whole calls.
@@ -17,7 +15,7 @@ const RATES: [u8; 3] = [16, 32, 64];
 const SWITCHES: u8 = 16;
 
 /// Returns schedules of fewer than `most` choices, which seldom switch threads except by a stall.
-pub(super) fn stalling(most: usize) -> impl Strategy<Value = Choices> {
+pub(super) fn stalling(most: usize) -> impl Strategy<Value = Vec<u8>> {
     (select(&RATES[..]), vec(any::<u8>(), 0..most)).prop_map(|(rate, numbers)| {
         // A number shrinks towards 0, which lets the running thread go on.
         let choice = |number: u8| match u8::MAX - number {
@@ -25,7 +23,7 @@ pub(super) fn stalling(most: usize) -> impl Strategy<Value = Choices> {
             rank if rank < rate + SWITCHES => 1 + rank % 3,
             _ => 0,
         };
-        Choices(numbers.into_iter().map(choice).collect())
+        numbers.into_iter().map(choice).collect()
     })
 }
 
