@@ -5,42 +5,41 @@ use std::ops::RangeInclusive;
 use proptest::prelude::Rng as _;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 
-/// A seeded source of random numbers, the same on every machine.
+/// A seeded random number generator that yields the same numbers on every machine.
 #[derive(Clone)]
 pub struct Rng(TestRng);
 
 impl Rng {
-    /// The stream of a seed.
+    /// Creates a generator from `seed`. Equal seeds give equal sequences.
     pub fn new(seed: u64) -> Self {
         let mut bytes = [0; 32];
         bytes[..8].copy_from_slice(&seed.to_le_bytes());
         Self(TestRng::from_seed(RngAlgorithm::ChaCha, &bytes))
     }
 
-    /// A number below `count`, which is at least 1. (The numbers are equally likely up to one
-    /// part in 2^32.)
+    /// Returns a random number in `0..count`. `count` must be at least 1.
     pub fn below(&mut self, count: u64) -> u64 {
         let wide = u128::from(self.0.next_u64()) * u128::from(count);
         (wide >> 64) as u64
     }
 
-    /// A number of a range.
+    /// Returns a random number in `range`.
     pub fn within(&mut self, range: RangeInclusive<u64>) -> u64 {
         range.start() + self.below(range.end() - range.start() + 1)
     }
 
-    /// True so many times in a thousand.
+    /// Returns `true` with a probability of `chance` in 1,000.
     pub fn permille(&mut self, chance: u64) -> bool {
         self.below(1000) < chance
     }
 
-    /// One of some things, if there is any.
+    /// Returns a random element of `things`, or `None` if the slice is empty.
     pub fn pick<'t, T>(&mut self, things: &'t [T]) -> Option<&'t T> {
         let count = things.len() as u64;
         (count > 0).then(|| &things[self.below(count) as usize])
     }
 
-    /// Returns one of some values.
+    /// Returns a random element of `values`.
     pub fn one_of<T: Copy, const N: usize>(&mut self, values: [T; N]) -> T {
         const { assert!(N > 0, "there is a value to return") };
         values[self.below(N as u64) as usize]
@@ -57,7 +56,8 @@ impl Rng {
         winner.unwrap_or_default()
     }
 
-    /// So many different numbers below `count`, in order.
+    /// Returns `some` distinct random numbers in `0..count`, sorted. Returns all if there are
+    /// fewer.
     pub fn choose(&mut self, some: u64, count: u64) -> Vec<u64> {
         let mut left: Vec<u64> = (0..count).collect();
         while left.len() as u64 > some {

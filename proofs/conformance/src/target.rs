@@ -1,4 +1,4 @@
-//! A target: a model and, where there is one, the implementation that is checked against it.
+//! A target: one algorithm's model, its implementations, its checks and its seeded bugs.
 
 use bisim_models::common::Spec;
 
@@ -6,30 +6,30 @@ use crate::evidence::{Bug, Conformance, Deferred, Evidence, TargetModel, stale};
 use crate::report::{Replayed, TraceError, TraceFile};
 pub use crate::simulator::Simulate;
 
-/// One target with all its evidence.
+/// One algorithm of the suite: its model, the checks of its implementations, and its known bugs.
 pub struct Target {
-    /// The folder of the algorithm in models, impls, proofs and benches.
+    /// The algorithm's family, such as `lock`: its folder in `models`, `impls` and `proofs`.
     pub folder: &'static str,
-    /// A description in a few words.
+    /// A short description of the algorithm.
     pub title: &'static str,
-    /// The papers and the published specification that it follows.
+    /// The papers and published specifications that the algorithm follows.
     pub papers: &'static [&'static str],
-    /// The files of model and implementation, from the root of the repository.
+    /// The source files of the model and the implementation, relative to the repository's root.
     pub files: &'static [&'static str],
-    /// The model.
+    /// The model of the algorithm.
     pub model: TargetModel,
-    /// The systems that are checked against the model.
+    /// The conformance checks: one for each implementation or model that must refine `model`.
     pub systems: Vec<Box<dyn Conformance>>,
-    /// The fault simulator, for an implementation that has one.
+    /// The function that runs the implementation in the fault simulator, or `None` if it has none.
     pub simulation: Option<Simulate>,
-    /// The known bugs.
+    /// The known bugs of the algorithm, each with the mutants that seed it.
     pub bugs: Vec<Bug>,
-    /// The rows of the catalogue of known bugs that wait for something.
+    /// The known bugs that cannot be seeded until the algorithm gains a feature.
     pub deferred: &'static [Deferred],
 }
 
 impl Target {
-    /// A target that is a model alone, without a title yet.
+    /// Creates a target for the model `S` in the family `folder`, with all other fields empty.
     pub fn of<S: Spec>(folder: &'static str) -> Self {
         Self {
             folder,
@@ -44,17 +44,17 @@ impl Target {
         }
     }
 
-    /// The target's name on the command line.
+    /// Returns the target's name on the command line.
     pub fn name(&self) -> &'static str {
         self.model.name
     }
 
-    /// The folder of its mapping, scenarios and bugs, from the root of the repository.
+    /// Returns the folder of the target's mapping, scenarios and bugs, relative to the repository.
     pub fn proofs(&self) -> String {
         format!("proofs/src/{}/{}", self.folder, self.name().replace('-', "_"))
     }
 
-    /// The kinds of evidence that apply, each once.
+    /// Returns the kinds of checks that this target has, without duplicates.
     pub fn evidence(&self) -> Vec<Evidence> {
         let mut kinds = vec![Evidence::Explored];
         for &kind in self.systems.iter().flat_map(|system| system.evidence()) {
@@ -66,18 +66,18 @@ impl Target {
         kinds
     }
 
-    /// Returns whether the target has an implementation, but the bug is seeded in its model alone.
-    /// That such a bug is killed says nothing about the code.
+    /// Returns whether the target has an implementation, but `bug` is seeded only in its model.
+    /// Killing such a mutant says nothing about the implementation.
     pub fn is_model_only(&self, bug: &Bug) -> bool {
         self.files.iter().any(|file| file.starts_with("impls/"))
             && !bug.mutants.is_empty()
             && bug.mutants.iter().all(|mutant| mutant.system.model().is_some())
     }
 
-    /// Runs a trace of the target again, on the system that it was recorded on.
+    /// Replays a trace file on the model, implementation or mutant that it was recorded on.
     ///
     /// # Errors
-    /// When the target has changed, so that the trace no longer applies.
+    /// If the target has changed so that the trace no longer applies.
     pub fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let gone = |what: &str| stale(format!("{} has no {what} any more", self.name()));
         if let Some(slug) = &file.bug {

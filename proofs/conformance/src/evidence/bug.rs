@@ -11,7 +11,7 @@ use serde::Serialize;
 use super::{Evidence, MutatedModel};
 use crate::report::{Replayed, Trace, TraceError, TraceFile};
 
-/// A known bug without its mutants.
+/// A builder for a [`Bug`], created by [`known()`]. It describes the bug but has no mutants yet.
 #[derive(Clone, Copy, Debug)]
 pub struct Known {
     slug: &'static str,
@@ -21,33 +21,34 @@ pub struct Known {
     record: &'static Location<'static>,
 }
 
-/// A published or textbook bug. `slug` is its name on the command line, `folder/the-mistake`, and
-/// `row` its row in the catalogue of known bugs (`X1`, `L12`), or `own`.
+/// Starts the description of a published or textbook bug. `slug` is its name on the command line,
+/// in the form `family/name`. `row` is its id in the catalogue of known bugs, such as `L12`, or
+/// `own` if it has none.
 #[track_caller]
 pub fn known(slug: &'static str, row: &'static str) -> Known {
     Known { slug, row, title: "", source: "", record: Location::caller() }
 }
 
 impl Known {
-    /// The mistake, in one line.
+    /// Sets the one-line description of the bug.
     #[must_use]
     pub fn title(self, title: &'static str) -> Self {
         Self { title, ..self }
     }
 
-    /// The place where the mistake was made or published.
+    /// Sets the paper, issue or system in which the bug was reported.
     #[must_use]
     pub fn source(self, source: &'static str) -> Self {
         Self { source, ..self }
     }
 
-    /// The bug with its mutants, at least one.
+    /// Finishes the bug with the mutants that seed it, each of which a check must detect (kill).
     pub fn killed_by<const N: usize>(self, mutants: [Mutant; N]) -> Bug {
         const { assert!(N > 0, "a bug that nothing kills needs a reason: see cannot_show") };
         self.with(mutants.into(), "")
     }
 
-    /// A bug that is not seeded, with the reason why it cannot show here.
+    /// Finishes a bug that has no mutant. `reason` explains why it cannot occur in this target.
     pub fn cannot_show(self, reason: &'static str) -> Bug {
         self.with(Vec::new(), reason)
     }
@@ -58,163 +59,164 @@ impl Known {
     }
 }
 
-/// A known bug with its mutants.
+/// A known bug of an algorithm, with the mutants that seed it into the model or the code.
 pub struct Bug {
-    /// See [`known()`].
+    /// The bug's name on the command line, in the form `family/name`.
     pub slug: &'static str,
-    /// See [`known()`].
+    /// The bug's id in the catalogue of known bugs, such as `L12`, or `own` if it has none.
     pub row: &'static str,
-    /// The mistake, in one line.
+    /// A one-line description of the bug.
     pub title: &'static str,
-    /// The place where the mistake was made or published.
+    /// The paper, issue or system in which the bug was reported.
     pub source: &'static str,
-    /// The call of [`known()`] in the source of this crate.
+    /// The source location of the call to [`known()`] that declares this bug.
     pub record: &'static Location<'static>,
-    /// The systems with this bug, each with the check that must fail. Empty for a bug that cannot
-    /// show here.
+    /// The models and implementations with this bug seeded, each with the check that must fail.
+    /// Empty if the bug cannot occur in this target.
     pub mutants: Vec<Mutant>,
-    /// The reason why it cannot show, or a remark for the reader.
+    /// A remark for the reader, or, if there is no mutant, the reason why the bug cannot occur.
     pub note: &'static str,
 }
 
 impl Bug {
-    /// The same bug with a remark for the reader.
+    /// Sets a remark that is shown to the reader with this bug.
     #[must_use]
     pub fn note(self, note: &'static str) -> Self {
         Self { note, ..self }
     }
 
-    /// The target's model with this bug, and the smallest preset at which the bug shows; none if
-    /// the bug is only in the code.
+    /// Returns the model with this bug seeded, and the smallest preset that exposes the bug.
+    /// Returns `None` if no mutant of this bug is a model.
     pub fn model(&self) -> Option<(&MutatedModel, Preset)> {
         self.mutants.iter().find_map(|mutant| Some((mutant.system.model()?, mutant.from)))
     }
 }
 
-/// A row of the catalogue that cannot be seeded yet, because the feature that it breaks is missing.
+/// A known bug that cannot be seeded yet, because the algorithm lacks the feature that it breaks.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Deferred {
-    /// The row.
+    /// The bug's id in the catalogue of known bugs.
     pub row: &'static str,
-    /// The mistake, in one line.
+    /// A one-line description of the bug.
     pub title: &'static str,
-    /// The place where it was made or published.
+    /// The paper, issue or system in which the bug was reported.
     pub source: &'static str,
-    /// The feature that it waits for: `snapshots`, `reads`.
+    /// The missing feature that the bug needs, such as `snapshots` or `reads`.
     pub with: &'static str,
-    /// The reason why it cannot show before.
+    /// The reason why the bug cannot occur without that feature.
     pub reason: &'static str,
 }
 
-/// A row of the catalogue that cannot be seeded yet.
+/// Describes a known bug that cannot be seeded yet, by its catalogue id `row` and a one-line title.
 pub const fn deferred(row: &'static str, title: &'static str) -> Deferred {
     Deferred { row, title, source: "", with: "", reason: "" }
 }
 
 impl Deferred {
-    /// The place where the mistake was made or published.
+    /// Sets the paper, issue or system in which the bug was reported.
     #[must_use]
     pub const fn source(self, source: &'static str) -> Self {
         Self { source, ..self }
     }
 
-    /// The feature that the row waits for, and the reason why it cannot show before.
+    /// Sets the missing feature, and the reason why the bug cannot occur without it.
     #[must_use]
     pub const fn needs(self, feature: &'static str, reason: &'static str) -> Self {
         Self { with: feature, reason, ..self }
     }
 }
 
-/// A system with a bug, and the check that must fail on it.
+/// A model or implementation with a seeded bug, and the check that must detect (kill) it.
 pub struct Mutant {
-    /// The kind of evidence that must kill it.
+    /// The kind of check that must detect the bug.
     pub evidence: Evidence,
-    /// The property or the check that must fail. A mutant that fails another one has survived.
+    /// The name of the property or check that must fail. Any other failure counts as survival.
     pub check: &'static str,
-    /// The smallest preset at which the bug can show; at smaller bounds the mutant survives.
+    /// The smallest preset whose bounds expose the bug. At smaller bounds the mutant survives.
     pub from: Preset,
-    /// The system.
+    /// The model or implementation that contains the bug.
     pub system: Box<dyn Seeded>,
 }
 
-/// A system with a seeded bug.
+/// A model or implementation with a seeded bug, which can run the check that should detect it.
 pub trait Seeded: Send + Sync {
-    /// The name of the system in trace files.
+    /// Returns the name that identifies this model or implementation in trace files.
     fn name(&self) -> &'static str;
 
-    /// Runs the evidence against it. The slug is that of the bug.
+    /// Runs the check and returns whether it detected the bug. `slug` is the bug's name.
     fn run(&self, slug: &'static str, options: &BugOptions) -> Fate;
 
-    /// Runs a recorded trace of the system again.
+    /// Replays a trace file on this mutant.
     ///
     /// # Errors
-    /// When the system has changed, so that the trace no longer applies.
+    /// If the mutant has changed so that the trace no longer applies.
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError>;
 
-    /// The system, if it is the target's model.
+    /// Returns the mutated model, or `None` if the bug is not seeded in the target's model.
     fn model(&self) -> Option<&MutatedModel> {
         None
     }
 
-    /// The change that seeds the bug, such as a [`NodeMutation`](crate::cluster::NodeMutation), if
-    /// another check may run it too.
+    /// Returns the change that seeds the bug, such as a
+    /// [`NodeMutation`](crate::cluster::NodeMutation), for use in other checks. Returns `None` if
+    /// it cannot be reused.
     fn mutation(&self) -> Option<&dyn Any> {
         None
     }
 }
 
 impl Mutant {
-    /// A mutant whose bug shows at every preset.
+    /// Creates a mutant of `system` that must fail the check named `check` at every preset.
     pub fn new(evidence: Evidence, check: &'static str, system: impl Seeded + 'static) -> Self {
         Self { evidence, check, from: Preset::Quick, system: Box::new(system) }
     }
 
-    /// The same mutant for a bug that needs the bounds of a larger preset to show.
+    /// Sets the smallest preset whose bounds are large enough to expose the bug.
     #[must_use]
     pub fn from(self, preset: Preset) -> Self {
         Self { from: preset, ..self }
     }
 
-    /// Runs the evidence against the mutant. The slug is that of its bug.
+    /// Runs the mutant's check and returns whether it detected the bug. `slug` is the bug's name.
     pub fn run(&self, slug: &'static str, options: &BugOptions) -> Fate {
         self.system.run(slug, options)
     }
 
-    /// Returns whether the check that is meant for the mutant has killed it.
+    /// Returns whether `fate` shows that the expected check failed, and not merely some other one.
     pub fn is_killed(&self, fate: &Fate) -> bool {
         fate.killed && fate.by.contains(self.check)
     }
 }
 
-/// The options of a run of mutants.
+/// The options for running the checks of mutants.
 #[derive(Clone, Debug, Default)]
 pub struct BugOptions {
-    /// The bounds.
+    /// The preset that sets the bounds of the checks.
     pub preset: Preset,
-    /// Set from outside to end the run.
+    /// A flag that another thread sets to stop the run early.
     pub interrupt: Arc<AtomicBool>,
 }
 
-/// The end of a mutant.
+/// The result of checking a mutant: it was killed (a check failed) or it survived.
 #[derive(Clone, Debug)]
 pub struct Fate {
-    /// True if a check failed, as it should.
+    /// Whether a check failed, which is the desired result for a mutant.
     pub killed: bool,
-    /// The property or the check that failed, or the check that the mutant survived.
+    /// The property or check that failed, or a description of the search that the mutant survived.
     pub by: String,
-    /// The counterexample.
+    /// The counterexample, if the failed check has one.
     pub trace: Option<Trace>,
-    /// The same for `replay`.
+    /// The counterexample as a trace file for `bisim replay`.
     pub file: Option<TraceFile>,
 }
 
 impl Fate {
-    /// A mutant that has survived.
+    /// Creates the result for an undetected bug. `what` describes the search, such as `500 cases`.
     pub fn survived(what: String) -> Self {
         Self { killed: false, by: format!("survives {what}"), trace: None, file: None }
     }
 
-    /// A mutant that was killed.
+    /// Creates the result for a bug that the check named in `by` detected, with its counterexample.
     pub fn killed(by: String, trace: Option<Trace>, file: Option<TraceFile>) -> Self {
         Self { killed: true, by, trace, file }
     }

@@ -10,21 +10,21 @@ use serde_json::Value;
 use crate::checker::Verdict;
 use crate::report::{Replayed, Trace, TraceError, TraceFile, fold, render};
 
-/// The kinds of evidence (README.md, "The evidence").
+/// A kind of check that supports the correctness of a model or an implementation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Evidence {
-    /// The model, explored exhaustively.
+    /// The model checker explores every state of the model within its bounds.
     Explored,
-    /// The implementation and the model stepping together on random schedules.
+    /// The implementation and the model take each step together on random schedules.
     Sampled,
-    /// Every edge of the implementation's state graph mapped to the model.
+    /// Every transition of the implementation within the bounds is one that the model allows.
     Refined,
-    /// Every enabled model action offered by the implementation.
+    /// The implementation can take every action that the model enables, with named exceptions.
     Covered,
-    /// The interleavings and memory orderings of the real atomics code.
+    /// Loom explores the thread interleavings and memory orderings of the implementation.
     Interleaved,
-    /// Shipped nodes in virtual time, with faults and clients.
+    /// The implementation's nodes run in a simulator, in virtual time, with faults and clients.
     Simulated,
 }
 
@@ -41,30 +41,30 @@ impl fmt::Display for Evidence {
     }
 }
 
-/// The options of a conformance check. By default nothing is sampled.
+/// The options of a conformance check. The default has no random cases.
 #[derive(Clone, Debug, Default)]
 pub struct ConformOptions {
-    /// Protocols: explore the implementation exhaustively at small bounds.
+    /// Whether to explore a protocol's implementation exhaustively at small bounds.
     pub exhaustive: bool,
-    /// Shared memory: weaken each memory ordering in turn.
+    /// Whether to weaken each atomic memory ordering in turn, to test that it is needed.
     pub weaken: bool,
-    /// The seed of the sampled cases.
+    /// The seed from which the random cases are generated.
     pub seed: u64,
-    /// The number of sampled cases.
+    /// The number of random cases to run.
     pub cases: u32,
-    /// Seconds rather than minutes: the run without arguments.
+    /// Whether to use the smaller bounds that take seconds instead of minutes.
     pub quick: bool,
-    /// Set from outside to end the run.
+    /// A flag that another thread sets to stop the run early.
     pub interrupt: Arc<AtomicBool>,
 }
 
 impl ConformOptions {
-    /// The number of cases of a full sample, which must reach every named situation. It is the
-    /// default of `bisim conform`.
+    /// The default number of random cases of `bisim conform`. A run of at least this size must
+    /// reach every coverage goal (situation), or it is vacuous.
     pub const FULL_SAMPLE: u32 = 1_000;
 }
 
-/// A number that a check reports, with its name.
+/// A named statistic in a conformance report, such as the number of executions.
 #[derive(Clone, Debug, Serialize)]
 pub struct Figure {
     /// The name of the quantity.
@@ -73,34 +73,34 @@ pub struct Figure {
     pub value: Value,
 }
 
-/// The result of one kind of evidence for one implementation.
+/// The result of one conformance check of one implementation.
 #[derive(Clone, Debug, Serialize)]
 pub struct ConformReport {
-    /// The target.
+    /// The name of the checked target.
     pub target: &'static str,
-    /// The kind of evidence.
+    /// The kind of check that ran.
     pub evidence: Evidence,
-    /// The extent of the run: scenarios, bounds, seed.
+    /// A description of what was checked: the scenarios, the bounds and the seed.
     pub scope: String,
-    /// The verdict; a divergence is `violated`.
+    /// The verdict. It is `Violated` if the implementation diverged from the model.
     pub verdict: Verdict,
-    /// True if everything within the bounds was seen.
+    /// Whether the check explored every behaviour within its bounds.
     pub exhaustive: bool,
-    /// The counts: executions, steps mapped, divergences, pairs covered.
+    /// The statistics of the check, such as its numbers of executions, steps and divergences.
     pub figures: Vec<Figure>,
-    /// Remarks for the reader: exceptions with their reasons, survivors.
+    /// Remarks for the reader, such as the model actions that the implementation omits, and why.
     pub notes: Vec<String>,
-    /// The first divergence: the step of the implementation, and the steps that the model allows.
+    /// A description of the first difference from the model or other failure, if there is one.
     pub divergence: Option<String>,
-    /// The run that ends in the first divergence.
+    /// The counterexample: the steps that lead to the first divergence.
     pub trace: Option<Trace>,
-    /// The same for `replay`.
+    /// The counterexample as a trace file for `bisim replay`.
     #[serde(skip)]
     pub file: Option<TraceFile>,
 }
 
 impl ConformReport {
-    /// A report without findings, to be filled.
+    /// Creates an empty report with the verdict `Holds`. `scope` describes what is checked.
     pub fn new(target: &'static str, evidence: Evidence, scope: impl Into<String>) -> Self {
         Self {
             target,
@@ -116,7 +116,7 @@ impl ConformReport {
         }
     }
 
-    /// Adds a count or a short text.
+    /// Adds a named statistic to the report: a count or a short text.
     pub fn figure(&mut self, name: impl Into<String>, value: impl Into<Value>) {
         self.figures.push(Figure { name: name.into(), value: value.into() });
     }
@@ -134,28 +134,29 @@ impl ConformReport {
     }
 }
 
-/// A system under test: an implementation, or a model, that is checked against a model.
+/// The conformance checks of one system under test (an implementation or a more detailed model)
+/// against a model.
 pub trait Conformance: Send + Sync {
-    /// The name of the system in trace files.
+    /// Returns the name that identifies the system under test in trace files.
     fn name(&self) -> &'static str;
 
-    /// The kinds of evidence that apply, in the order in which they run.
+    /// Returns the kinds of checks that this system has, in the order in which they run.
     fn evidence(&self) -> &'static [Evidence];
 
-    /// Runs the evidence that the options ask for; one report for each scenario or scope.
+    /// Runs the checks that `options` select. Returns a report for each scenario or set of bounds.
     fn conform(&self, options: &ConformOptions) -> Vec<ConformReport>;
 
-    /// Runs the part of [`conform`](Self::conform) that gives one kind of evidence. By default it
-    /// runs all of it, and drops the other reports.
+    /// Runs only the checks of the kind `evidence`. The default calls [`conform`](Self::conform)
+    /// and discards the other reports.
     fn conform_by(&self, evidence: Evidence, options: &ConformOptions) -> Vec<ConformReport> {
         let mut reports = self.conform(options);
         reports.retain(|report| report.evidence == evidence);
         reports
     }
 
-    /// Runs a recorded trace of the system again.
+    /// Replays a trace file on the system under test.
     ///
     /// # Errors
-    /// When the system or the model has changed, so that the trace no longer applies.
+    /// If the system or the model has changed so that the trace no longer applies.
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError>;
 }

@@ -14,14 +14,14 @@ use crate::checker::walk::WalkOptions;
 use crate::checker::{Mutation, Options, PropertyVerdict, Verdict};
 use crate::report::{Replayed, TraceError, TraceFile};
 
-/// A mutant of a model, which the checker must kill by this property: the one that the bug is known
-/// to break, where others may break as well.
+/// Creates a mutant of the model `S`. An exhaustive search must find that it fails `property`;
+/// other properties are not checked.
 pub fn explored<S: Spec>(mutation: Mutation<S>, property: &'static str) -> Mutant {
     explored_at(mutation, property, &[])
 }
 
-/// As [`explored`], with other values than the preset's for some constants: bounds at which the bug
-/// shows.
+/// Like [`explored`], but overrides the preset's values of the model parameters in `constants`, for
+/// a bug that needs particular bounds.
 pub fn explored_at<S: Spec>(
     mutation: Mutation<S>,
     property: &'static str,
@@ -30,11 +30,11 @@ pub fn explored_at<S: Spec>(
     Mutant::new(Evidence::Explored, property, MutatedModel::new(mutation, property, constants))
 }
 
-/// A mutant of a model that is too deep for a search. The random walks of the scope with this name
-/// must violate the invariant.
+/// Creates a mutant of the model `S` for a bug too deep for an exhaustive search. Random walks
+/// within the named bounds `scope` must violate `invariant`.
 ///
 /// # Panics
-/// If the model has no such scope of walks.
+/// If the model has no random-walk scope named `scope`.
 pub fn walked<S: Scopes>(mutation: Mutation<S>, invariant: &'static str, scope: &str) -> Mutant {
     let mut walked = S::SCOPES.iter().filter(|known| WalkOptions::of_scope(known).is_some());
     let scope = walked.find(|known| known.name == scope).expect("the model has the scope of walks");
@@ -43,7 +43,7 @@ pub fn walked<S: Scopes>(mutation: Mutation<S>, invariant: &'static str, scope: 
     Mutant::new(Evidence::Sampled, invariant, model)
 }
 
-/// A model with a bug.
+/// A type-erased model with a seeded bug, and the property that the bug must break.
 pub struct MutatedModel {
     make: Box<dyn Fn(&Params) -> Instance + Send + Sync>,
     parameters: &'static [Parameter],
@@ -71,12 +71,13 @@ impl MutatedModel {
         }
     }
 
-    /// The [`Mutation`], as [`ScopedModel::at`] takes it.
+    /// Returns the [`Mutation`] that seeds the bug, type-erased for [`ScopedModel::at`].
     pub fn mutation(&self) -> &dyn Any {
         &*self.mutation
     }
 
-    /// The scope whose random walks show the bug; none if a search shows it.
+    /// Returns the named bounds of the random walks that find the bug, or `None` if an exhaustive
+    /// search finds it.
     pub fn scope(&self) -> Option<&'static Scope> {
         self.walked.map(|(_, scope)| scope)
     }
@@ -98,7 +99,8 @@ impl MutatedModel {
         })
     }
 
-    /// The constants at which the bug shows, from the preset of its mutant on.
+    /// Returns the model parameters for checking this mutant: those of `preset` with the mutant's
+    /// overrides, or those of its random-walk scope.
     pub fn params(&self, preset: Preset) -> Params {
         if let Some(scope) = self.scope() {
             return scope.params(self.parameters);
@@ -107,13 +109,13 @@ impl MutatedModel {
         self.constants.iter().fold(Params::preset(self.parameters, preset), with)
     }
 
-    /// The model at these constants, which must make sense.
+    /// Builds the mutated model with `params`. Panics if they are not valid for the model.
     pub fn at(&self, params: &Params) -> Instance {
         (self.make)(params)
     }
 
-    /// Returns whether a report on the model shows the bug: by a violation, or by a state that the
-    /// model should reach and does not.
+    /// Returns whether `report` exposes the bug: it has a violation, or a complete search never
+    /// reached the mutant's reachability property.
     pub fn shows_in(&self, report: &CheckReport) -> bool {
         let unreached = |found: &PropertyReport| {
             found.info.name == self.property && found.verdict == PropertyVerdict::Unreached

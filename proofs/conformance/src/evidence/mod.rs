@@ -1,4 +1,4 @@
-//! The evidence on a target, without its types, as the commands run and print it.
+//! Type-erased checks, reports and seeded bugs, which the `bisim` command runs and prints.
 
 mod bug;
 mod conformance;

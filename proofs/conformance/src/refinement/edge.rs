@@ -5,11 +5,11 @@ use bisim_models::common::Spec;
 use super::{AbstractAction, AbstractState, Failure, Refinement};
 use crate::report::{Change, brief, changes_to_show, to_value};
 
-/// Checks an edge between two states with these images: a stutter leaves the image as it is; the
-/// steps of a label are enabled in their turn and end in the image of the edge's end.
+/// Checks that the model actions in `label` lead from the model state `before` to `after`. Each
+/// must be enabled in its turn. An empty `label` (a stutter) requires `before == after`.
 ///
 /// # Errors
-/// The check that failed, with the actions that the edge names and those that the model allows.
+/// Returns the kind of failure, and an explanation for the user.
 pub fn check_edge<R: Refinement>(
     refinement: &R,
     before: &AbstractState<R>,

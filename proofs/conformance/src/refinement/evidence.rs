@@ -15,13 +15,14 @@ use crate::evidence::{
 };
 use crate::report::{Replayed, TraceError, TraceFile};
 
-/// A model without its types, and perhaps with a bug, as the concrete system of a refinement.
+/// Type-erases the model `spec`, with `bug` seeded if given, for use as
+/// [`Refinement::Concrete`](super::Refinement::Concrete).
 pub fn concrete<S: Spec>(spec: S, bug: Option<Mutation<S>>) -> UntypedModel {
     let classes = Classes::of_spec(&spec);
     UntypedModel::new(Arc::new(spec), &classes, bug).0
 }
 
-/// Every step of a system, or of one with a bug.
+/// The exhaustive check of every transition of `R` against its model, with or without a seeded bug.
 pub struct Edges<R: BoundedRefinement>(Option<Bugged<R>>);
 
 /// A bug, the bounds at which it shows if they are not those of a preset, and the kind of evidence
@@ -33,13 +34,13 @@ struct Bugged<R: BoundedRefinement> {
 }
 
 impl<R: BoundedRefinement> Edges<R> {
-    /// The system, as a target lists it.
+    /// Returns the check of the unmodified system, to add to a target.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self(None))
     }
 
-    /// A system with a bug, which must fail this check: within these bounds, or within those of the
-    /// preset.
+    /// Creates a mutant with `bug` that must fail with `check`. The search uses the bounds
+    /// `params`, or those of the run's preset if `params` is `None`.
     pub fn mutant(bug: R::Bug, params: Option<Params>, check: Failure) -> Mutant {
         let evidence = if check.is_gap() { Evidence::Covered } else { Evidence::Refined };
         Mutant::new(evidence, check.name(), Self(Some(Bugged { bug, params, evidence })))

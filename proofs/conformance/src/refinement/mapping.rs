@@ -6,47 +6,46 @@ use stateright::Model;
 
 use super::Failure;
 
-/// The states of the system that is checked.
+/// A state of the concrete system, which the refinement `R` checks against a model.
 pub type ConcreteState<R> = <<R as Refinement>::Concrete as Model>::State;
-/// The actions of the system that is checked.
+/// An action of the concrete system, which the refinement `R` checks against a model.
 pub type ConcreteAction<R> = <<R as Refinement>::Concrete as Model>::Action;
-/// The states of the model that it is checked against.
+/// A state of the abstract model of the refinement `R`.
 pub type AbstractState<R> = <<R as Refinement>::Abstract as Model>::State;
-/// The actions of the model that it is checked against.
+/// An action of the abstract model of the refinement `R`.
 pub type AbstractAction<R> = <<R as Refinement>::Abstract as Model>::Action;
 
-/// The end of an edge, and the abstract actions that it names.
+/// The state after a concrete transition, and the model actions that the transition maps to.
 pub type LabelledEnd<R> = (ConcreteState<R>, Vec<AbstractAction<R>>);
 
-/// A claim: every step of the concrete system is a stutter of the abstract model, or the steps
-/// of the abstract model that it names.
+/// A refinement mapping from a concrete system to an abstract model. Each concrete transition maps
+/// to a sequence of model actions, or to none (a stutter).
 ///
-/// The concrete system is a model that refines another one, or an implementation wrapped as a
-/// [`Model`]. The claim is checked by [`refine`](super::refine).
+/// The concrete system is a more detailed model, or an implementation wrapped as a [`Model`].
+/// [`refine`](super::refine) checks that the model allows every mapped transition.
 pub trait Refinement: Sized + Send + Sync + 'static {
-    /// The system that is checked.
+    /// The concrete system, which is checked against the abstract model.
     type Concrete: Model<State: Plain + Eq + Serialize, Action: Plain + Serialize>;
-    /// The model that it is checked against.
+    /// The abstract model that the concrete system must refine.
     type Abstract: Spec;
 
-    /// The claim in a few words: `voting refines consensus`.
+    /// Returns the name of this refinement in reports, such as `voting refines consensus`.
     fn name(&self) -> &'static str;
 
-    /// The system that is checked.
+    /// Returns the concrete system, which is checked against the abstract model.
     fn concrete(&self) -> &Self::Concrete;
 
-    /// The model that it is checked against, with constants that fit the system's.
+    /// Returns the abstract model, with parameters that match those of the concrete system.
     fn specification(&self) -> &Self::Abstract;
 
-    /// The abstract state that a concrete state stands for.
+    /// Maps a concrete state to the corresponding state of the abstract model (its image).
     fn map(&self, state: &ConcreteState<Self>) -> AbstractState<Self>;
 
-    /// The abstract actions, in order, that the edge from `before` by `action` to `after` takes;
-    /// none for a stutter.
+    /// Returns the model actions, in order, that the concrete transition from `before` by `action`
+    /// to `after` maps to. An empty list is a stutter: the model does not move.
     ///
-    /// The label comes from the edge: from the two states, the action and, for an implementation,
-    /// from the steps that its effects recorded. It never looks at the actions that the abstract
-    /// model would allow, because a search also finds accidental matches.
+    /// Derive the actions from the two states, the action, and the steps that an implementation has
+    /// recorded. Do not search the model for actions that fit: they may fit by accident.
     fn label(
         &self,
         before: &ConcreteState<Self>,
@@ -54,10 +53,10 @@ pub trait Refinement: Sized + Send + Sync + 'static {
         after: &ConcreteState<Self>,
     ) -> Vec<AbstractAction<Self>>;
 
-    /// The state that an action leads to, and the label of that edge; `None` if the action cannot
-    /// be taken.
+    /// Takes `action` in `before`, and returns the next state with the transition's
+    /// [`label`](Self::label). Returns `None` if the action is disabled.
     ///
-    /// A system that learns both from one run says so here, and runs once.
+    /// Override this if one execution of the action yields both results.
     fn edge(
         &self,
         before: &ConcreteState<Self>,
@@ -68,11 +67,11 @@ pub trait Refinement: Sized + Send + Sync + 'static {
         Some((after, label))
     }
 
-    /// Checks the output of an edge against the model: replies, decisions and whatever else a user
-    /// observes and the map leaves out. Checks nothing by default.
+    /// Checks the outputs of a transition that the state mapping omits, such as replies to clients,
+    /// against the model. The default checks nothing.
     ///
     /// # Errors
-    /// The output that the model does not explain.
+    /// If an output disagrees with the model.
     fn observe(
         &self,
         _before: &ConcreteState<Self>,
@@ -82,30 +81,32 @@ pub trait Refinement: Sized + Send + Sync + 'static {
         Ok(())
     }
 
-    /// The classes of abstract actions that the concrete system does not offer although the
-    /// model allows them. None by default.
+    /// Returns the exemptions from the coverage check: the classes of model actions that the
+    /// concrete system omits on purpose. The default has none.
     fn exceptions(&self) -> Vec<Exception<Self>> {
         Vec::new()
     }
 
-    /// The lanes of a trace of the concrete system.
+    /// Returns the column headings (lanes) of a counterexample, one for each thread or node.
     fn lanes(&self) -> Vec<String> {
         Vec::new()
     }
 
-    /// The lane of a concrete action: an index into [`lanes`](Refinement::lanes).
+    /// Returns the index in [`lanes`](Self::lanes) of the thread or node that takes the action, or
+    /// `None` if the action belongs to none.
     fn lane_of(&self, _action: &ConcreteAction<Self>) -> Option<usize> {
         None
     }
 }
 
-/// An output that the model does not explain. It is reported as a [`Failure::Property`].
+/// An output of the concrete system that disagrees with the model. It is reported as a
+/// [`Failure::Property`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Mismatch {
-    /// The name of the check.
+    /// The name of the output check that failed.
     pub check: &'static str,
-    /// The output, and what the model has instead.
+    /// A description of the actual output and of the output that the model expects.
     pub why: String,
 }
 
@@ -113,10 +114,10 @@ impl Mismatch {
     /// Precedes the name of the check in a trace file.
     pub(super) const PREFIX: &str = "output: ";
 
-    /// Requires a condition.
+    /// Returns `Ok` if `holds` is true, like an assertion that does not panic.
     ///
     /// # Errors
-    /// A mismatch of this check, unless the condition holds.
+    /// Otherwise returns a mismatch of the check named `check`, with the explanation from `why`.
     pub fn unless(
         holds: bool,
         check: &'static str,
@@ -130,16 +131,17 @@ impl Mismatch {
     }
 }
 
-/// A class of abstract actions that the concrete system leaves out on purpose.
+/// An exemption from the coverage check: a class of model actions that the concrete system omits on
+/// purpose.
 pub struct Exception<R: Refinement> {
-    /// The name of the class.
+    /// The name of this exemption in reports.
     pub name: &'static str,
-    /// Why the concrete system may leave these actions out.
+    /// The reason why the concrete system may omit these actions.
     pub reason: &'static str,
-    /// Returns whether an abstract action, enabled in the image of this state and not offered by
-    /// the concrete system, belongs to the class.
+    /// Returns whether this exemption applies to a model action that the model enables, but that
+    /// the concrete system cannot take from the given state.
     pub applies: fn(&R, &ConcreteState<R>, &AbstractAction<R>) -> bool,
 }
 
-/// The most exception classes that a refinement may have.
+/// The maximum number of coverage exemptions ([`Exception`]) that a refinement may declare.
 pub const MOST_EXCEPTIONS: usize = 100;

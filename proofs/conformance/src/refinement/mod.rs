@@ -1,5 +1,9 @@
-//! Refinement, on every edge: is each step of a system a step that its model allows, and does
-//! the system offer each step that the model allows?
+//! Exhaustive refinement checks of a *concrete* system against an *abstract* model.
+//!
+//! A [`Refinement`] maps each concrete state to an abstract state, its *image*. It maps each
+//! concrete transition to a list of model actions, its *label*. A transition with an empty label is
+//! a *stutter*. [`refine`] checks that the model allows every concrete transition. It also checks
+//! *coverage*: that the concrete system can take every action that the model enables.
 
 mod bounded;
 mod coverage;

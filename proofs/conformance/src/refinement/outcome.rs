@@ -6,31 +6,31 @@ use std::time::Duration;
 use super::{ConcreteAction, ConcreteState};
 use crate::checker::{ActionCount, Cut, Path, Verdict};
 
-/// The ways in which a refinement fails. Each is a check of its own.
+/// A way in which a concrete system fails its refinement check against a model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Failure {
-    /// The image of an initial state is no initial state of the model.
+    /// An initial state of the concrete system does not map to an initial state of the model.
     Initial,
-    /// An edge without a label changes the image.
+    /// A transition maps to no model action (a stutter), but changes the mapped model state.
     SilentChange,
-    /// An edge names a step that the model does not allow there.
+    /// A transition maps to a model action that is disabled in the mapped model state.
     Disabled,
-    /// The steps that an edge names lead to another state than the image of its end.
+    /// The model actions of a transition lead to a state other than the mapped next state.
     WrongEnd,
-    /// A cycle of the system consists of stutters alone.
+    /// The concrete system can loop forever on transitions that map to no model action.
     StutterCycle,
-    /// This `always` of the concrete system is violated.
+    /// The invariant or output check with this name fails in the concrete system.
     Property(&'static str),
-    /// The model allows an action, and the system never offers it.
+    /// The model enables an action that the concrete system cannot take, and no exemption applies.
     Missing,
-    /// An action that the system does not offer belongs to several exception classes.
+    /// Several coverage exemptions apply to one model action that the concrete system cannot take.
     Ambiguous,
-    /// An exception class matches nothing.
+    /// A declared coverage exemption applies to no missing action, so it is unnecessary.
     IdleException,
 }
 
 impl Failure {
-    /// The system panics in a step. The trace shows that step without a change of the state.
+    /// The failure for a panic in a step. The trace shows that step with the state unchanged.
     pub const PANIC: Self = Self::Property(crate::panics::CHECK);
 
     /// The failures that a trace can show, but for properties, which go by their own names.
@@ -44,7 +44,7 @@ impl Failure {
         Self::Ambiguous,
     ];
 
-    /// The name of the failure in reports.
+    /// Returns the name of the failure in reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::Initial => "initial state",
@@ -59,7 +59,8 @@ impl Failure {
         }
     }
 
-    /// Returns whether the system leaves out a step, instead of taking a wrong one.
+    /// Returns whether this is a failure of coverage (a model action that the system lacks, or a
+    /// faulty exemption), as opposed to a step that the model forbids.
     pub fn is_gap(self) -> bool {
         matches!(self, Self::Missing | Self::Ambiguous | Self::IdleException)
     }
@@ -71,51 +72,56 @@ impl fmt::Display for Failure {
     }
 }
 
-/// The first failure that was found, with the path that leads to it.
+/// A counterexample to a refinement: the failure and the steps that lead to it.
 #[derive(Clone, Debug)]
 pub struct Divergence<S, A> {
-    /// The check that failed.
+    /// The kind of failure.
     pub failure: Failure,
-    /// The step of the system, and the steps that the model allows there.
+    /// A description of the failure, such as the offending step and the actions that were allowed.
     pub explanation: String,
-    /// The shortest path to the failure; the last step is the edge that fails. Empty for an
-    /// exception that matches nothing.
+    /// A shortest path to the failure. If a transition fails, it is the last step. `None` for an
+    /// unused coverage exemption.
     pub path: Option<Path<S, A>>,
-    /// The cycle that continues the path for ever, if the failure is one.
+    /// The steps that repeat forever after `path`. Empty unless the failure is a stutter cycle.
     pub cycle: Vec<(A, S)>,
 }
 
-/// The use of one exception class.
+/// The number of times that one coverage exemption excused a missing model action.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExceptionCount {
-    /// The name of the class.
+    /// The name of the exemption.
     pub name: &'static str,
-    /// Its reason.
+    /// The reason why the concrete system may omit these actions.
     pub reason: &'static str,
-    /// The missing pairs that belong to it alone.
+    /// The number of (concrete state, missing model action) pairs that only this exemption excuses.
     pub pairs: u64,
 }
 
-/// The reverse direction, pointwise: the steps that the model allows in the image of each state,
-/// and those of them that the system offers.
+/// Counts of how many of the model's enabled actions the concrete system can also take.
+///
+/// Each count is of pairs of a reachable concrete state and a model action that is enabled in the
+/// corresponding model state and changes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Coverage {
-    /// Pairs of a concrete state and an abstract action that would change its image.
+    /// The total number of (concrete state, enabled model action) pairs.
     pub pairs: u64,
-    /// Pairs in which an edge of the state takes the action.
+    /// The number of (state, model action) pairs in which the system's next step can be the action.
     pub at_once: u64,
-    /// Pairs in which the action is offered after some stutters.
+    /// The number of (state, model action) pairs in which the system can take the action only after
+    /// internal steps that map to no model action (stutters).
     pub after_stutters: u64,
-    /// Missing pairs, by the one exception class that they belong to.
+    /// For each exemption, the number of model actions that the system lacks and that it excuses.
     pub excepted: Vec<ExceptionCount>,
-    /// Missing pairs that belong to no exception class.
+    /// The number of (state, model action) pairs that the system lacks and no exemption excuses.
     pub unexplained: u64,
-    /// Missing pairs that belong to several exception classes.
+    /// The number of (state, model action) pairs that the system lacks and several exemptions
+    /// match.
     pub ambiguous: u64,
 }
 
 impl Coverage {
-    /// The pairs that the system offers.
+    /// Returns the number of (state, model action) pairs in which the system can take the action,
+    /// either immediately or after stutters.
     pub fn covered(&self) -> u64 {
         self.at_once + self.after_stutters
     }
@@ -124,42 +130,42 @@ impl Coverage {
 /// The outcome of checking a refinement.
 #[derive(Clone, Debug)]
 pub struct Refined<S, A> {
-    /// Distinct concrete states.
+    /// The number of distinct states of the concrete system that the search reached.
     pub states: u64,
-    /// The length, in states, of the longest of the shortest paths.
+    /// The depth of the breadth-first search: the number of states on its longest shortest path.
     pub depth: u32,
-    /// Edges checked: all but those without a label that lead back to where they start.
+    /// The number of transitions checked, not counting self-loops that map to no model action.
     pub edges: u64,
-    /// Edges without a label.
+    /// The number of checked transitions that map to no model action.
     pub stutters: u64,
-    /// Abstract steps that the other edges name.
+    /// The total number of model actions that the checked transitions map to.
     pub steps: u64,
-    /// The same by class of abstract actions.
+    /// The number of mapped model actions of each kind.
     pub actions: Vec<ActionCount>,
-    /// Distinct abstract states in the image.
+    /// The number of distinct model states that the concrete states map to.
     pub image: u64,
-    /// Edges and initial states that fail, and cycles of stutters.
+    /// The number of failures: wrong initial states, transitions and outputs, and a stutter cycle.
     pub divergences: u64,
-    /// Concrete states that violate an `always` of the concrete system.
+    /// The number of concrete states that violate an invariant of the concrete system.
     pub violations: u64,
-    /// The reverse direction.
+    /// The counts of the model's enabled actions that the concrete system can and cannot take.
     pub coverage: Coverage,
-    /// The first violation of an `always` of the concrete system.
+    /// The first violated invariant of the concrete system, or else its first wrong output.
     pub violation: Option<Divergence<S, A>>,
-    /// The first wrong step of the system.
+    /// The first initial state, transition or stutter cycle that the model does not allow.
     pub divergence: Option<Divergence<S, A>>,
-    /// The first step that the system leaves out.
+    /// The first coverage failure, such as a model action that the concrete system cannot take.
     pub gap: Option<Divergence<S, A>>,
-    /// The vacuous parts: each `sometimes` of the concrete system that is not reached, and each
-    /// class of abstract actions that is neither taken nor allowed anywhere.
+    /// The reasons why the check is vacuous: one message for each unreached `sometimes` property,
+    /// and for each kind of model action that was never taken or enabled.
     pub vacuous: Vec<String>,
-    /// The reason why the search ended early, if it did.
+    /// The reason why the search ended early, or `None` if it was complete.
     pub cut: Option<Cut>,
-    /// The time that it took.
+    /// The duration of the check.
     pub elapsed: Duration,
 }
 
-/// A path of the concrete system of a refinement `R`.
+/// A sequence of states and actions of the concrete system of the refinement `R`.
 pub type RefinedPath<R> = Path<ConcreteState<R>, ConcreteAction<R>>;
 
 /// The outcome of [`refine`](super::refine) for a refinement `R`.
@@ -188,14 +194,14 @@ impl<S, A> Refined<S, A> {
         }
     }
 
-    /// The verdict on the steps of the system: the model allows each of them, and the system's own
-    /// properties hold.
+    /// Returns the verdict on refinement: whether the model allows every transition of the concrete
+    /// system, and that system's own invariants hold.
     pub fn refined(&self) -> Verdict {
         self.verdict_with(self.divergence.is_some() || self.violation.is_some())
     }
 
-    /// The verdict on the coverage: the system offers each step that the model allows, but for
-    /// named exceptions. In a search that was cut, an unseen state may offer a missing step.
+    /// Returns the verdict on coverage: whether the concrete system can take every action that the
+    /// model enables, apart from exemptions. It is `Truncated` if the search ended early.
     pub fn covered(&self) -> Verdict {
         self.verdict_with(self.gap.is_some())
     }

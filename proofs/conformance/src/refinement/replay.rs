@@ -12,11 +12,11 @@ use crate::evidence::{replay_path, stale, verdict_of};
 use crate::panics::guarded;
 use crate::report::{Replayed, Trace, TraceError, TraceFile, taken, to_value};
 
-/// Takes the steps of a trace on the concrete system of a refinement, and asks whether they
-/// still end in the failure that the trace names.
+/// Replays a trace file on the concrete system of `refinement`. The verdict is `Violated` if the
+/// steps still end in the recorded failure, and `Holds` otherwise.
 ///
 /// # Errors
-/// When a step no longer applies, or the trace is of something else.
+/// If a step is no longer enabled, or the trace was recorded on a different system.
 pub fn replay_refinement<R: Refinement>(
     refinement: &R,
     file: &TraceFile,

@@ -14,26 +14,26 @@ use crate::checker::{Cut, Options, Verdict};
 use crate::evidence::{ConformReport, Evidence, Fate};
 use crate::report::{Trace, TraceFile, count, taken, to_value};
 
-/// A refinement at some bounds, as the evidence of a target.
+/// A refinement at fixed bounds, with the names needed to write its reports and trace files.
 pub struct Claim<'a, R> {
-    /// The target.
+    /// The name of the target that the check belongs to.
     pub target: &'static str,
-    /// The name of the system in trace files.
+    /// The name that identifies the concrete system in trace files.
     pub system: &'static str,
-    /// The refinement.
+    /// The refinement to check.
     pub refinement: &'a R,
-    /// The bounds in words.
+    /// A description of the bounds, for reports.
     pub scope: String,
-    /// The bounds as a trace file keeps them.
+    /// The values of the bounds by name, for trace files.
     pub params: BTreeMap<String, u32>,
-    /// The slug of the seeded bug.
+    /// The name of the seeded bug, or `None` for the unmodified system.
     pub bug: Option<&'static str>,
 }
 
 type Found<R> = Divergence<ConcreteState<R>, ConcreteAction<R>>;
 
 impl<'a, R: BoundedRefinement> Claim<'a, R> {
-    /// The claim within these bounds.
+    /// Creates a claim for `refinement`, which was built with `params` and the bug named `bug`.
     pub fn new(refinement: &'a R, params: &Params, bug: Option<&'static str>) -> Self {
         let scope = R::describe(params);
         let (target, system, params) = (R::TARGET, R::SYSTEM, params.to_map());
@@ -42,14 +42,14 @@ impl<'a, R: BoundedRefinement> Claim<'a, R> {
 }
 
 impl<R: Refinement> Claim<'_, R> {
-    /// Checks the claim. The first report is on refinement, the second on coverage.
+    /// Runs the exhaustive check. Returns two reports: on refinement, then on coverage.
     pub fn reports(&self, options: &Options) -> Vec<ConformReport> {
         let outcome = refine(self.refinement, &on_all_cores(options));
         vec![self.refined(&outcome), self.covered(&outcome)]
     }
 
-    /// Runs the evidence against a system with a bug. An exception that matches nothing does not
-    /// kill it: it says that the search saw too little, not that the system is wrong.
+    /// Checks a system with a seeded bug, and returns whether the bug was detected: by coverage if
+    /// `evidence` is `Covered`, otherwise by refinement. An unused exemption does not count.
     pub fn mutant(&self, evidence: Evidence, options: &Options) -> Fate {
         let outcome = refine(self.refinement, &on_all_cores(options));
         let failed = match evidence {
@@ -62,13 +62,13 @@ impl<R: Refinement> Claim<'_, R> {
         }
     }
 
-    /// The fate of a mutant that ends in a failure.
+    /// Returns the result for a mutant that `failed` has killed, with its trace and trace file.
     pub fn killed(&self, failed: &Found<R>) -> Fate {
         let by = format!("{}: {}", self.refinement.name(), failed.failure);
         Fate::killed(by, self.trace(failed), self.file(failed))
     }
 
-    /// The report on the steps of the system.
+    /// Returns the report on whether the model allows every transition of the concrete system.
     pub fn refined(&self, outcome: &RefinedOf<R>) -> ConformReport {
         let mut report = self.report(Evidence::Refined, outcome.refined(), outcome.cut);
         report.figure("states", outcome.states);
@@ -85,7 +85,7 @@ impl<R: Refinement> Claim<'_, R> {
         report
     }
 
-    /// The report on the steps that the system leaves out.
+    /// Returns the report on whether the concrete system can take every enabled model action.
     pub fn covered(&self, outcome: &RefinedOf<R>) -> ConformReport {
         let mut report = self.report(Evidence::Covered, outcome.covered(), outcome.cut);
         let coverage = &outcome.coverage;
@@ -111,7 +111,7 @@ impl<R: Refinement> Claim<'_, R> {
         report
     }
 
-    /// Adds the failure to a report, if there is one.
+    /// Writes the explanation, trace and trace file of `failed`, if any, into `report`.
     pub fn add(&self, report: &mut ConformReport, failed: Option<&Found<R>>) {
         let Some(failed) = failed else { return };
         report.divergence = Some(match failed.failure {

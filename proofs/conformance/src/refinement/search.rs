@@ -16,16 +16,15 @@ use super::{
 use crate::checker::{Cut, Options, fingerprint};
 use crate::explorer::{Explorer, Id, Visit};
 
-/// The most states that are explored, whatever the options say.
+/// The maximum number of states that [`refine`] explores, even if `max_states` is higher.
 pub const MOST_STATES: u64 = 10_000_000;
 
-/// Checks a refinement on every reachable edge of the concrete system, and the reverse direction
-/// in every reachable state.
+/// Explores the concrete system breadth first. Checks that the model allows each of its transitions
+/// (refinement), and that it can take each action that the model enables (coverage).
 ///
-/// Of the options it reads `max_states` (at most [`MOST_STATES`]), `workers` (threads, which change
-/// nothing but the time), `interrupt`, and `keep_going`: without it the search stops after the
-/// level of the first divergence. The reverse direction is judged only when all states were seen: a
-/// missing action may be offered by a state that was not.
+/// It reads these options: `max_states` (capped at [`MOST_STATES`]), `workers` (which affects only
+/// the speed), `interrupt` and `keep_going`. Without `keep_going`, the search stops at the depth of
+/// the first divergence. Coverage is checked only if the search is complete.
 pub fn refine<R: Refinement>(refinement: &R, options: &Options) -> RefinedOf<R> {
     let started = Instant::now();
     let mut search = Search::new(refinement, options);

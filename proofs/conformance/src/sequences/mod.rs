@@ -1,5 +1,6 @@
-//! Sequences of operations on a system and its model: proptest picks bounds and operations, both
-//! take each operation together, and a failure shrinks to a short trace.
+//! Property tests that apply random sequences of operations to an implementation and its model.
+//!
+//! Proptest generates the bounds and the operations. A failure shrinks to a short counterexample.
 
 mod run;
 
@@ -21,15 +22,15 @@ use crate::report::{Replayed, Trace, TraceError, TraceFile, taken, to_value};
 use run::{Path, run};
 pub use run::{Sampled, sample};
 
-/// The bounds of a run, as a trace file keeps them.
+/// The parameters of one test case, such as a capacity, by name.
 pub type Bounds = BTreeMap<String, u32>;
 
-/// A check that failed.
+/// A failed check of an operation, with its explanation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failed {
-    /// The check.
+    /// The name of the check that failed.
     pub check: &'static str,
-    /// The difference.
+    /// A description of how the implementation differs from the expected result.
     pub why: String,
 }
 
@@ -42,54 +43,56 @@ impl fmt::Display for Failed {
     }
 }
 
-/// A system and its model, which take the same operations.
+/// An implementation paired with its model, so that a test can apply each operation to both.
 pub trait Sequential: Sized + 'static {
-    /// The model.
+    /// The model that the implementation is compared with.
     type Model: Spec;
-    /// The operations.
+    /// An operation that is applied to both the implementation and the model.
     type Operation: Value;
-    /// The bugs that the system can have.
+    /// A bug that can be seeded in the implementation.
     type Bug: Copy + Send + Sync + 'static;
 
-    /// The bounds in words.
+    /// A description of the random cases and their bounds, for reports.
     const SAMPLED: &'static str;
-    /// The checks.
+    /// The names of the checks that [`take`](Self::take) can fail.
     const CHECKS: &'static [&'static str];
     /// The name of the system in trace files. The systems of one target need different names.
     const SYSTEM_NAME: &'static str = "implementation";
 
-    /// Returns whether the system has the model's actions of this class. A sample that never takes
-    /// such an action is vacuous.
+    /// Returns whether the implementation supports the model's action with this name. The test is
+    /// vacuous if no case takes a supported action.
     fn has_action(_class: &str) -> bool {
         true
     }
 
-    /// The sampled bounds.
+    /// Returns the proptest strategy that generates the parameters of a case.
     fn bounds() -> impl Strategy<Value = Bounds>;
 
-    /// The sampled operations.
+    /// Returns the proptest strategy that generates one operation.
     fn operations() -> impl Strategy<Value = Self::Operation>;
 
-    /// Both at their beginning: the shipped system, or one with a bug. With `only` no other check
-    /// is made. `None` if there are no such bounds.
+    /// Creates the implementation and the model in their initial states, with `bug` seeded if
+    /// given. If `only` names a check, no other check runs. Returns `None` if `bounds` are invalid.
     fn begin(bounds: &Bounds, bug: Option<Self::Bug>, only: Option<&'static str>) -> Option<Self>;
 
-    /// The state of the model.
+    /// Returns the current state of the model.
     fn state(&self) -> &<Self::Model as Model>::State;
 
-    /// Lets both take an operation. Returns the classes of the steps that the model took.
+    /// Applies `operation` to the implementation and the model, and compares them. Returns the
+    /// index in `Spec::ACTIONS` of each action that the model took.
     ///
     /// # Errors
-    /// The first check that fails.
+    /// Returns the first check that fails.
     fn take(&mut self, operation: &Self::Operation) -> Result<Vec<usize>, Failed>;
 }
 
-/// The bounds with these names and values.
+/// Creates [`Bounds`] from pairs of a name and a value.
 pub fn bounds<const N: usize>(values: [(&str, u32); N]) -> Bounds {
     values.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
-/// The values of the bounds with these names; none if there are others, or one is out of its range.
+/// Returns the values in `bounds` of the names in `ranges`, in that order. Returns `None` if a name
+/// is missing, a value is out of its range, or `bounds` has other names.
 pub fn values<const N: usize>(
     bounds: &Bounds,
     ranges: [(&str, RangeInclusive<u32>); N],
@@ -101,19 +104,19 @@ pub fn values<const N: usize>(
     (bounds.len() == N).then_some(values)
 }
 
-/// A system as a target lists it: the shipped one, or one with a bug and the check that must fail.
+/// The check that runs `S` on random sequences of operations, with or without a seeded bug.
 pub struct Sequences<S: Sequential> {
     bug: Option<(S::Bug, &'static str)>,
     system: PhantomData<fn() -> S>,
 }
 
 impl<S: Sequential> Sequences<S> {
-    /// The shipped system.
+    /// Returns the check of the unmodified implementation, to add to a target.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self { bug: None, system: PhantomData })
     }
 
-    /// The system with a bug, which must fail this check.
+    /// Creates a mutant with `bug` that must fail `check` on some random sequence of operations.
     pub fn mutant(bug: S::Bug, check: &'static str) -> Mutant {
         let system = Self { bug: Some((bug, check)), system: PhantomData };
         Mutant::new(Evidence::Sampled, check, system)

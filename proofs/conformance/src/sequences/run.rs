@@ -23,17 +23,17 @@ type Case<S> = (Bounds, Vec<<S as Sequential>::Operation>);
 pub(super) type Path<S> =
     checker::Path<<<S as Sequential>::Model as Model>::State, <S as Sequential>::Operation>;
 
-/// The result of the sampled cases.
+/// The result of running random sequences of operations on an implementation and its model.
 pub struct Sampled<S: Sequential> {
-    /// The cases that ran.
+    /// The number of cases that ran, not counting attempts to shrink.
     pub cases: u64,
-    /// The operations that both took.
+    /// The total number of operations applied in those cases.
     pub operations: u64,
-    /// The steps of the model by class.
+    /// The number of times that the model took each action, indexed like `Spec::ACTIONS`.
     pub taken: Vec<u64>,
-    /// True if the run was ended from outside.
+    /// Whether the interrupt flag stopped the run.
     pub interrupted: bool,
-    /// The smallest case that fails, its path, and the failure.
+    /// The bounds, steps and failed check of the shrunk failing case, or `None` if all passed.
     pub failed: Option<(Bounds, Path<S>, Failed)>,
 }
 
@@ -74,10 +74,12 @@ fn describe<S: Sequential>(case: Case<S>, begun: &Arc<AtomicUsize>) -> heartbeat
     })
 }
 
-/// Runs random cases of the shipped system, or of one with a bug. The seed decides all of them.
+/// Runs `cases` random sequences of operations from `seed`, and shrinks the first that fails.
+///
+/// `bug` is the bug to seed, if any. If `only` names a check, no other check runs.
 ///
 /// # Panics
-/// If the system does not accept the bounds that it samples.
+/// If `S::begin` rejects bounds that `S::bounds` generated.
 pub fn sample<S: Sequential>(
     (seed, cases): (u64, u32),
     bug: Option<S::Bug>,

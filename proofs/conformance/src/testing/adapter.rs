@@ -13,7 +13,8 @@ use crate::spec::{
     ActionClass, Disabled, Parameter, ParameterError, Params, Plain, Spec, StateProperty,
 };
 
-/// A Stateright model with the usual derives; it needs no serde. Every such model has this trait.
+/// A Stateright model whose states and actions have the usual derives; serde is not required. This
+/// trait is implemented automatically.
 ///
 /// [`Refines`](super::Refines) needs it. [`Operations`](super::Operations) and
 /// [`Calls`](super::Calls) need less: their states need not be `Hash`.

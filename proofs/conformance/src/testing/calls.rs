@@ -48,8 +48,8 @@ where
     /// call. `call` makes that call, lets the model [take](Lockstep::take) the actions that the
     /// results show, and compares the two. It fails the case with an error or a panic.
     ///
-    /// Shrinking keeps the words of an error's first line, apart from numbers and from the text in
-    /// quotes or brackets. So write values there.
+    /// Shrinking treats two errors as the same failure if their first lines have the same words. It
+    /// ignores numbers and text in quotes or brackets, so put varying values there.
     pub fn new<S: Strategy<Value = C> + 'static>(
         model: &'a M,
         new: impl Fn(&M::State) -> I + 'a,
@@ -89,7 +89,7 @@ where
     }
 
     /// Lets `next_state` alone decide whether an action is allowed, and never calls `actions`. Use
-    /// this only if **every guard stands in `next_state`**.
+    /// this only if **`next_state` checks every guard**.
     pub fn guards_in_next_state(mut self) -> Self {
         self.must_be_offered = false;
         self
@@ -109,8 +109,8 @@ where
         self.deny_caught_panics()
     }
 
-    /// Exempts a kind of call that the preconditions never allow, as
-    /// [`Operations::allow_untaken`](super::Operations::allow_untaken) does for an action.
+    /// Keeps the check from being vacuous if the preconditions never allow calls of the variant
+    /// named `kind`. See [`Operations::allow_untaken`](super::Operations::allow_untaken).
     pub fn allow_untaken(mut self, kind: &str) -> Self {
         self.rules.optional_kinds.push(kind.to_owned());
         self
@@ -123,7 +123,8 @@ where
     }
 }
 
-/// The model's side of a run, which follows the code.
+/// A handle to the model during one call of a [`Calls`] test. The test uses it to apply the model
+/// actions that correspond to the call.
 pub struct Lockstep<'a, M: Model> {
     model: &'a M,
     must_be_offered: bool,

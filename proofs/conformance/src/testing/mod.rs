@@ -65,7 +65,7 @@ impl Default for Test {
 }
 
 impl Test {
-    /// A test of 256 cases from seed 0, with up to 200 steps each.
+    /// Creates a test with the default settings: 256 cases from seed 0, of up to 200 steps each.
     pub const fn new() -> Self {
         Self { seed: 0, cases: 256, max_steps: 200, max_states: 1_000_000 }
     }
@@ -81,7 +81,8 @@ impl Test {
         Self { cases, ..self }
     }
 
-    /// Sets the most steps of a sampled case. An action that the model refuses is no step.
+    /// Sets the maximum number of steps in a random case. Actions that the model refuses do not
+    /// count.
     pub const fn max_steps(self, max_steps: usize) -> Self {
         Self { max_steps, ..self }
     }
@@ -142,8 +143,8 @@ impl Test {
         sample::sample(&&*claim.0, self)
     }
 
-    /// Checks every step of every schedule: each is a stutter, or the model actions that it names.
-    /// It evaluates the properties of the cluster and of the model in each state.
+    /// Checks exhaustively that every step of the cluster maps to actions that the model allows, or
+    /// to none. It also evaluates the properties of the cluster and the model in each state.
     ///
     /// The cluster must have finitely many states. A counterexample is a shortest one.
     pub fn refine<P, N, M>(&self, claim: &Refines<P, N, M>) -> Report
@@ -155,8 +156,8 @@ impl Test {
         exhaustive::explore(&claim.0, self)
     }
 
-    /// Runs so many nodes in the [fault simulator](crate::simulation), once for each case. A
-    /// failure comes with its seed and its last events, and is not shrunk.
+    /// Runs a cluster of `nodes` nodes in the [fault simulator](crate::simulation), once for each
+    /// case. A failure is reported with its seed and its last events, and is not shrunk.
     ///
     /// # Panics
     /// If `nodes` is 0.

@@ -17,7 +17,7 @@ use crate::report::{Trace, from_debug};
 pub struct Step<'a, M: Model> {
     /// The state of the model before the action.
     pub before: &'a M::State,
-    /// The action.
+    /// The action that the model has taken, and that the implementation must perform.
     pub action: &'a M::Action,
     /// The state of the model after the action.
     pub after: &'a M::State,
@@ -50,7 +50,7 @@ impl<'a, M, I> Operations<'a, M, I>
 where
     M: Model<State: Clone + Debug, Action: Clone + Debug + PartialEq>,
 {
-    /// Code that takes the step that the model has taken.
+    /// Pairs an implementation with a model that determines the result of each action.
     ///
     /// `new` builds the implementation for an initial state of the model. `apply` performs one
     /// action on it, and asserts that results and contents agree with the model's [`Step`].
@@ -65,11 +65,12 @@ where
         })
     }
 
-    /// Code that chooses among the results that the model allows, as a pool chooses a free slot.
+    /// Pairs an implementation with a model that allows several results, of which the
+    /// implementation chooses one, as a pool chooses a free slot.
     ///
-    /// `call` gets the model's state and an action that is allowed there. It makes that action's
-    /// call, and returns the action that describes what happened. The model takes that action
-    /// instead. The case fails if the model does not allow it.
+    /// `call` receives the model's state and an action that is allowed there. It performs the
+    /// operation, and returns the action that describes the actual result. The model takes that
+    /// action instead. The case fails if the model does not allow it.
     pub fn choosing(
         model: &'a M,
         new: impl Fn(&M::State) -> I + 'a,
@@ -98,9 +99,9 @@ where
     /// Draws each action from a proptest strategy for the current state. The strategy also shrinks
     /// the action's arguments. If this is called twice, the last strategy wins.
     ///
-    /// The strategy replaces `Model::actions`, so **every guard must stand in `next_state`**, which
-    /// returns `None` to refuse an action. A refused action is drawn again. After 10,000 refusals
-    /// in a row the case ends. The check is then vacuous if `actions` lists an allowed action.
+    /// The strategy replaces `Model::actions`, so **`next_state` must check every guard**, and
+    /// return `None` to refuse an action. Another action is then drawn. After 10,000 refusals in a
+    /// row the case ends. The check is then vacuous if `actions` lists an allowed action.
     pub fn strategy<S>(mut self, strategy: impl Fn(&M::State) -> S + 'a) -> Self
     where
         S: Strategy<Value = M::Action> + 'static,

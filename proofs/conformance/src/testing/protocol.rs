@@ -22,7 +22,7 @@ use crate::sampling::Walk;
 pub struct Refines<P: Checked, N: Network<P::Message>, M: Model>(pub(super) Arc<Mapped<P, N, M>>);
 
 impl<P: Checked, N: Network<P::Message>, M: PlainModel> Refines<P, N, M> {
-    /// A claim with its refinement mapping.
+    /// Pairs `cluster` with `model` through a refinement mapping.
     ///
     /// `state` returns the model state that a cluster state stands for. `actions` returns the model
     /// actions for a step that a node has [recorded](bisim::protocol::Out::step): usually one, and
@@ -42,9 +42,9 @@ impl<P: Checked, N: Network<P::Message>, M: PlainModel> Refines<P, N, M> {
         }))
     }
 
-    /// Names the model actions for events that no node records, such as a crash or a lost message.
-    /// `actions` sees every event with the state before it; its actions precede the recorded ones.
-    /// If this is called twice, the last function wins.
+    /// Maps events that no node records, such as a crash or a lost message, to model actions.
+    /// `actions` receives every event with the state before it, and the model takes its results
+    /// before the recorded steps. A second call replaces the function.
     #[must_use]
     pub fn with_faults<A: IntoIterator<Item = M::Action>>(
         mut self,

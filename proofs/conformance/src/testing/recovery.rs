@@ -9,8 +9,9 @@ use crate::cluster::{Checked, Network};
 use crate::recovery::{Counts, Recovery, Runs};
 
 impl Test {
-    /// Checks that a protocol has [no dead state](crate::recovery): among the explored states, and
-    /// then on random schedules. A counterexample is shrunk, and ends with its first dead state.
+    /// Checks that a protocol can [recover](crate::recovery) once faults stop: from exhaustively
+    /// explored states, and then from the states of random schedules. A counterexample is shrunk,
+    /// and ends in the first state from which the protocol does not recover (a dead state).
     ///
     /// The exploration ends at [`max_states`](Self::max_states) or at the claim's own limit,
     /// whichever is lower, and that does not make the check truncated.

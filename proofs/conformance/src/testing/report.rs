@@ -36,17 +36,17 @@ impl Report {
         assert!(self.verdict == Verdict::Holds, "{self}");
     }
 
-    /// The verdict.
+    /// Returns whether the check held, was violated, was vacuous or was truncated.
     pub fn verdict(&self) -> Verdict {
         self.verdict
     }
 
-    /// The seed of the case that failed, for [`Test::seed`](super::Test::seed).
+    /// Returns the seed of the failed random case, if any. [`Test::seed`] replays it.
     pub fn seed(&self) -> Option<u64> {
         self.seed
     }
 
-    /// The steps that lead to the failure. A simulation has none.
+    /// Returns the steps that lead to the failure, if any. A simulation always returns `None`.
     pub fn counterexample(&self) -> Option<&Trace> {
         self.trace.as_ref()
     }
