@@ -1,4 +1,4 @@
-//! Three clients of an etcd cluster that count together. No add is lost, and none counts twice.
+//! Three clients increment one counter in etcd concurrently. Each increment applies exactly once.
 //! `cargo run -p bisim-client --example counter`, with an etcd at 127.0.0.1:2379.
 
 use bisim_client::{Counter, Error, Etcd};
@@ -15,7 +15,7 @@ pub(crate) async fn run(etcd: &Etcd) -> Result<(), Error> {
     let counter = Counter::new(etcd, "example/count");
     let before = counter.value().await?;
     tokio::try_join!(add(etcd), add(etcd), add(etcd))?;
-    println!("the counter was {before}, and is {}", counter.value().await?);
+    println!("the counter went from {before} to {}", counter.value().await?);
     Ok(())
 }
 

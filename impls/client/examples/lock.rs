@@ -1,4 +1,4 @@
-//! Two clients of an etcd cluster that sell the last ticket, one at a time.
+//! Two clients try to sell the last ticket. A lock in etcd ensures that only one of them does.
 //! `cargo run -p bisim-client --example lock`, with an etcd at 127.0.0.1:2379.
 
 use std::error::Error;
@@ -13,10 +13,13 @@ async fn sell(etcd: &Etcd, seller: &str) -> Result<(), Box<dyn Error>> {
     let found = etcd.execute(&Range::of(&ticket).into()).await??;
     let is_there = matches!(found.answer, Answer::Range { count: 0, .. });
     if is_there {
-        // If this client stands still here until the other one has the lock, etcd refuses.
+        // If this client pauses here until the other one holds the lock, etcd rejects the write.
         guard.write(vec![Put::new(&ticket, seller).into()]).await?;
     }
-    println!("{seller} has the lock with {:?}, sells a ticket: {is_there}", guard.token());
+    println!(
+        "{seller} holds the lock with fencing token {:?}; sold the ticket: {is_there}",
+        guard.token()
+    );
     Ok(guard.release().await?)
 }
 

@@ -1,14 +1,14 @@
-//! Two workers of an etcd cluster that square numbers, and a client that waits for the results.
+//! Two workers square the numbers in a task queue in etcd, and a client waits for the results.
 //! `cargo run -p bisim-client --example queue`, with an etcd at 127.0.0.1:2379.
 
 use bisim_client::{Error, Etcd, Queue};
 
-/// Works until the lease is lost. Another worker then does the task again.
+/// Runs tasks until an error occurs, such as a lost lease. Another worker then retries the task.
 async fn work(queue: &Queue, name: &str) -> Result<(), Error> {
     let mut worker = queue.worker();
     loop {
         let job = worker.next().await?;
-        println!("{name} does task {}, attempt {}", job.id, job.attempt);
+        println!("worker {name} runs task {}, attempt {}", job.id, job.attempt);
         match job.payload.to_string().parse::<u64>() {
             Ok(number) => job.complete(&*(number * number).to_string(), Vec::new()).await?,
             Err(why) => job.fail(&*why.to_string()).await?,
@@ -20,7 +20,7 @@ pub(crate) async fn run(etcd: &Etcd) -> Result<(), Error> {
     let queue = Queue::new(etcd, "example/squares", 10, 3);
     let results = async {
         for number in ["1", "2", "3", "four"] {
-            println!("{number}: {:?}", queue.run(number, number).await?);
+            println!("result of task {number}: {:?}", queue.run(number, number).await?);
         }
         Ok(())
     };

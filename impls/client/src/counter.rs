@@ -19,9 +19,11 @@ use crate::retry::Call;
 use crate::user::{User, new_name};
 use crate::{Error, Etcd, Lock};
 
-/// A counter on which each add counts once, although requests and answers get lost.
+/// A distributed counter in etcd. Each addition applies exactly once, even if requests or responses
+/// are lost and the client retries.
 ///
-/// Its value is an `i64`, which wraps around. Nobody else may write to its keys, or delete it.
+/// The value is an `i64` that wraps around on overflow. Other programs must not write or delete the
+/// counter's keys.
 #[derive(Debug)]
 pub struct Counter {
     name: String,
@@ -33,41 +35,51 @@ pub struct Counter {
 }
 
 impl Counter {
-    /// The counter of this name, which is 0 at first. Each value of this type is a client of its
-    /// own, and leaves a key of some 30 bytes in etcd, under `NAME/`.
+    /// Creates a client for the counter stored under the key `name`. A counter that does not exist
+    /// yet has the value 0.
+    ///
+    /// Each call creates a client with a random id. A client that adds leaves a key of about 30
+    /// bytes in etcd, under `NAME/`.
     ///
     /// # Panics
-    /// There is no Tokio runtime.
+    /// Panics if called outside a Tokio runtime.
     pub fn new(etcd: &Etcd, name: &str) -> Self {
         Self::with_client(etcd, name, &format!("{:x}", new_name()), 0)
     }
 
-    /// The same counter for a `client` that remembers the number of its `last` add, 0 at first.
-    /// After a crash it repeats that one with [`Counter::add_once`]. No two processes use the name
-    /// of one client at a time.
+    /// Creates a client with the fixed id `client` for the counter `name`, so that it can resume
+    /// after a crash.
+    ///
+    /// `last` is the sequence number of this client's last addition, or 0 for a new client. After a
+    /// crash, repeat that addition with [`Counter::add_once`]. Two processes must not use the same
+    /// `client` id at the same time.
     ///
     /// # Panics
-    /// There is no Tokio runtime.
+    /// Panics if called outside a Tokio runtime.
     pub fn with_client(etcd: &Etcd, name: &str, client: &str, last: u64) -> Self {
         let fresh = Adder::new(ETCD, name, client);
         let user = User::start(fresh.clone(), Proposals::new(etcd, name), etcd, PATIENCE);
         Self { name: name.into(), fresh, user, last }
     }
 
-    /// Adds a number, which may be negative. Returns the count that this has made.
+    /// Adds `amount`, which may be negative, and returns the counter's value right after this
+    /// addition.
     ///
     /// # Errors
-    /// [`Error::Unanswered`] after 15 seconds. The client still tries: the add counts once, or not
-    /// at all if the counter is dropped, and the next one waits for it. [`Error::Busy`] if that
-    /// takes too long: the next one does not count. [`Error::Refused`] if the key holds something
-    /// else than a counter, if another process has the same name, or if etcd refuses: the add does
-    /// not count.
+    /// - [`Error::Unanswered`] after 15 seconds. The client keeps retrying in the background, and
+    ///   the next addition waits for it. The addition applies once, or possibly not at all if this
+    ///   `Counter` is dropped first.
+    /// - [`Error::Busy`] if an earlier addition is still pending after 15 seconds. This addition is
+    ///   not applied.
+    /// - [`Error::Refused`] if the key does not hold a counter, if another process uses the same
+    ///   client id, or if etcd rejects the request. The addition is not applied.
     pub async fn add(&mut self, amount: i64) -> Result<i64, Error> {
-        let exhausted = || Error::Refused("the client has used all its numbers".into());
+        let exhausted = || Error::Refused("this client id has no sequence numbers left".into());
         let number = self.last.checked_add(1).ok_or_else(exhausted)?;
         let added = self.add_once(number, amount).await?;
         let own = self.user.binding.own.borrow();
-        let why = "the client has used this number already; give each process its own name";
+        let why = "this client id has already used the addition's sequence number; give each \
+            process its own client id";
         if added.number == number && own.contains(&added) {
             Ok(added.value)
         } else if added.number > number && own.iter().any(|own| own.number == number) {
@@ -77,11 +89,11 @@ impl Counter {
         }
     }
 
-    /// Adds a number, unless an add of this client with the same `number` counts already, or one
-    /// with a greater number. Returns the last add of the client that counts.
+    /// Adds `amount` under the sequence number `number`, unless this client has already made an
+    /// addition with the same or a greater number. Returns this client's latest applied addition.
     ///
     /// # Errors
-    /// As for [`Counter::add`].
+    /// The same as for [`Counter::add`].
     pub async fn add_once(&mut self, number: u64, amount: i64) -> Result<Added, Error> {
         self.last = self.last.max(number);
         let end = Instant::now() + PATIENCE;
@@ -98,10 +110,12 @@ impl Counter {
         added.unwrap_or_else(|_| Err(etcd.silence()))
     }
 
-    /// The count, with all adds that have returned before.
+    /// Reads the counter's value. The read is linearizable: it includes every addition that
+    /// completed before this call.
     ///
     /// # Errors
-    /// [`Error::Unanswered`] after 15 seconds. [`Error::Refused`] if the key holds something else.
+    /// [`Error::Unanswered`] after 15 seconds without a response, or [`Error::Refused`] if the key
+    /// does not hold a counter.
     pub async fn value(&self) -> Result<i64, Error> {
         let (etcd, key) = (&self.user.etcd, self.name.as_str().into());
         let read = proto::Request::Range(RangeRequest::of(&key));
@@ -110,7 +124,8 @@ impl Counter {
     }
 }
 
-const NOT_A_COUNTER: &str = "the key is empty, or holds something else than a counter";
+const NOT_A_COUNTER: &str =
+    "the counter's key is empty or does not hold a counter; use another name";
 const DELETED: &str = "the counter was deleted";
 
 /// The time to live of a turn in seconds.

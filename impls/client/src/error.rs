@@ -5,19 +5,22 @@ use std::{fmt, iter};
 use bisim::store;
 use tonic::{Code, Status};
 
-/// The reason why etcd has not answered a request as a store would.
+/// An error from a connection to etcd, or from a lock, counter or queue that uses one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
-    /// This is not the address of an endpoint, such as `http://127.0.0.1:2379`.
+    /// An endpoint is not a valid address such as `http://127.0.0.1:2379`. Contains the invalid
+    /// endpoint, without any credentials.
     Address(String),
-    /// etcd refuses the request for a reason outside the store, such as missing rights. Nothing has
-    /// changed, and to repeat the request does not help until the cause is gone.
+    /// The request was rejected for the given reason, such as missing permissions. It changed
+    /// nothing, and retrying does not help until the cause is fixed.
     Refused(String),
-    /// There is no answer. etcd may have carried the request out, or may still do so.
+    /// The outcome of the request is unknown for the given reason, such as a timeout. etcd may have
+    /// applied the request, or may still apply it.
     Unanswered(String),
-    /// The client still works on an earlier request, and has not begun this one.
+    /// The client is still waiting for an earlier request, and has not sent this one.
     Busy,
-    /// The client no longer has what it held or waited for: its lease has run out, or may have.
+    /// The client's lease has expired or may have, or its key was deleted. The client no longer
+    /// holds, or waits for, its lock or task.
     Lost,
 }
 
@@ -26,12 +29,17 @@ impl fmt::Display for Error {
         match self {
             Self::Address(found) => {
                 let found = found.escape_debug();
-                write!(f, "an endpoint is host:port, or a URL with http or https, not {found}")
+                write!(f, "invalid etcd endpoint `{found}`: use host:port, or an http or https URL")
             }
-            Self::Refused(why) => write!(f, "etcd refuses the request: {why}"),
-            Self::Unanswered(why) => write!(f, "etcd does not answer: {why}"),
-            Self::Busy => f.write_str("an earlier request has no answer yet"),
-            Self::Lost => f.write_str("the lease was not renewed in time, or its key is gone"),
+            Self::Refused(why) => write!(f, "the etcd request was refused: {why}"),
+            Self::Unanswered(why) => write!(f, "no definite response from etcd: {why}"),
+            Self::Busy => f.write_str(
+                "the request was not sent, because an earlier one is still pending; retry later",
+            ),
+            Self::Lost => f.write_str(
+                "the lock or task was lost: its etcd lease was not renewed in time, or its key was \
+                 deleted",
+            ),
         }
     }
 }
@@ -66,9 +74,10 @@ impl From<&Status> for Error {
             // Another member may answer.
             _ if is_learner(status) || is_transient(&why) => Self::Unanswered(why),
             // etcd may have applied the request.
-            _ if is_full(&why) => {
-                Self::Unanswered(format!("{why}; compact, defragment and disarm the alarm"))
-            }
+            _ if is_full(&why) => Self::Unanswered(format!(
+                "{why}; free space with `etcdctl compact` and `etcdctl defrag`, then run `etcdctl \
+                 alarm disarm`"
+            )),
             // etcd's proxy drops the code.
             _ if why.ends_with("etcdserver: permission denied")
                 || why.contains("etcdserver: authentication failed")

@@ -27,7 +27,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(15);
 /// The answer of a store, or the reason why there is none.
 pub(crate) type Outcome = Result<Result<Response, store::Error>, Error>;
 
-/// A connection to an etcd cluster. Copies share it.
+/// A connection to an etcd cluster. Clones share the same connection.
 #[derive(Clone, Debug)]
 pub struct Etcd {
     pub(crate) shared: Arc<Shared>,
@@ -70,22 +70,25 @@ pub(crate) struct Found {
 }
 
 impl Etcd {
-    /// Connects to a cluster through the first of its members that answers. If that one fails
-    /// later, the requests after it go to the next one.
+    /// Connects to an etcd cluster through the first endpoint that responds. If that endpoint fails
+    /// later, the client fails over to the next one.
     ///
-    /// An endpoint is `host:port`, a URL with `http` or `https`, or a list of these with commas.
+    /// Each item of `endpoints` is `host:port`, an `http` or `https` URL, or a comma-separated list
+    /// of these.
     ///
     /// # Errors
-    /// An address has another form, or no member answers.
+    /// [`Error::Address`] if an endpoint is malformed, [`Error::Unanswered`] if none responds, or
+    /// [`Error::Refused`] if etcd requires a login.
     pub async fn connect(endpoints: impl IntoIterator<Item: Into<String>>) -> Result<Self, Error> {
         Self::connect_with(endpoints, Options::new()).await
     }
 
-    /// Connects as [`Etcd::connect`] does, with certificates or a password.
+    /// Connects like [`Etcd::connect`], with the TLS certificates or the password in `options`.
     ///
     /// # Errors
-    /// Also [`Error::Refused`] if a certificate or the password is wrong. A member that closes the
-    /// connection without saying why gives [`Error::Unanswered`].
+    /// The same as for [`Etcd::connect`], and [`Error::Refused`] if a certificate or the password
+    /// is wrong. If etcd closes the connection without giving a reason, the error is
+    /// [`Error::Unanswered`].
     pub async fn connect_with(
         endpoints: impl IntoIterator<Item: Into<String>>,
         options: Options,
@@ -102,7 +105,7 @@ impl Etcd {
             last_failure: watch::Sender::default(),
         };
         let etcd = Self { shared: Arc::new(shared), deadline: DEADLINE, is_strict: false };
-        let mut failure = Error::Unanswered("there is no endpoint".into());
+        let mut failure = Error::Unanswered("no endpoint was given; pass at least one".into());
         for turn in 0..etcd.shared.transport.members() {
             match etcd.greet(turn).await {
                 Ok(()) => return Ok(etcd),
@@ -130,8 +133,8 @@ impl Etcd {
         }
     }
 
-    /// The same connection with a fixed time for each request. Otherwise a request is given up when
-    /// its member has been silent for 5 seconds.
+    /// Returns a handle to the same connection on which each request times out after `deadline` in
+    /// total. By default, a request times out only after the server has sent nothing for 5 seconds.
     #[must_use]
     pub fn with_deadline(self, deadline: Duration) -> Self {
         Self { deadline, is_strict: true, ..self }
@@ -146,20 +149,23 @@ impl Etcd {
         if self.is_strict { Limit::Total(self.deadline) } else { Limit::Silence(self.deadline) }
     }
 
-    /// The latest request of this connection that had no answer. It explains an [`Error::Lost`].
+    /// Returns the most recent [`Error::Unanswered`] of a request on this connection, or `None` if
+    /// there was none. Use it to find the cause of an [`Error::Lost`].
     pub fn last_failure(&self) -> Option<Error> {
         self.shared.last_failure.borrow().clone()
     }
 
-    /// Sends a request, and waits for the answer.
+    /// Sends one key-value or lease request to etcd, and waits for the response.
     ///
-    /// The answer about a lease has no time to live. A proxy may answer a keep-alive without
-    /// renewing the lease. [`Lock`](crate::Lock) and [`Queue`](crate::Queue) allow for that.
+    /// The response to a lease request omits the time to live, and an etcd proxy may acknowledge a
+    /// keep-alive without renewing the lease. [`Lock`](crate::Lock) and [`Queue`](crate::Queue)
+    /// handle that case themselves.
     ///
     /// # Errors
-    /// The outer error says that etcd has not answered as a store; the inner one is the store's.
-    /// After [`Error::Unanswered`] the request may have been carried out. That includes a write to
-    /// a full database: etcd applies some of those that it answers with "space exceeded".
+    /// The inner error is a failure that the store's API defines, such as an unknown lease. The
+    /// outer error is any other failure, such as a timeout or missing permissions. After
+    /// [`Error::Unanswered`], the request may have been applied. That includes a write to a full
+    /// database: etcd applies some writes for which it reports "space exceeded".
     pub async fn execute(
         &self,
         request: &Request,
@@ -233,8 +239,9 @@ impl Etcd {
         match self.outcome(answer) {
             Ok(Ok(Response { revision: Revision(now), .. })) if now < before && !is_local => {
                 let why = format!(
-                    "the cluster went back from revision {before} to {now}, as after a restore \
-                     from a snapshot; raise its revision above all fencing tokens and connect again"
+                    "the cluster's revision went back from {before} to {now}, probably after a \
+                     restore from a snapshot; raise the revision above all issued fencing tokens, \
+                     and reconnect"
                 );
                 self.shared.restored.send_replace(Some(why.clone()));
                 Err(if writes { Error::Unanswered(why) } else { Error::Refused(why) })
@@ -276,7 +283,7 @@ impl Etcd {
             biased;
             outcome = request => outcome,
             () = self.shared.term.changed(&self.shared.transport) => {
-                self.outcome(Err(Status::unavailable("the leader has changed")))
+                self.outcome(Err(Status::unavailable("a new leader was elected mid-request")))
             }
         }
     }
@@ -312,7 +319,7 @@ impl Etcd {
             Some(Error::Unanswered(why)) => format!("; the last failure was: {why}"),
             _ => String::new(),
         };
-        Error::Unanswered(format!("the outcome is unknown{cause}"))
+        Error::Unanswered(format!("the operation took too long, and its outcome is unknown{cause}"))
     }
 
     fn outcome(&self, answer: Result<Response, Status>) -> Outcome {

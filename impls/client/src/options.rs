@@ -7,7 +7,8 @@ use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity, Uri};
 use crate::error::{Error, with_cause};
 use crate::proto::AuthenticateRequest;
 
-/// The credentials for [`Etcd::connect_with`](crate::Etcd::connect_with). `Debug` shows no secret.
+/// The TLS certificates and login for [`Etcd::connect_with`](crate::Etcd::connect_with). The
+/// `Debug` output omits all secrets.
 #[derive(Clone, Default)]
 pub struct Options {
     ca: Option<Certificate>,
@@ -16,25 +17,29 @@ pub struct Options {
 }
 
 impl Options {
-    /// No credentials. An `https` endpoint must have a certificate that the system trusts.
+    /// Creates options without credentials. The certificate of an `https` endpoint is verified
+    /// against the system's root certificates.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Trusts only the authorities in this PEM text, as `etcdctl --cacert` does.
+    /// Trusts only the CA certificates in the PEM text `certificates` when verifying the server,
+    /// like `etcdctl --cacert`.
     #[must_use]
     pub fn with_ca(self, certificates: impl AsRef<[u8]>) -> Self {
         Self { ca: Some(Certificate::from_pem(without_bom(certificates.as_ref()))), ..self }
     }
 
-    /// Presents a client certificate, as `etcdctl --cert --key` does. Both are PEM text.
+    /// Sets the TLS client certificate and its private key, both as PEM text, like `etcdctl --cert
+    /// --key`.
     #[must_use]
     pub fn with_identity(self, certificate: impl AsRef<[u8]>, key: impl AsRef<[u8]>) -> Self {
         let [certificate, key] = [certificate.as_ref(), key.as_ref()].map(without_bom);
         Self { identity: Some(Identity::from_pem(certificate, key)), ..self }
     }
 
-    /// Logs in, as `etcdctl --user` does, and again whenever the token has expired.
+    /// Sets the user name and password, like `etcdctl --user`. The client logs in when it connects,
+    /// and again whenever its authentication token expires.
     #[must_use]
     pub fn with_user(self, name: impl Into<String>, password: impl Into<String>) -> Self {
         let login = AuthenticateRequest { name: name.into(), password: password.into() };
@@ -49,7 +54,8 @@ impl Options {
         match uri.scheme_str() {
             Some("https") => self.secure(uri),
             _ if has_certificate => Err(Error::Refused(format!(
-                "{address} would not use the certificates; write https://, or give none"
+                "certificates were given, but {address} does not use TLS; write https://, or \
+                 remove the certificates"
             ))),
             _ => Ok(uri.into()),
         }
@@ -58,7 +64,8 @@ impl Options {
     fn secure(&self, uri: Uri) -> Result<Endpoint, Error> {
         let unusable = |why: &str| {
             Error::Refused(format!(
-                "cannot set up TLS ({why}); give the contents of PEM files, with an unencrypted key"
+                "cannot set up TLS ({why}); pass the contents of PEM files, and use an unencrypted \
+                 key"
             ))
         };
         let is_pem = |ca: &[u8]| String::from_utf8_lossy(ca).contains("BEGIN CERTIFICATE");
@@ -67,7 +74,7 @@ impl Options {
         let tls = ClientTlsConfig::new().domain_name(host).assume_http2(true);
         let mut tls = match &self.ca {
             Some(ca) if is_pem(ca.as_ref()) => tls.ca_certificate(ca.clone()),
-            Some(_) => return Err(unusable("the CA has no certificate")),
+            Some(_) => return Err(unusable("the CA text contains no PEM certificate")),
             None => tls.with_native_roots(),
         };
         if let Some(identity) = &self.identity {

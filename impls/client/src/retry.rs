@@ -112,6 +112,6 @@ impl<'a> Call<'a> {
 }
 
 fn unknown(refusal: impl Display) -> Error {
-    let doubt = "the outcome is unknown, and etcd refuses to repeat the request";
+    let doubt = "the outcome of the first attempt is unknown, and etcd rejected the retry";
     Error::Unanswered(format!("{doubt}: {refusal}"))
 }

@@ -110,7 +110,7 @@ impl Transport {
             Limit::Silence(_) => link.silence(time).await,
         }
         link.suspect();
-        Status::deadline_exceeded(format!("no answer in {time:.1?}"))
+        Status::deadline_exceeded(format!("no response within {time:.1?}"))
     }
 
     /// Sends a message, and waits for the first answer. If none comes, it is the next member's
@@ -125,7 +125,7 @@ impl Transport {
         Q: Message + Clone + 'static,
         R: Message + Default + 'static,
     {
-        let mut failure = Status::unavailable("there is no endpoint");
+        let mut failure = Status::unavailable("no endpoint was given; pass at least one");
         for _ in &self.members {
             let turn = *self.turns.borrow();
             let answer = Box::pin(self.send_as_user(turn, (lane, method), &message));
@@ -177,7 +177,7 @@ impl Transport {
     /// Logs in, if there is a user.
     pub(crate) async fn log_in(&self, turn: usize) -> Result<(), Status> {
         let token = self.token.borrow().clone();
-        let late = |_| Status::deadline_exceeded("no answer to the login");
+        let late = |_| Status::deadline_exceeded("no response to the login request");
         timeout(DEADLINE, self.renew(turn, &token)).await.map_err(late)?
     }
 
@@ -192,7 +192,9 @@ impl Transport {
         let token = match self.send(turn, route, login, None).await {
             Ok((proto::AuthenticateResponse { token }, _)) => {
                 let token = AsciiMetadataValue::try_from(token);
-                let mut token = token.map_err(|_| Status::unauthenticated("malformed token"))?;
+                let mut token = token.map_err(|_| {
+                    Status::unauthenticated("etcd returned a malformed authentication token")
+                })?;
                 // This hides it from `Debug`.
                 token.set_sensitive(true);
                 Some(token)
@@ -229,7 +231,8 @@ impl Transport {
         }
         let path = format!("/etcdserverpb.{method}").parse().expect("a method's name is a path");
         let mut stream = grpc.streaming(request, path, ProstCodec::default()).await?.into_inner();
-        let first = stream.message().await?.ok_or_else(|| Status::unavailable("no answer came"))?;
+        let first =
+            stream.message().await?.ok_or_else(|| Status::unavailable("no response arrived"))?;
         if lane == Lane::Requests {
             stream.message().await?;
         }

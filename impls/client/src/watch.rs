@@ -17,7 +17,8 @@ pub(crate) const RECHECK: Duration = Duration::from_secs(60);
 
 type Stream = Answers<WatchRequest, WatchResponse>;
 
-/// The changes of some keys, in order and without gaps.
+/// A stream of the changes to a key or a range of keys in etcd, in revision order and without gaps.
+/// Created by [`Etcd::watch`].
 #[derive(Debug)]
 pub struct Watch {
     etcd: Etcd,
@@ -33,10 +34,11 @@ pub struct Watch {
 }
 
 impl Etcd {
-    /// Watches keys for changes from this revision on; 0 is for those after now.
+    /// Starts watching `keys` for changes at revision `from` or later. With `Revision(0)`, the
+    /// watch reports only future changes.
     ///
     /// # Errors
-    /// etcd does not answer, or it has forgotten the revision.
+    /// Fails if etcd does not respond, or if it has already compacted revision `from`.
     pub async fn watch(&self, keys: impl Into<Keys>, from: Revision) -> Result<Watch, Error> {
         Watch::open(self, Lane::Watches, keys.into(), from).await
     }
@@ -70,11 +72,13 @@ impl Watch {
         Self::open(etcd, Lane::Signals, keys.into(), from).await
     }
 
-    /// Waits for the next change. A caller that stops waiting misses nothing.
+    /// Waits for the next change, and returns it. This method is cancel safe: dropping the future
+    /// loses no change.
     ///
     /// # Errors
-    /// The connection is lost, or etcd has forgotten changes that are still to come. After
-    /// [`Error::Unanswered`] the next call connects again, and goes on where this one stopped.
+    /// Fails if the connection is lost, or if etcd has compacted changes that this watch has not
+    /// yet returned. After [`Error::Unanswered`], the next call reconnects and resumes without a
+    /// gap.
     pub async fn next(&mut self) -> Result<Event, Error> {
         loop {
             if let Some(event) = self.events.pop_front() {
@@ -99,7 +103,9 @@ impl Watch {
             };
             let heard = self.etcd.check_history().and_then(|()| match message {
                 Ok(Some(answer)) => self.hear(answer),
-                Ok(None) => Err(Error::Unanswered("the stream has ended".into())),
+                Ok(None) => Err(Error::Unanswered(
+                    "the watch stream was closed; call `next` again to reconnect".into(),
+                )),
                 Err(status) => Err((&status).into()),
             });
             if heard.is_err() {
@@ -139,7 +145,10 @@ impl Watch {
         if answer.canceled {
             return Err(Error::Refused(match answer.compact_revision {
                 0 => answer.cancel_reason,
-                oldest => format!("the changes before revision {oldest} are forgotten"),
+                oldest => format!(
+                    "etcd has compacted the changes before revision {oldest}; read the keys again, \
+                     and start a new watch"
+                ),
             }));
         }
         if answer.events.is_empty() && !answer.created {

@@ -46,7 +46,9 @@ async fn another_value_is_not_a_counter() {
     let put = Operation::from(Put::new(&"name".into(), "anna"));
     etcd.execute(&put.into()).await.unwrap().unwrap();
     let mut counter = Counter::new(&etcd, "name");
-    let refused = Error::Refused("the key is empty, or holds something else than a counter".into());
+    let refused = Error::Refused(
+        "the counter's key is empty or does not hold a counter; use another name".into(),
+    );
     assert_eq!(counter.add(1).await, Err(refused.clone()));
     assert_eq!(counter.add(1).await, Err(refused.clone()));
     assert_eq!(counter.value().await, Err(refused));

@@ -38,7 +38,7 @@ async fn failure(endpoint: &str, options: Options) -> Error {
     let connect = async {
         loop {
             match Etcd::connect_with([endpoint], options.clone()).await.unwrap_err() {
-                Error::Unanswered(why) if why.starts_with("no answer") => {}
+                Error::Unanswered(why) if why.starts_with("no response") => {}
                 error => return error,
             }
         }

@@ -3,30 +3,35 @@
 use std::any::Any;
 use std::fmt;
 
-/// A failure. It prints as one line, with the cause and the cure.
+/// An error from a member or a client. It displays as one line that gives the cause and, where
+/// possible, a remedy.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Error {
     kind: ErrorKind,
     line: String,
 }
 
-/// The kind of an [`Error`]. For a request, it tells whether the request took effect.
+/// The category of an [`Error`]. For a failed request, it tells whether the request took effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ErrorKind {
-    /// An argument, a setting or a certificate is wrong. The request had no effect.
+    /// The request was rejected, for example for an invalid argument, setting or certificate. It
+    /// had no effect.
     Refused,
-    /// The cluster was overloaded until the timeout. The request had no effect.
+    /// The cluster or the client stayed overloaded until the timeout. The request had no effect.
     Busy,
-    /// The client reached no leader before the timeout. The request had no effect.
+    /// No leader served the request before the timeout. The request had no effect.
     Unavailable,
-    /// The request may have taken effect, or may still, at most once.
+    /// The outcome is unknown: the request may have taken effect, or may still do so, at most once.
     Unknown,
-    /// The state machine panicked, or cannot encode or decode a value. The command was applied.
+    /// The state machine panicked or diverged from the other members, or a value could not be
+    /// encoded or decoded. If [`Client::call`](crate::Client::call) returns this kind, the command
+    /// was applied.
     Machine,
-    /// The operating system refused a file or a port.
+    /// An operation on a file, a socket or a thread failed, or the data folder is locked.
     Io,
-    /// The folder has lost data. A member with a new id must replace this one.
+    /// A member's data folder, or a backup, is corrupt or has lost data. Replace a damaged member
+    /// with one that has a new id.
     Damaged,
 }
 
@@ -45,7 +50,7 @@ impl ErrorKind {
 }
 
 impl Error {
-    /// Returns the kind.
+    /// Returns the category of this error, which tells whether a failed request took effect.
     pub fn kind(&self) -> ErrorKind {
         self.kind
     }

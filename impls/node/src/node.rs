@@ -19,10 +19,11 @@ use crate::{
 /// The stack of a member's thread. serde recurses as deeply as the state nests.
 const STACK: usize = 64 << 20;
 
-/// A running member, with three threads of its own.
+/// A handle to a running member of a cluster. The member runs on three threads of its own.
 ///
-/// Dropping it stops the member at once, as a kill would. That blocks until the step and the write
-/// in progress have ended, so port and folder are free afterwards.
+/// Dropping the handle stops the member without transferring leadership, as if its process were
+/// killed. The drop blocks until the current state machine call and disk write have finished, so
+/// the port and the data folder are free afterwards.
 #[derive(Debug)]
 #[must_use = "a member stops when it is dropped"]
 pub struct Node {
@@ -34,29 +35,31 @@ pub struct Node {
 }
 
 impl Node {
-    /// Creates the folder of a new member.
+    /// Creates the data folder of a new member, which [`open`](Self::open) can then start.
     ///
-    /// Call it once for an id, and never because [`open`](Self::open) found no member: a member
-    /// that has forgotten its votes can make the cluster lose writes.
+    /// Call this only once for each member id. In particular, do not call it as a fallback when
+    /// `open` finds no member: a member that has forgotten its votes can make the cluster lose
+    /// writes.
     ///
     /// # Errors
-    /// The identity is not valid, or the folder is not empty or cannot be written.
+    /// Fails if `identity` is not valid, or if `folder` is not empty or cannot be written.
     pub fn create(folder: impl AsRef<Path>, identity: &Identity) -> Result<(), Error> {
         storage::create(folder.as_ref(), identity, None)
     }
 
-    /// Creates the folders of all founders of a new cluster, which begins with the state in a
-    /// backup. Each folder is in `parent`, and is named after its founder's id. Move each to its
-    /// host, and open it there.
+    /// Restores `backup` as a new cluster, by creating the data folders of all its initial members,
+    /// the `founders`. Each folder is created in `parent` and named after its member's id. Move
+    /// each folder to its member's host, and open it there.
     ///
-    /// Every call founds another cluster. Name, algorithm, ids and addresses may be new or old: its
-    /// members refuse those of the old cluster, and those of any other restore.
-    /// [`BackupInfo`](crate::BackupInfo) has the old algorithm, and the backup's warnings. This
-    /// function only logs those.
+    /// Every call creates a distinct cluster, even if it reuses the old name, algorithm, ids and
+    /// addresses. Its members reject those of the old cluster and of any other restore. This
+    /// function only logs the backup's warnings; use [`BackupInfo`](crate::BackupInfo) to read them
+    /// and the old cluster's algorithm.
     ///
     /// # Errors
-    /// The name or the founders are not valid; a founder's folder exists or cannot be written; or
-    /// the backup is damaged, or not of the machine `M`. No founder's folder is then created.
+    /// Fails if `cluster` or `founders` is not valid, if a member's folder already exists or cannot
+    /// be written, or if the backup is damaged or does not decode as `M`. No member's folder is
+    /// created in that case.
     pub fn restore_cluster<M: StateMachine>(
         parent: impl AsRef<Path>,
         cluster: &str,
@@ -68,15 +71,17 @@ impl Node {
         on_large_stack(|| backup::restore_cluster::<M>(path, cluster, algorithm, founders, backup))
     }
 
-    /// Creates the folder of one founder of a new cluster, which begins with the state in a backup.
-    /// All founders need the same backup. The new cluster and the old one refuse each other.
+    /// Restores `backup` into the data folder of one initial member of a new cluster. All initial
+    /// members must be restored from the same backup. The members of the new and the old cluster
+    /// reject each other.
     ///
-    /// Prefer [`restore_cluster`](Self::restore_cluster). This function **cannot tell apart two
-    /// restores of one backup for the same name and founders**. If a folder of the first restore is
-    /// opened beside those of the second, the members diverge.
+    /// Prefer [`restore_cluster`](Self::restore_cluster). This function **cannot distinguish two
+    /// restores of the same backup with the same cluster name and founders**. If members from both
+    /// restores run together, they accept each other and diverge.
     ///
     /// # Errors
-    /// As for [`create`](Self::create); or the backup is damaged, or not of the machine `M`.
+    /// Fails for the same reasons as [`create`](Self::create), if `identity` is that of a joiner,
+    /// or if the backup is damaged or does not decode as `M`.
     pub fn restore<M: StateMachine>(
         folder: impl AsRef<Path>,
         identity: &Identity,
@@ -86,22 +91,24 @@ impl Node {
         on_large_stack(|| backup::restore::<M>(path, identity, backup))
     }
 
-    /// Returns a backup from the folders of stopped members, for a cluster that cannot give
-    /// [one](crate::Client::backup) any more. It only reads the folders, and holds the state of
-    /// each in memory.
+    /// Builds a backup from the data folders of stopped members. Use it when the cluster can no
+    /// longer serve [`Client::backup`](crate::Client::backup). It does not modify the folders, and
+    /// it loads the state of each one into memory.
     ///
-    /// Name every folder that is left. With those of a majority of the voters, the backup has every
-    /// acknowledged write, and perhaps some whose outcome was unknown. With fewer, it has the
-    /// newest state that they hold, and a [warning](FolderBackup::warnings).
+    /// Pass every folder that survives. Given the folders of a majority of the voters, the backup
+    /// contains every acknowledged write, and possibly some writes whose outcome was unknown. Given
+    /// fewer, it contains the newest state in those folders, and carries a
+    /// [warning](FolderBackup::warnings).
     ///
-    /// It also warns when it leaves out a folder that is damaged or holds no state, and when
-    /// [digests](StateMachine::digest) differ. It then takes the state that most folders have, and
-    /// in a tie that of the folder named first. A folder that is too far behind cannot be compared,
-    /// which gives a warning unless a majority of the voters has the chosen state.
+    /// It also warns if it skips a folder that is damaged or holds no state. If the state
+    /// [digests](StateMachine::digest) differ, it warns and uses the state that most folders share;
+    /// in a tie, the folder passed first wins. A folder that lags too far behind cannot be
+    /// compared, which causes a warning unless a majority of the voters shares the chosen state.
     ///
     /// # Errors
-    /// A folder holds no member, or is locked; the folders belong to different clusters; none is
-    /// intact and has a state; or `M` cannot read a state or a command whole.
+    /// Fails if a folder holds no member or is locked, if the folders belong to different clusters,
+    /// if no intact folder holds a state, or if `M` cannot decode a stored state or command without
+    /// losing a field.
     pub fn backup_folders<M: StateMachine>(
         folders: impl IntoIterator<Item: AsRef<Path>>,
     ) -> Result<FolderBackup, Error> {
@@ -109,24 +116,27 @@ impl Node {
         on_large_stack(|| backup::folders::backup::<M>(&paths))
     }
 
-    /// Returns a backup from the folder of one stopped member. It only reads the folder.
+    /// Builds a backup from the data folder of one stopped member, without modifying the folder.
     ///
-    /// Prefer [`backup_folders`](Self::backup_folders). **One folder of several may lack
-    /// acknowledged writes, even the last leader's**, and this function returns no warning. It
-    /// only logs one, and [records](crate::BackupInfo::warnings) it in the backup.
+    /// Prefer [`backup_folders`](Self::backup_folders). **In a cluster with several members, one
+    /// folder may lack acknowledged writes, even if it is the last leader's.** This function does
+    /// not return that warning: it only logs it and [records](crate::BackupInfo::warnings) it in
+    /// the backup.
     ///
     /// # Errors
-    /// The folder holds no member with a state, or is locked or damaged.
+    /// Fails if the folder holds no member or no state, or if it is locked or damaged.
     pub fn backup<M: StateMachine>(folder: impl AsRef<Path>) -> Result<Vec<u8>, Error> {
         Self::backup_folders::<M>([folder]).map(|it| it.backup)
     }
 
-    /// Starts the member in a folder. It returns when the member has recovered and listens.
+    /// Starts the member whose data is in `folder`. Returns once the member has recovered its state
+    /// and is listening for connections.
     ///
     /// # Errors
-    /// The folder holds no member, or is locked, damaged or full; the address cannot be used, or
-    /// the certificate does not fit it; the member already runs on another copy of the folder; or
-    /// `M` lacks a field of the stored state, or of a command in the log.
+    /// - The folder holds no member, or is locked or damaged, or its disk is full.
+    /// - The member cannot listen on its address, or its certificate is not valid for that address.
+    /// - The member is already running from another copy of the folder.
+    /// - `M` lacks a field of the stored state or of a command in the log.
     pub async fn open<M: StateMachine>(
         folder: impl AsRef<Path>,
         options: Options,
@@ -140,7 +150,8 @@ impl Node {
         options: Options,
     ) -> Result<Self, Error> {
         if !(Duration::from_millis(1)..=Duration::from_secs(60)).contains(&options.tick) {
-            return Err(ErrorKind::Refused.because("choose a tick from 1 ms to 1 minute"));
+            return Err(ErrorKind::Refused
+                .because("the tick (heartbeat interval) is out of range: use 1 ms to 1 minute"));
         }
         let ((started, ready), (stop, stopped)) = (oneshot::channel(), oneshot::channel());
         let (publish, status) = watch::channel(None);
@@ -160,7 +171,8 @@ impl Node {
         if ready.await.is_ok() { Ok(node) } else { Err(node.failure().await) }
     }
 
-    /// Waits until the member fails, for example because an fsync did. It has then stopped.
+    /// Waits until the member stops with a fatal error, such as a failed fsync, and returns that
+    /// error. The future stays pending as long as the member runs.
     pub async fn failure(&self) -> Error {
         match ended(self.result.clone()).await {
             Err(error) => error,
@@ -168,18 +180,20 @@ impl Node {
         }
     }
 
-    /// Returns a watch of the member's role, its leader and the members.
+    /// Subscribes to changes of this member's role, its leader and the cluster's membership.
     pub fn watch(&self) -> Watch {
         let mut status = self.status.clone();
         status.mark_changed();
         Watch(status)
     }
 
-    /// Stops the member, and waits until its port and folder are free. A leader first hands over to
-    /// another voter, so that clients wait for no election timeout. A kill is just as safe.
+    /// Stops the member gracefully, and waits until its port and data folder are free.
+    ///
+    /// A leader first transfers leadership to another voter, so that clients need not wait for an
+    /// election timeout. Killing the process instead loses no acknowledged write.
     ///
     /// # Errors
-    /// The member had failed before.
+    /// Returns the member's fatal error if it has failed.
     pub async fn stop(mut self) -> Result<(), Error> {
         _ = self.stop.take().map(|stop| stop.send(()));
         ended(self.result.clone()).await

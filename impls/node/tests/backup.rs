@@ -26,7 +26,7 @@ async fn a_backup_or_a_folder_founds_a_new_cluster() {
     cluster.client.call(Command::Add(5)).await.unwrap();
     let backup = ["--at", cluster.address(NodeId(1)), "backup"];
     run(&backup, &live).exits(0).await;
-    run(&backup, &live).fails("name a new file").await;
+    run(&backup, &live).fails("path that does not exist yet").await;
     cluster.client.call(Command::Add(1)).await.unwrap();
     let leader = cluster.leader().await;
     cluster.catches_up(leader).await;
@@ -62,11 +62,11 @@ async fn the_manuals_recovery_restores_every_write() {
     cluster.running.clear();
     let [one, three] = [1, 3].map(|id| cluster.folder(NodeId(id)).to_str().unwrap().to_owned());
     let printed = run(&["backup", "--folder", &one], &root.path().join("few")).exits(0).await;
-    assert!(printed.contains("warning: the folders are those of 1 of 3 voters"), "{printed}");
+    assert!(printed.contains("warning: the backup covers only 1 of 3 voters"), "{printed}");
     let few = format!("{}/few", root.path().display());
     let restore = ["restore", "--founders", "1=127.0.0.1:7001", &few];
     let printed = run(&restore, &root.path().join("doubtful")).exits(0).await;
-    assert!(printed.contains("those of 1 of 3 voters"), "{printed}");
+    assert!(printed.contains("covers only 1 of 3 voters"), "{printed}");
     let file = root.path().join("backup");
     let printed = run(&["backup", "--folder", &one, "--folder", &three], &file).exits(0).await;
     assert!(printed.contains(": cluster \"test-cluster\", origin "), "{printed}");
@@ -76,7 +76,7 @@ async fn the_manuals_recovery_restores_every_write() {
     let (founders, parent) = (format!("7={first},8={second}"), root.path().join("new"));
     let restore = ["restore", "--founders", &founders, file.to_str().unwrap()];
     run(&restore, &parent).exits(0).await;
-    run(&restore, &parent).fails("name an empty folder").await;
+    run(&restore, &parent).fails("restore into an empty folder").await;
     let _members = ["7", "8"].map(|id| run(&["serve"], &parent.join(id)));
     let client = Client::<Store>::new(NAME, [first]).unwrap().with_timeout(PATIENCE);
     assert_eq!(client.call(Command::Add(1)).await, Ok(Some(7)));
@@ -96,7 +96,7 @@ async fn a_restore_keeps_the_algorithm_unless_one_is_named() {
         let (parent, restore) = (root.path().join(algorithm), ["restore", "--founders=1=[::1]:7"]);
         let printed = run(&[&restore, words].concat(), &parent).exits(0).await;
         assert_eq!(algorithm_of(&parent.join("1")), algorithm);
-        assert_eq!(printed.contains("does not name its algorithm"), has_note, "{printed}");
+        assert_eq!(printed.contains("does not record its algorithm"), has_note, "{printed}");
     }
 }
 

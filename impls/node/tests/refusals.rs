@@ -43,7 +43,7 @@ async fn strangers_and_garbage_are_turned_away() {
         assert_eq!(cluster.running[&ONE].output().matches(words).count(), 1);
     }
     let flags = ["add", "1", "--cluster", "other", "--at", cluster.address(ONE)];
-    Process::start(kv().args(flags)).fails("check the name").await;
+    Process::start(kv().args(flags)).fails("check the cluster name").await;
     let preface = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".as_slice();
     let garbage = [b"GET / HTTP/1.1\r\n\r\n".to_vec(), [preface, &[0xff; 999]].concat(), vec![]];
     let _sockets = garbage.map(|bytes| {
@@ -74,7 +74,7 @@ async fn a_bad_port_or_folder_stops_one_member() {
     for _ in 0..4 {
         cluster.client.call(Command::Put("k".into(), "v".repeat(1_000_000))).await.unwrap();
     }
-    full.fails("make room").await;
+    full.fails("free some disk space").await;
     counts(&cluster, 2).await;
     cluster.start(THREE);
     cluster.catches_up(THREE).await;
@@ -185,15 +185,15 @@ async fn both_sides_check_certificates() {
 
     let wrong = ["serve", "--tls", ca, other_pem, other_key];
     let stranger = Process::start(kv().args(wrong).arg(cluster.folder(THREE)));
-    stranger.prints("use certificates of one authority").await;
+    stranger.prints("certificates from one CA").await;
     cluster.running[&ONE].prints("from 127.0.0.1 (invalid peer certificate").await;
     let address = cluster.address(ONE);
     for (address, files, words) in [
         (address, [other_ca, pem, key], "UnknownIssuer"),
-        (address, [ca, other_pem, other_key], "use certificates of one authority"),
+        (address, [ca, other_pem, other_key], "certificates from one CA"),
         (&address.replace("127.0.0.1", "localhost"), [ca, pem, key], "not valid for name"),
         (address, [ca, pem, other_key], "cannot set up TLS"),
-        (address, [key, pem, key], "the authority is not valid"),
+        (address, [key, pem, key], "the CA certificate is not valid"),
     ] {
         let flags = ["add", "1", "--cluster", NAME, "--at", address, "--tls"];
         Process::start(kv().args(flags).args(files)).fails(words).await;

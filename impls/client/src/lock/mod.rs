@@ -13,15 +13,16 @@ use crate::binding::ETCD;
 use crate::user::{User, new_name, until};
 use crate::{Error, Etcd};
 
-/// A lock that at most one client of an etcd cluster holds, also among those of `etcdctl lock`.
+/// A distributed mutual exclusion lock in etcd, compatible with `etcdctl lock`.
 ///
-/// The clients get it in the order in which they ask. A holder that stops loses it when its lease
-/// runs out. A holder that stands still for so long does not notice at once: use [`Guard::write`]
-/// to change what the lock protects, or give [`Guard::token`] to a resource that refuses smaller
-/// tokens than it has seen.
+/// Clients acquire the lock in the order in which they request it. A holder that crashes loses the
+/// lock when its lease expires. A holder that pauses for longer than its lease also loses it, but
+/// does not notice immediately. To stay safe, change protected keys with [`Guard::write`], and pass
+/// [`Guard::token`] to any external resource, which must reject tokens smaller than one that it has
+/// seen.
 ///
-/// Every key `NAME/X` that has a lease, and no `/` in `X`, counts as a client of the lock. So the
-/// locks `db` and `db/users` are independent.
+/// A key `NAME/X` counts as a holder or waiter if it has a lease and `X` contains no `/`. The locks
+/// `db` and `db/users` are therefore independent.
 #[derive(Clone, Debug)]
 pub struct Lock {
     etcd: Etcd,
@@ -30,16 +31,19 @@ pub struct Lock {
 }
 
 impl Lock {
-    /// The lock of this name. It is free again `ttl` seconds after its holder has stopped; with
-    /// fewer than 2 seconds, etcd takes 2.
+    /// Creates a handle to the lock `name`, without acquiring it.
+    ///
+    /// `ttl` is the time to live of the holder's lease in seconds: the lock is released that long
+    /// after its holder crashes. etcd raises values below 2 to 2.
     pub fn new(etcd: &Etcd, name: &str, ttl: u32) -> Self {
         Self { etcd: etcd.clone(), name: name.into(), ttl: ttl.max(1) }
     }
 
-    /// Waits until the lock is held. A caller that stops waiting leaves the queue.
+    /// Waits for the lock, and returns a guard that holds it. Dropping the future removes the
+    /// caller from the queue of waiters.
     ///
     /// # Errors
-    /// There was no contact to etcd for as long as a lease lives, or etcd refuses the requests.
+    /// Fails if etcd is unreachable for the lease's time to live, or if etcd rejects a request.
     pub async fn acquire(&self) -> Result<Guard, Error> {
         let mut place = self.place();
         let token = place.acquire().await?;
@@ -78,8 +82,11 @@ impl Place {
     }
 }
 
-/// A lock that is held, as far as the client can know. Dropping the guard gives the lock back, if
-/// the program still runs for a moment; [`Guard::release`] waits for it.
+/// An RAII guard for an acquired [`Lock`]. The lock can be lost while the guard exists; see
+/// [`Guard::lost`].
+///
+/// Dropping the guard releases the lock in the background, which requires that the runtime keeps
+/// running briefly. [`Guard::release`] waits for the release.
 #[derive(Debug)]
 pub struct Guard {
     token: Token,
@@ -93,27 +100,30 @@ pub struct Guard {
 impl std::panic::UnwindSafe for Guard {}
 
 impl Guard {
-    /// The fencing token: every later holder has a greater one.
+    /// Returns the fencing token of this acquisition. Every later holder of the lock has a greater
+    /// token.
     pub fn token(&self) -> Token {
         self.token
     }
 
-    /// Waits until the lock is lost: the lease was not renewed in time, or the key was deleted.
+    /// Waits until the lock is lost, because its lease was not renewed in time or its key was
+    /// deleted.
     pub async fn lost(&self) {
         until(self.is_lost.clone()).await;
     }
 
-    /// Carries out operations on what the lock protects, once and in one step, if this client still
-    /// holds the lock. The key `NAME.fence` remembers its last write.
+    /// Applies `operations` to etcd atomically and at most once, and only if this client still
+    /// holds the lock. The key `NAME.fence` records the last such write.
     ///
-    /// The request holds the operations twice, so they get half of etcd's limits: by default 63
-    /// operations, and 780,000 bytes of keys and values.
+    /// The request contains the operations twice, so they may use only half of etcd's limits: by
+    /// default 63 operations, and 780,000 bytes of keys and values.
     ///
     /// # Errors
-    /// [`Error::Lost`] if the lock is lost. If etcd did not answer before the lease ran out, it may
-    /// have carried the operations out. [`Error::Refused`] if etcd refuses them, and
-    /// [`Error::Unanswered`] if it refuses to repeat a request whose answer was lost. Neither gives
-    /// the lock up.
+    /// - [`Error::Lost`] if the lock is lost. If the lease expired before etcd responded, the
+    ///   operations may have been applied.
+    /// - [`Error::Refused`] if etcd rejects the operations. This does not release the lock.
+    /// - [`Error::Unanswered`] if a response was lost and etcd rejects the retry, so the outcome is
+    ///   unknown. This does not release the lock.
     pub async fn write(&self, operations: Vec<Operation>) -> Result<(), Error> {
         let request = Request::Write { fence: self.fence.clone(), operations };
         match self.user.lock().await.ask(request).await? {
@@ -122,11 +132,12 @@ impl Guard {
         }
     }
 
-    /// Gives the lock back, and waits until it is free.
+    /// Releases the lock, and waits until etcd has confirmed the release.
     ///
     /// # Errors
-    /// [`Error::Lost`] if the lock was lost before. [`Error::Unanswered`] if etcd has not answered
-    /// in 15 seconds or the time to live: the lock is free when its lease ends.
+    /// [`Error::Lost`] if the lock was already lost. [`Error::Unanswered`] if etcd does not respond
+    /// within 15 seconds or the lease's time to live; the lock is then released when the lease
+    /// expires.
     pub async fn release(self) -> Result<(), Error> {
         self.user.into_inner().leave().await
     }

@@ -13,34 +13,38 @@ use crate::proto::RangeRequest;
 use crate::retry::Call;
 use crate::{Error, Status};
 
-/// A task that has ended.
+/// A task that has completed or has been dead-lettered, as listed by [`Queue::results`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Ended {
-    /// The name under which it was submitted.
+    /// The id with which the task was submitted.
     pub id: Bytes,
-    /// [`Status::Done`] or [`Status::Dead`].
+    /// The task's final status: [`Status::Done`] with its result, or [`Status::Dead`] with the
+    /// reason for its failure.
     pub status: Status,
 }
 
-/// A task whose last attempt has failed.
+/// A task that has used up its attempts without completing, as listed by [`Queue::dead_letters`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct DeadLetter {
-    /// The name under which it was submitted.
+    /// The id with which the task was submitted.
     pub id: Bytes,
-    /// Its data.
+    /// The payload with which the task was submitted.
     pub payload: Bytes,
     /// The reason why the last attempt failed.
     pub reason: Bytes,
 }
 
 impl Queue {
-    /// A page of at most `limit` tasks that are done or dead, in the order of their ids. `after` is
-    /// the last id of the page before. The page after the last one is empty.
+    /// Returns one page of at most `limit` completed or dead-lettered tasks, ordered by id.
+    ///
+    /// `after` is the last id of the previous page, or `None` for the first page. An empty page
+    /// marks the end.
     ///
     /// # Errors
-    /// [`Error::Unanswered`] after 15 seconds. [`Error::Refused`] if `limit` is 0.
+    /// [`Error::Unanswered`] after 15 seconds without a response, or [`Error::Refused`] if `limit`
+    /// is 0.
     pub async fn results(&self, after: Option<&Bytes>, limit: u32) -> Result<Vec<Ended>, Error> {
         let (results, dead) = (&self.layout.results, &self.layout.dead);
         loop {
@@ -64,10 +68,13 @@ impl Queue {
         }
     }
 
-    /// A page of dead letters, as in [`Queue::results`].
+    /// Returns one page of at most `limit` tasks that have used up their attempts, ordered by id.
+    ///
+    /// `after` is the last id of the previous page, or `None` for the first page. An empty page
+    /// marks the end.
     ///
     /// # Errors
-    /// As for [`Queue::results`].
+    /// The same as for [`Queue::results`].
     pub async fn dead_letters(
         &self,
         after: Option<&Bytes>,
@@ -90,11 +97,14 @@ impl Queue {
         Ok(letters)
     }
 
-    /// Removes the result and the dead letter of a task. After that, the same id makes a new task.
-    /// Returns false, and changes nothing, if no task with this id has ended.
+    /// Deletes the stored result of the finished task `id`, and its dead letter if it has one.
+    /// Submitting the same id afterwards creates a new task.
+    ///
+    /// Returns `false`, and changes nothing, if there is no finished task with this id.
     ///
     /// # Errors
-    /// [`Error::Unanswered`] after 15 seconds: repeat the call. [`Error::Refused`] if etcd refuses.
+    /// [`Error::Unanswered`] after 15 seconds without a response; repeat the call.
+    /// [`Error::Refused`] if etcd rejects the request.
     pub async fn remove(&self, id: impl Into<Bytes>) -> Result<bool, Error> {
         let (id, layout) = (id.into(), &self.layout);
         let keys = [&layout.results, &layout.dead, &layout.unseen].map(|folder| folder.key(&id));
@@ -115,7 +125,7 @@ impl Queue {
 
 fn page(of: &Folder, after: Option<&Bytes>, limit: u32) -> Result<RangeRequest, Error> {
     if limit == 0 {
-        return Err(Error::Refused("the limit of a page must be at least 1".into()));
+        return Err(Error::Refused("the page size `limit` must be at least 1".into()));
     }
     Ok((&Range { limit, ..Range::of(of.after(after)) }).into())
 }

@@ -20,7 +20,8 @@ use crate::{Error, Etcd, Watch, proto};
 /// So many free tasks are not worth a batch.
 const FEW: usize = 5;
 
-/// A queue of tasks that survives the workers, and carries out the effect of each task once.
+/// A durable task queue in etcd. If a worker crashes, another worker retries its task. A task may
+/// therefore run more than once, but its effect on etcd is applied at most once.
 #[derive(Clone, Debug)]
 pub struct Queue {
     pub(super) etcd: Etcd,
@@ -30,21 +31,28 @@ pub struct Queue {
 }
 
 impl Queue {
-    /// The queue of this name. The task of a worker that has stopped is free again after `ttl`
-    /// seconds; with fewer than 2, etcd takes 2. After `max_attempts` attempts without a result it
-    /// is a dead letter; all processes should agree on that number.
+    /// Creates a handle to the queue `name`.
+    ///
+    /// `ttl` is the time to live of a worker's lease in seconds: the task of a crashed worker
+    /// becomes available again after that time. etcd raises values below 2 to 2. A task is
+    /// dead-lettered after `max_attempts` attempts without a result. All processes should use the
+    /// same `max_attempts`.
     pub fn new(etcd: &Etcd, name: &str, ttl: u32, max_attempts: u64) -> Self {
         let (ttl, max_attempts) = (ttl.max(1), max_attempts.max(1));
         Self { etcd: etcd.clone(), layout: Layout::new(name), max_attempts, ttl }
     }
 
-    /// Puts a task into the queue, unless a task with this `id` has been there: then the payload
-    /// does not matter. Returns its status, so that the same call also asks for the result.
+    /// Submits a task, and returns its current status.
+    ///
+    /// If the queue already knows a task with this `id`, even a finished one, the call ignores
+    /// `payload` and returns that task's status. Repeating the call is therefore a safe way to poll
+    /// for the result.
     ///
     /// # Errors
-    /// [`Error::Unanswered`] after 15 seconds: the task may be in the queue. Repeat the call.
-    /// [`Error::Refused`] if etcd refuses, or if the task's dead letter would exceed etcd's limit
-    /// for a request. By default, a payload of 1,570,000 bytes fits beside 100 of name and id.
+    /// - [`Error::Unanswered`] after 15 seconds. The task may have been submitted; repeat the call.
+    /// - [`Error::Refused`] if etcd rejects the request, or if the task's dead letter would exceed
+    ///   etcd's request size limit. By default, a payload of 1,570,000 bytes fits if the queue's
+    ///   name and the id total at most 100 bytes.
     pub async fn submit(&self, id: &str, payload: impl Into<Bytes>) -> Result<Status, Error> {
         let request = Request::Submit { id: id.into(), payload: payload.into() };
         let mut user = self.user(PATIENCE, watch::channel(false).1);
@@ -55,11 +63,12 @@ impl Queue {
         }
     }
 
-    /// Puts a task into the queue, as [`Queue::submit`] does, and waits until it has ended.
+    /// Submits a task like [`Queue::submit`], waits until it has completed or has been
+    /// dead-lettered, and returns its final status.
     ///
     /// # Errors
-    /// As for [`Queue::submit`]. Once the task is in the queue, every error is
-    /// [`Error::Unanswered`]; that includes a result that was removed before this call read it.
+    /// The same as for [`Queue::submit`]. Once the task has been submitted, every error is
+    /// [`Error::Unanswered`], including when its result is removed before this call reads it.
     pub async fn run(&self, id: &str, payload: impl Into<Bytes>) -> Result<Status, Error> {
         let (mut payload, result) = (Some(payload.into()), self.layout.results.key(id.as_bytes()));
         let mut backoff = Backoff::up_to(self.etcd.deadline);

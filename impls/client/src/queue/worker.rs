@@ -15,8 +15,10 @@ use super::turn;
 use crate::Error;
 use crate::user::{User, new_name, until};
 
-/// A worker of a [`Queue`]. Dropping it gives its task back, and its lease, if the program still
-/// runs for a moment; [`Worker::stop`] waits for that.
+/// A worker that claims the tasks of a [`Queue`], one at a time.
+///
+/// Dropping the worker returns its task to the queue and revokes its lease in the background, which
+/// requires that the runtime keeps running briefly. [`Worker::stop`] waits for both.
 #[derive(Debug)]
 pub struct Worker {
     queue: Queue,
@@ -28,10 +30,10 @@ pub struct Worker {
 }
 
 impl Queue {
-    /// A worker, which does one task at a time.
+    /// Creates a worker that claims tasks from this queue, one at a time.
     ///
     /// # Panics
-    /// There is no Tokio runtime.
+    /// Panics if called outside a Tokio runtime.
     pub fn worker(&self) -> Worker {
         let is_wanted = watch::Sender::default();
         let user = self.user(Duration::from_secs(self.ttl.into()), is_wanted.subscribe());
@@ -42,13 +44,15 @@ impl Queue {
 }
 
 impl Worker {
-    /// Waits for a task, and claims it. It is cancel safe: the worker begins no claim while nobody
-    /// waits. The task of a claim that had begun goes to the next call, or back to the queue when
-    /// the worker stops, without counting as an attempt.
+    /// Waits until a task is available, claims it, and returns it.
+    ///
+    /// This method is cancel safe. The worker starts a claim only while a call is waiting. If a
+    /// call is cancelled during a claim, the next call returns that task. If the worker stops
+    /// first, the task returns to the queue without using up an attempt.
     ///
     /// # Errors
-    /// There was no contact to etcd for twice as long as a lease lives, or etcd refuses the
-    /// requests.
+    /// Fails if etcd is unreachable for twice the lease's time to live, or if etcd rejects a
+    /// request.
     pub async fn next(&mut self) -> Result<Job<'_>, Error> {
         if self.user.fault.is_some() {
             self.restart().await;
@@ -86,11 +90,12 @@ impl Worker {
         let _failed = std::mem::replace(self, self.queue.worker()).stop().await;
     }
 
-    /// Stops, and waits until the worker has given everything back. The process may then exit.
+    /// Stops the worker, and waits until it has released its task and its leases. The process may
+    /// then exit without delaying other workers.
     ///
     /// # Errors
-    /// [`Error::Lost`] if the lease had run out before. [`Error::Unanswered`] if etcd has not
-    /// answered in 15 seconds or the time to live.
+    /// [`Error::Lost`] if the lease had already expired. [`Error::Unanswered`] if etcd does not
+    /// respond within 15 seconds or the lease's time to live.
     pub async fn stop(self) -> Result<(), Error> {
         drop(self.is_wanted);
         tokio::join!(self.user.leave(), self.turns).0
@@ -113,7 +118,10 @@ impl Drop for Wanted {
     }
 }
 
-/// A task that a worker has claimed. Dropping it ends the attempt, and the next one may begin.
+/// One attempt at a task that a worker has claimed. It dereferences to the [`Task`].
+///
+/// End the attempt with [`Job::complete`] or [`Job::fail`]. Dropping the job counts as a failed
+/// attempt.
 #[derive(Debug)]
 pub struct Job<'w> {
     worker: &'w mut Worker,
@@ -130,20 +138,23 @@ impl Deref for Job<'_> {
 }
 
 impl Job<'_> {
-    /// Waits until the lease may have run out. Then another worker may begin the task.
+    /// Waits until the worker must assume that its lease has expired. Another worker may then claim
+    /// the task.
     pub async fn lost(&self) {
         until(self.worker.user.is_lost()).await;
     }
 
-    /// Carries out the effect of the task on etcd, and keeps the result, in one step; or neither if
-    /// a later attempt has begun or the task was deleted. Returns the task's status, which is
-    /// [`Status::Waiting`] while there is no result.
+    /// Completes the task: atomically stores `result` and applies the etcd operations in `effect`.
+    /// Does neither if a later attempt has begun or the task was deleted.
+    ///
+    /// Returns the task's status, which is [`Status::Waiting`] if the task has no result yet.
     ///
     /// # Errors
-    /// [`Error::Lost`] if etcd has not answered before the lease ran out. The task may be done all
-    /// the same; if not, there is another attempt. [`Error::Refused`] if etcd refuses the
-    /// effect, or is full: the attempt has failed. [`Error::Unanswered`] if etcd refuses to repeat
-    /// a request whose answer was lost.
+    /// - [`Error::Lost`] if the lease expired before etcd responded. The task may still have
+    ///   completed; if not, it is retried.
+    /// - [`Error::Refused`] if etcd rejects the effect or is out of space. The attempt has failed.
+    /// - [`Error::Unanswered`] if a response was lost and etcd rejects the retry, so the outcome is
+    ///   unknown.
     pub async fn complete(
         self,
         result: impl Into<Bytes>,
@@ -152,11 +163,12 @@ impl Job<'_> {
         self.end(Request::Complete { result: result.into(), effect }).await
     }
 
-    /// Gives the task up. The next attempt may begin; after the last one, the task is a dead letter
-    /// for this reason. Every task has room for a reason of 256 bytes.
+    /// Ends this attempt as a failure, so that the task can be retried, and returns the task's
+    /// status. If this was the last attempt, the task is dead-lettered with `reason`. A reason of
+    /// up to 256 bytes always fits etcd's request size limit.
     ///
     /// # Errors
-    /// As for [`Job::complete`].
+    /// The same as for [`Job::complete`].
     pub async fn fail(self, reason: impl Into<Bytes>) -> Result<Status, Error> {
         self.end(Request::Fail { reason: reason.into() }).await
     }

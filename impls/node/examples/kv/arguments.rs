@@ -8,98 +8,104 @@ use clap::{Parser, Subcommand};
 
 use crate::Result;
 
-/// A replicated key-value store with a counter. Begin with `kv demo`.
+/// A replicated key-value store with a counter. Run `kv demo` to try it.
 #[derive(Parser)]
 #[command(name = "kv")]
 pub(crate) struct Arguments {
     #[command(subcommand)]
     pub(crate) action: Action,
-    /// The folder of a running demo, in place of --cluster and --at
+    /// Use the demo cluster in this folder, which `kv demo` prints, instead of --cluster and --at
     #[arg(long, global = true, value_name = "FOLDER")]
     pub(crate) demo: Option<PathBuf>,
     /// The name of the cluster
     #[arg(long, global = true, value_name = "NAME")]
     cluster: Option<String>,
-    /// The addresses of some members
+    /// The addresses of one or more members of the cluster
     #[arg(long, global = true, value_name = "HOST:PORT,...", value_delimiter = ',')]
     pub(crate) at: Vec<String>,
-    /// Use mutual TLS, with these PEM files
+    /// Use mutual TLS with these PEM files: the CA certificate, your certificate and its key
     #[arg(long, global = true, num_args = 3, value_names = ["AUTHORITY", "CERTIFICATE", "KEY"])]
     #[arg(action = clap::ArgAction::Set)]
     tls: Vec<PathBuf>,
-    /// Allow plain text on other addresses than loopback
+    /// Allow unencrypted, unauthenticated connections on non-loopback addresses
     #[arg(long, global = true, conflicts_with = "tls")]
     insecure_plain_text: bool,
 }
 
 #[derive(Subcommand)]
 pub(crate) enum Action {
-    /// Run three members on free ports, until Ctrl-C
+    /// Run a local cluster of three members on free ports, until Ctrl-C
     Demo {
-        /// raft, zab or multi-paxos
+        /// The consensus algorithm: raft, zab or multi-paxos
         #[arg(default_value = "raft")]
         algorithm: Algorithm,
     },
-    /// Create the folder of a new member, once
+    /// Create the data folder of a new member. Do this only once for each member id
     Create {
+        /// The data folder to create; it must be empty if it exists
         folder: PathBuf,
-        /// An id that the cluster has never had
+        /// The new member's id, which the cluster must never have used before
         #[arg(long)]
         id: u32,
-        /// raft, zab or multi-paxos [default: that of --backup, or else raft]
+        /// The consensus algorithm: raft, zab or multi-paxos [default: as in --backup, or raft]
         #[arg(long)]
         algorithm: Option<Algorithm>,
-        /// All members of a new cluster
+        /// The initial members of a new cluster, including this one
         #[arg(long, value_name = "ID=HOST:PORT,...", value_delimiter = ',', value_parser = seat)]
         #[arg(required_unless_present = "address")]
         founders: Vec<(NodeId, String)>,
         /// The address of this member, if it joins a running cluster
         #[arg(long, value_name = "HOST:PORT", conflicts_with = "founders")]
         address: Option<String>,
-        /// Begin with this backup. Prefer `kv restore`, whose clusters never mix
+        /// Start from the state in this backup file. Prefer `kv restore`: with this option, members
+        /// from two separate restores can accept each other and diverge
         #[arg(long, value_name = "FILE", conflicts_with = "address")]
         backup: Option<PathBuf>,
     },
     /// Write a backup of the cluster to a new file
     Backup {
+        /// The backup file to write; it must not exist
         file: PathBuf,
-        /// Read a stopped member's folder instead of asking the cluster; repeat it for every member
+        /// Read a stopped member's data folder instead of a running cluster; repeat for each member
         #[arg(long = "folder", value_name = "FOLDER")]
         folders: Vec<PathBuf>,
     },
-    /// Create the folders of all founders of a new cluster, which begins with a backup
+    /// Restore a backup as a new cluster, by creating the data folders of all its initial members
     Restore {
+        /// The backup file to restore
         file: PathBuf,
-        /// The parent of the new folders, which are named after the founders' ids
+        /// The folder in which to create the data folders, each named after its member's id
         parent: PathBuf,
-        /// raft, zab or multi-paxos [default: that of the backup]
+        /// The consensus algorithm: raft, zab or multi-paxos [default: as in the backup]
         #[arg(long)]
         algorithm: Option<Algorithm>,
-        /// All members of the new cluster
+        /// The initial members of the new cluster
         #[arg(long, value_name = "ID=HOST:PORT,...", value_delimiter = ',', value_parser = seat)]
         #[arg(required = true)]
         founders: Vec<(NodeId, String)>,
     },
-    /// Run the member in a folder. On SIGTERM or Ctrl-C, a leader hands over first
+    /// Run a member. On SIGTERM or Ctrl-C, a leader transfers leadership before it stops
     Serve {
+        /// The member's data folder, from `kv create` or `kv restore`
         folder: PathBuf,
-        /// Listen here, instead of on the member's address
+        /// Listen on this address instead of the member's configured address
         #[arg(long, value_name = "HOST:PORT")]
         listen: Option<String>,
-        /// The time between heartbeats [default: 100]
+        /// The heartbeat interval in milliseconds [default: 100]
         #[arg(long)]
         tick_ms: Option<u64>,
-        /// The size of the log between snapshots [default: 16777216]
+        /// Take a snapshot after the log has grown by this many bytes [default: 16777216]
         #[arg(long)]
         snapshot_bytes: Option<usize>,
     },
     #[command(flatten)]
     Request(Request),
-    /// In a demo: end the leader's process with SIGKILL
+    /// Kill the leader's process with SIGKILL (requires --demo)
     KillLeader,
-    /// In a demo: start the members that are down
+    /// Restart the members that are down (requires --demo)
     Restart,
-    /// In a demo: replace a member by a new one; by default one that is down, or else the leader
+    /// Replace member ID with a new member (requires --demo). By default, replace a member that is
+    /// down, or the leader if all are running
     Replace { id: Option<u32> },
 }
 
@@ -112,32 +118,33 @@ pub(crate) enum Request {
     Get { key: String },
     /// Remove a key
     Delete { key: String },
-    /// Add to the counter, and print it
+    /// Add AMOUNT to the counter, and print the new value
     #[command(allow_negative_numbers = true)]
     Add { amount: i64 },
     /// Print the counter
     Count,
-    /// Print each member's role, progress and lag
+    /// Print each member's role, last applied log index and lag behind the leader
     Status,
-    /// Make a voter the leader
+    /// Transfer leadership to the voting member ID
     Transfer { id: u32 },
-    /// Change the members in one step
+    /// Add, remove, promote or demote members in one membership change
     #[command(arg_required_else_help = true)]
     Change {
-        /// Add a voter that is running, or promote a learner
+        /// Add a running member as a voter, or promote a learner to voter
         #[arg(long, value_name = "ID=HOST:PORT", value_parser = seat)]
         voter: Vec<(NodeId, String)>,
-        /// Add a learner, or demote a voter
+        /// Add a learner (a non-voting member), or demote a voter to learner
         #[arg(long, value_name = "ID=HOST:PORT", value_parser = seat)]
         learner: Vec<(NodeId, String)>,
-        /// Remove a member for good
+        /// Remove a member permanently; its id cannot be used again
         #[arg(long, value_name = "ID")]
         remove: Vec<u32>,
     },
 }
 
 fn seat(text: &str) -> Result<(NodeId, String)> {
-    let (id, address) = text.split_once('=').ok_or("write ID=HOST:PORT, as in 1=127.0.0.1:7001")?;
+    let (id, address) =
+        text.split_once('=').ok_or("expected ID=HOST:PORT, such as 1=127.0.0.1:7001")?;
     Ok((NodeId(id.trim().parse()?), address.trim().into()))
 }
 
@@ -150,7 +157,7 @@ impl Arguments {
         Ok(self
             .cluster
             .as_deref()
-            .ok_or("name the cluster with --cluster NAME or --demo FOLDER")?)
+            .ok_or("no cluster was specified: pass --cluster NAME or --demo FOLDER")?)
     }
 
     pub(crate) fn security(&self) -> Result<Security> {

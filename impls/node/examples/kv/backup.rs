@@ -23,7 +23,9 @@ pub(crate) fn save(path: &Path, backup: &[u8]) -> Result<String> {
         File::open(folder).and_then(|it| it.sync_all()).inspect_err(|_| _ = fs::remove_file(path))
     };
     let (name, info) = (path.display(), BackupInfo::of(backup)?);
-    write().map_err(|why| format!("cannot write {name} ({why}): name a new file"))?;
+    write().map_err(|why| {
+        format!("cannot write {name} ({why}): choose a writable path that does not exist yet")
+    })?;
     info.warnings.iter().for_each(|warning| eprintln!("warning: {warning}"));
     Ok(format!("wrote {} bytes to {name}: {info}", backup.len()))
 }
@@ -37,7 +39,9 @@ pub(crate) fn load(path: &Path, named: Option<Algorithm>) -> Result<(Vec<u8>, Al
         eprintln!("warning: when the backup was taken, {warning}");
     }
     let algorithm = named.or(info.algorithm).unwrap_or_else(|| {
-        eprintln!("note: the backup does not name its algorithm: using raft (see --algorithm)");
+        eprintln!(
+            "note: the backup does not record its algorithm, so raft is used (see --algorithm)"
+        );
         Algorithm::Raft
     });
     Ok((backup, algorithm))
@@ -54,5 +58,8 @@ pub(crate) fn restore(
     let (backup, algorithm) = load(path, named)?;
     Node::restore_cluster::<Store>(parent, cluster, algorithm, founders, &backup)?;
     let (info, parent) = (BackupInfo::of(&backup)?, parent.display());
-    Ok(format!("restored {info}, {algorithm}\nmove each folder in {parent} to its member's host"))
+    Ok(format!(
+        "restored {info}, {algorithm}\nmove each data folder in {parent} to its member's host, and \
+         run `kv serve` on it"
+    ))
 }

@@ -44,7 +44,7 @@ pub(crate) async fn run(algorithm: Algorithm) -> Result<String> {
         _ = hangup.recv() => Ok(()),
     };
     demo.members()?.voters().try_for_each(|id| demo.kill(id))?;
-    result.map(|()| "\nThe members have ended, and their folders are deleted.".into())
+    result.map(|()| "\nStopped all members and deleted their data folders.".into())
 }
 
 pub(crate) struct Demo {
@@ -55,7 +55,11 @@ pub(crate) struct Demo {
 impl Demo {
     pub(crate) fn find(folder: &Path) -> Result<Self> {
         if !is_locked(&folder.join(RUNNING)) {
-            return Err(format!("no demo runs in {}: start `kv demo`", folder.display()).into());
+            return Err(format!(
+                "no demo is running in {}: start one with `kv demo`",
+                folder.display()
+            )
+            .into());
         }
         let folder = folder.canonicalize()?;
         Ok(Self { cluster: folder.file_name().unwrap_or_default().display().to_string(), folder })
@@ -82,11 +86,14 @@ impl Demo {
         }
         println!("{}", self.restart().await?);
         let leader = self.client()?.status().await?.id.0;
-        println!("They run {algorithm}, and member {leader} leads. In another terminal, type:\n");
+        println!(
+            "The cluster runs {algorithm}, and member {leader} is the leader. In another terminal, \
+             type:\n"
+        );
         for line in NEXT {
             println!("  {} --demo {} {line}", quoted(&env::current_exe()?), quoted(&self.folder));
         }
-        println!("\nCtrl-C ends the members, and deletes their folders and logs.");
+        println!("\nPress Ctrl-C to stop the members and delete their data folders and logs.");
         Ok(())
     }
 
@@ -101,7 +108,11 @@ impl Demo {
         for (id, address) in self.members()?.iter().filter(|(id, _)| !self.runs(*id)) {
             lines.push(self.start(id, address).await?);
         }
-        Ok(if lines.is_empty() { "all members run".into() } else { lines.join("\n") })
+        Ok(if lines.is_empty() {
+            "all members are already running".into()
+        } else {
+            lines.join("\n")
+        })
     }
 
     pub(crate) async fn replace(&self, old: Option<NodeId>) -> Result<String> {

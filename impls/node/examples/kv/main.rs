@@ -54,7 +54,10 @@ async fn run(arguments: &Arguments) -> Result<String> {
             match backup {
                 Some((backup, _)) => {
                     Node::restore::<Store>(folder, &identity, &backup)?;
-                    eprintln!("warning: two restores with --backup can mix: prefer `kv restore`");
+                    eprintln!(
+                        "warning: members from two separate restores with --backup can accept each \
+                         other and diverge: prefer `kv restore`"
+                    );
                 }
                 None => Node::create(folder, &identity)?,
             }
@@ -90,7 +93,7 @@ async fn run(arguments: &Arguments) -> Result<String> {
         (Action::KillLeader, Some(demo)) => demo.kill_leader().await,
         (Action::Restart, Some(demo)) => demo.restart().await,
         (Action::Replace { id }, Some(demo)) => demo.replace(id.map(NodeId)).await,
-        (_, None) => Err("this command needs --demo FOLDER, as `kv demo` prints it".into()),
+        (_, None) => Err("this command needs a running `kv demo`: pass its --demo FOLDER".into()),
     }
 }
 
@@ -129,7 +132,9 @@ async fn ask(client: &Client<Store>, request: &Request) -> Result<String> {
         }
         Request::Add { amount } => {
             let count = client.call(Command::Add(*amount)).await?;
-            return Ok(count.ok_or("the counter would overflow: add less")?.to_string());
+            return Ok(count
+                .ok_or("the counter would overflow: add an amount closer to 0")?
+                .to_string());
         }
         Request::Count => return Ok(client.read(Query::Count).await?.unwrap_or_default()),
         Request::Status => return status(client).await,
@@ -158,11 +163,11 @@ async fn status(client: &Client<Store>) -> Result<String> {
                 format!("{:?}, applied {}", it.role, it.applied).to_lowercase()
             }
             Err(why) if why.kind() == bisim_node::ErrorKind::Refused => why.to_string(),
-            _ => "no answer".into(),
+            _ => "no response".into(),
         };
         text += &format!("\nmember {} at {address}: {state}", id.0);
         if let Some(peer) = leader.peers.iter().find(|peer| peer.id == id && peer.lag > 0) {
-            text += &format!(", {} behind", peer.lag);
+            text += &format!(", {} entries behind the leader", peer.lag);
         }
     }
     Ok(text)
@@ -171,7 +176,9 @@ async fn status(client: &Client<Store>) -> Result<String> {
 fn founders_of(voters: &[(NodeId, String)]) -> Result<Membership> {
     let founders = with_voters(Membership::default(), voters);
     if founders.iter().count() < voters.len() {
-        return Err("two founders have the same id: give each its own".into());
+        return Err(
+            "two entries of --founders have the same id: give each member a unique id".into()
+        );
     }
     Ok(founders)
 }
@@ -181,6 +188,8 @@ fn with_voters(members: Membership, voters: &[(NodeId, String)]) -> Membership {
 }
 
 fn require_member(members: &Membership, id: NodeId) -> Result<()> {
-    members.address(id).ok_or(format!("there is no member {}: see `status`", id.0))?;
+    members
+        .address(id)
+        .ok_or(format!("the cluster has no member {}: `kv status` lists the members", id.0))?;
     Ok(())
 }

@@ -22,15 +22,17 @@ use crate::machine::Encoded;
 use crate::storage::{Folder, Origin, Store, damaged};
 use crate::{Algorithm, Error, NodeId, StateMachine};
 
-/// The result of [`Node::backup_folders`](crate::Node::backup_folders).
+/// A backup built from the data folders of stopped members, and its warnings. Returned by
+/// [`Node::backup_folders`](crate::Node::backup_folders).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 #[must_use = "the warnings tell whether writes may be missing"]
 pub struct FolderBackup {
-    /// The backup, for [`Node::restore_cluster`](crate::Node::restore_cluster).
+    /// The bytes of the backup, to pass to [`Node::restore_cluster`](crate::Node::restore_cluster).
     pub backup: Vec<u8>,
-    /// The reasons to doubt the backup, one line each. Without any, it has every acknowledged
-    /// write. The backup [records](BackupInfo::warnings) them too.
+    /// The reasons why the backup may be incomplete or wrong, one line each. If this is empty, the
+    /// backup contains every acknowledged write. The backup also [records](BackupInfo::warnings)
+    /// these warnings.
     pub warnings: Vec<String>,
 }
 
@@ -82,7 +84,8 @@ fn read<C: Undecided<Hard: DeserializeOwned>, M: StateMachine>(
                 sources.push(source);
             }
             Ok(None) => unusable.push(Refused.because(format!(
-                "{} holds no state: name another member's folder",
+                "{} holds no state, because its member has applied no log entry: pass another \
+                 member's data folder",
                 path.display()
             ))),
             Err(why) if why.kind() == Damaged => unusable.push(why),
@@ -94,7 +97,7 @@ fn read<C: Undecided<Hard: DeserializeOwned>, M: StateMachine>(
     else {
         return Err(no_folder(unusable));
     };
-    warnings.extend(unusable.iter().map(|why| format!("a folder was left out: {why}")));
+    warnings.extend(unusable.iter().map(|why| format!("the backup skipped a data folder: {why}")));
     let (cluster, algorithm, index) = (Some(cluster), Some(algorithm), member.applied());
     let info = BackupInfo { cluster, algorithm, origin, index, warnings: warnings.clone() };
     info.log_warnings();
@@ -119,13 +122,16 @@ fn load<C: Core<Hard: DeserializeOwned>, M: StateMachine>(
 }
 
 fn no_folder(unusable: Vec<Error>) -> Error {
-    let none = || Refused.because("there is nothing to read: name the folders of the members");
+    let none =
+        || Refused.because("no data folder was given: pass the folders of the stopped members");
     unusable.into_iter().next().unwrap_or_else(none)
 }
 
 fn different_clusters(one: &Path, other: &Path) -> Error {
     let (one, other) = (one.display(), other.display());
-    Refused.because(format!("{one} and {other} belong to different clusters: leave one out"))
+    Refused.because(format!(
+        "{one} and {other} belong to different clusters: pass the data folders of one cluster only"
+    ))
 }
 
 impl<C: Core, M: StateMachine> Source<C, M> {
@@ -191,8 +197,8 @@ fn check_majority(configuration: &Configuration, present: &BTreeSet<NodeId>) -> 
     let count = voters.intersection(present).count();
     (2 * count <= voters.len()).then(|| {
         format!(
-            "the folders are those of {count} of {} voters in configuration {}, so acknowledged \
-             writes may be missing: add the folder of member {} if it can be read",
+            "the backup covers only {count} of {} voters in configuration {}, so acknowledged \
+             writes may be missing: add the data folder of member {} if it is readable",
             voters.len(),
             configuration.number,
             list(voters.difference(present), " or ")
@@ -263,8 +269,9 @@ fn most_common<C: Core, M: StateMachine>(
     }
     if !uncompared.is_empty() && 2 * chosen.intersection(voters).count() <= voters.len() {
         warnings.push(format!(
-            "the state of member {}, which the backup has, could not be compared with that of \
-             member {}, so it may have diverged: check it, or add the folder of another voter",
+            "the backup uses the state of member {}, which could not be compared with that of \
+             member {} and may have diverged: verify the data, or add the data folder of another \
+             voter",
             list(&chosen, " and "),
             list(&uncompared, " and ")
         ));
@@ -275,8 +282,8 @@ fn most_common<C: Core, M: StateMachine>(
 /// Returns the warning that the members `others` have another state than the backup.
 pub(crate) fn mismatch_warning(chosen: &BTreeSet<NodeId>, others: &BTreeSet<NodeId>) -> String {
     format!(
-        "the state of member {} differs from that of member {}, which the backup has: check it, \
-         and make `apply` deterministic and the same in all versions",
+        "the state of member {} differs from that of member {}, which the backup uses: verify the \
+         data, and make `apply` deterministic and identical in all program versions",
         list(others, " and "),
         list(chosen, " and ")
     )

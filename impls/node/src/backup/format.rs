@@ -23,21 +23,24 @@ use crate::{Algorithm, Error};
 /// The beginning of every backup.
 const NAME: &[u8] = b"bisim-node backup ";
 
-/// The header of a backup. It prints as one line, with the cluster and the index.
+/// The metadata in a backup's header. `Display` prints the cluster's name, origin and log index on
+/// one line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BackupInfo {
-    /// The name of the cluster. A backup of the release a4f660c has none.
+    /// The name of the cluster that was backed up, or `None` if release a4f660c wrote the backup.
     pub cluster: Option<String>,
-    /// A number that tells apart two clusters of one name.
+    /// An identifier of the cluster that was backed up. It distinguishes clusters that have the
+    /// same name, such as a cluster and its restored copy.
     pub origin: u64,
-    /// The index of the last entry in the state. Of two backups with the same name and origin, the
-    /// one with the greater index is newer.
+    /// The index of the last log entry that was applied to the saved state. Of two backups with the
+    /// same cluster name and origin, the one with the greater index is newer.
     pub index: u64,
-    /// The algorithm of the cluster. A backup of the release 06bfe1f9 or earlier has none.
+    /// The cluster's consensus algorithm, or `None` if release 06bfe1f9 or an earlier one wrote the
+    /// backup.
     pub algorithm: Option<Algorithm>,
-    /// The reasons to doubt the backup, one line each. The release 06bfe1f9 and earlier ones did
-    /// not record them.
+    /// The reasons why the backup may be incomplete or wrong, one line each. Always empty if
+    /// release 06bfe1f9 or an earlier one wrote the backup.
     pub warnings: Vec<String>,
 }
 
@@ -62,10 +65,11 @@ impl BackupInfo {
         self.warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
     }
 
-    /// Checks that a backup is intact, and returns its header.
+    /// Verifies the checksum of `backup`, and returns its header.
     ///
     /// # Errors
-    /// The bytes are no backup, or are damaged, or have a later format.
+    /// Fails if the bytes are not a backup, are damaged, or use a newer format than this release
+    /// reads.
     pub fn of(backup: &[u8]) -> Result<Self, Error> {
         decode(backup).map(|(info, _)| info)
     }
@@ -100,16 +104,17 @@ pub(crate) fn encode(info: BackupInfo, state: &[impl AsRef<[u8]>]) -> Vec<u8> {
 /// Checks a backup, and returns its header and its encoded state.
 pub(crate) fn decode(backup: &[u8]) -> Result<(BackupInfo, &[u8]), Error> {
     if !backup.starts_with(NAME) {
-        let cure = "give the bytes of `Client::backup` or `Node::backup_folders`";
-        return Err(Refused.because(format!("this is no backup: {cure}")));
+        let cure = "pass bytes from `Client::backup` or `Node::backup_folders`";
+        return Err(Refused.because(format!("the data is not a backup: {cure}")));
     }
     let (content, stored) = split_checksum(backup);
     let Some(content) = content.strip_prefix(NAME).filter(|_| xxh3_64(content) == stored) else {
-        let cure = "copy it again as a binary file, or take another";
-        return Err(Damaged.because(format!("the backup was cut or changed: {cure}")));
+        let cure = "copy it again in binary mode, or take a new backup";
+        return Err(Damaged.because(format!("the backup is truncated or corrupt: {cure}")));
     };
-    parse(content)
-        .ok_or_else(|| Refused.because("the backup has a later format: run a newer program"))
+    parse(content).ok_or_else(|| {
+        Refused.because("the backup uses an unsupported, newer format: run a newer program")
+    })
 }
 
 /// Returns the bytes that the checksum covers, and the checksum.

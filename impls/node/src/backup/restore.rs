@@ -29,7 +29,10 @@ pub(crate) fn restore<M: StateMachine>(
 ) -> Result<(), Error> {
     identity.check()?;
     let Some(founders) = &identity.founders else {
-        return Err(Refused.because("a joiner gets its state from its cluster: use `Node::create`"));
+        return Err(Refused.because(
+            "cannot restore a backup into a joining member, which gets its state from the running \
+             cluster: use `Node::create`",
+        ));
     };
     let origin = xxh3_64_with_seed(&compact::encode(founders), split_checksum(backup).1);
     let seed = seed::<M>(identity.algorithm, founders, backup, origin)?;
@@ -55,9 +58,10 @@ pub(crate) fn restore_cluster<M: StateMachine>(
     let result = identities.iter().try_for_each(|identity| {
         let path = parent.join(identity.id.0.to_string());
         fs::create_dir(&path).map_err(|why| match why.kind() {
-            io::ErrorKind::AlreadyExists => {
-                Refused.because(format!("{} exists: name an empty folder", path.display()))
-            }
+            io::ErrorKind::AlreadyExists => Refused.because(format!(
+                "{} already exists: restore into an empty folder",
+                path.display()
+            )),
             _ => failed(&path, &why),
         })?;
         created.push(path.clone());
@@ -80,7 +84,7 @@ fn seed<M: StateMachine>(
     info.log_warnings();
     let machine = Encoded::<M>::decode_whole(state, Loss::AnyField).map_err(|why| {
         let (name, cure) = (std::any::type_name::<M>(), "run the program that wrote it");
-        Refused.because(format!("the backup holds no {name} ({why}): {cure}"))
+        Refused.because(format!("cannot decode the backup as a {name} ({why}): {cure}"))
     })?;
     Ok(match algorithm {
         Algorithm::Raft => records::<<Raft as Managed>::Hard, M>(founders, machine, origin),

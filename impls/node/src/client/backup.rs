@@ -12,13 +12,15 @@ use crate::network::wire::{Answer, Ask};
 use crate::{Error, StateMachine, backup};
 
 impl<M: StateMachine> Client<M> {
-    /// Returns a backup of the state, for [`Node::restore_cluster`](crate::Node::restore_cluster).
-    /// It has every call that returned before. [`BackupInfo`](crate::BackupInfo) shows its header.
+    /// Downloads a backup of the cluster's state, for
+    /// [`Node::restore_cluster`](crate::Node::restore_cluster). The backup includes every command
+    /// that completed before this call. [`BackupInfo`](crate::BackupInfo) reads its header.
     ///
-    /// A follower encodes it if one can, and pauses meanwhile. A member refuses if digests show
-    /// that no majority has its state. If it only knows that some member has another state, the
-    /// backup records a [warning](crate::BackupInfo::warnings). The encoding and each part of the
-    /// download have ten times the timeout, so a backup goes on as long as it makes progress.
+    /// The client asks the followers before the leader, because a member pauses while it encodes
+    /// its state. A member refuses if [digests](StateMachine::digest) show that no majority shares
+    /// its state. If it only knows that some other member differs, the backup records a
+    /// [warning](crate::BackupInfo::warnings). The encoding and each chunk of the download may each
+    /// take ten times the client's timeout; there is no limit on the total time.
     pub async fn backup(&self) -> Result<Vec<u8>, Error> {
         // A change of leader can make every member refuse for a moment.
         match self.download_from_any().await {
@@ -51,7 +53,9 @@ impl<M: StateMachine> Client<M> {
             }
             cause = cause.or(last);
         }
-        Err(cause.unwrap_or_else(|| Unavailable.because("the cluster lists no member")))
+        Err(cause.unwrap_or_else(|| {
+            Unavailable.because("cannot take a backup: the cluster reports no members")
+        }))
     }
 
     /// Dials all addresses at once, and waits briefly for the first in their order that answers.
@@ -81,7 +85,7 @@ impl<M: StateMachine> Client<M> {
         while (bytes.len() as u64) < size {
             let part = ask(Ask::Part { backup: name, offset: bytes.len() as u64 }).await?;
             let Answer::Value(part) = part else {
-                let why = "has closed the connection during the backup: see its log";
+                let why = "closed the connection during the backup: see that member's log";
                 return Err(Unavailable.because(format!("{at} {why}")));
             };
             bytes.extend_from_slice(&part);

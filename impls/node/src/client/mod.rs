@@ -29,11 +29,12 @@ use sessions::{Session, Sessions};
 /// The most calls and reads that a client and its clones have in flight. Further ones wait.
 const IN_FLIGHT: usize = 256;
 
-/// A client of a cluster that runs the machine `M`. It finds the leader and retries by itself.
+/// A client of a cluster that replicates the state machine `M`. It finds the leader and retries
+/// requests automatically.
 ///
-/// Clones share their connections, and many tasks may use them at once. The
-/// [kind](crate::ErrorKind) of an error tells whether the request took effect. A request whose
-/// future is dropped may take effect, at most once.
+/// Clones share their connections, and many tasks may use them concurrently. The
+/// [kind](crate::ErrorKind) of an error tells whether the request took effect. If the future of a
+/// request is dropped, the request may still take effect, at most once.
 pub struct Client<M> {
     router: Arc<Router>,
     pub(crate) sessions: Arc<Sessions>,
@@ -43,11 +44,11 @@ pub struct Client<M> {
 }
 
 impl<M: StateMachine> Client<M> {
-    /// Creates a client from the name of a cluster and the addresses of some members. It connects
-    /// at its first request, and then learns the other addresses.
+    /// Creates a client for the cluster named `cluster`, given the addresses of one or more of its
+    /// members. The client connects on its first request, and then discovers the other members.
     ///
     /// # Errors
-    /// There is no address, or one is not of the form `host:port`.
+    /// Fails if `addresses` is empty, or if an address is not of the form `host:port`.
     pub fn new(
         cluster: &str,
         addresses: impl IntoIterator<Item: AsRef<str>>,
@@ -55,7 +56,9 @@ impl<M: StateMachine> Client<M> {
         let seeds = Vec::from_iter(addresses.into_iter().map(|it| it.as_ref().trim().to_owned()));
         seeds.iter().try_for_each(|address| host_of(address).map(drop))?;
         if seeds.is_empty() {
-            return Err(Refused.because("the client has no address: name at least one member"));
+            return Err(
+                Refused.because("no address was given: pass the address of at least one member")
+            );
         }
         Ok(Self {
             router: Arc::new(Router::new(cluster.into(), seeds, Security::default())),
@@ -66,21 +69,27 @@ impl<M: StateMachine> Client<M> {
         })
     }
 
-    /// Sets the protection of the connections. The default allows only loopback addresses.
+    /// Sets the transport security, which must match that of the members. The default is plain
+    /// text, to loopback addresses only.
     #[must_use]
     pub fn with_security(self, security: Security) -> Self {
         let router = Router::new(self.router.cluster.clone(), self.router.seeds.clone(), security);
         Self { router: Arc::new(router), ..self }
     }
 
-    /// Sets the time for a request with all its retries: 10 seconds by default. A change of members
-    /// has ten times as long, because new voters must catch up, and so has each part of a backup.
+    /// Sets the timeout of a request, including all its retries. The default is 10 seconds. A
+    /// membership change, which waits for new voters to catch up, gets ten times as long, and so
+    /// does each chunk of a backup.
     #[must_use]
     pub fn with_timeout(self, timeout: Duration) -> Self {
         Self { timeout: timeout.min(Duration::from_secs(365 * 24 * 3600)), ..self }
     }
 
-    /// Applies a command exactly once, and returns its output when a majority has stored it.
+    /// Replicates `command` and applies it exactly once, even if the client must retry. Returns the
+    /// command's output after a majority of the voters has stored the command.
+    ///
+    /// # Errors
+    /// The error's [kind](crate::ErrorKind) tells whether the command was applied.
     pub async fn call(&self, command: M::Command) -> Result<M::Output, Error> {
         let (_turn, deadline) = self.turn().await?;
         loop {
@@ -105,13 +114,15 @@ impl<M: StateMachine> Client<M> {
             lease.owns_id = false;
             self.sessions.skip(ClientId(taken.0.saturating_add(fastrand::u64(..1 << 20))));
             if doubt {
-                let why = "the cluster has dropped the session: read the state before you retry";
+                let why = "the client's session expired during a retry: check whether the command \
+                    was applied before you send it again";
                 return Err(in_doubt(doubt, Refused.because(why)));
             }
         }
     }
 
-    /// Answers a query linearizably: it sees every call that returned before. It writes nothing.
+    /// Runs a linearizable, read-only query: its result reflects every command that completed
+    /// before this call. The query adds no entry to the log.
     pub async fn read(&self, query: M::Query) -> Result<M::Answer, Error> {
         let (_turn, deadline) = self.turn().await?;
         let ask = Ask::Read(pack(Nonce::default(), &query)?);
@@ -127,7 +138,8 @@ impl<M: StateMachine> Client<M> {
         status(self.router.ask(&ask, self.deadline(), &mut false).await?)
     }
 
-    /// Returns the status of the member at an address. It asks once, and needs no leader.
+    /// Returns the status of the member at `address`. It does not retry, and it works even if the
+    /// cluster has no leader.
     pub async fn status_of(&self, address: &str) -> Result<Status, Error> {
         let ask = Ask::Status { of_leader: false };
         status(self.router.ask_once(address, &ask, self.deadline()).await?)
@@ -138,11 +150,12 @@ impl<M: StateMachine> Client<M> {
         self.router.origin.get().copied()
     }
 
-    /// Makes any change of members in one step: `edit` gets the present members and returns the
-    /// next. It fails if another change comes between.
+    /// Changes the cluster's membership in one step. `edit` receives the current membership and
+    /// returns the new one. The call fails if another membership change takes effect in between.
     ///
-    /// New voters must be running, as [joiners](crate::Identity::joiner). Removed members may be
-    /// stopped once it returns. A member that gets another address must already answer there.
+    /// New voters must already be running as [joiners](crate::Identity::joiner). Removed members
+    /// may be stopped once this call returns. A member whose address changes must already be
+    /// listening at the new address.
     pub async fn change_members(
         &self,
         edit: impl FnOnce(Membership) -> Membership,
@@ -165,15 +178,16 @@ impl<M: StateMachine> Client<M> {
     async fn check_moved(&self, id: NodeId, address: &str) -> Result<(), Error> {
         let cause = match self.status_of(address).await {
             Ok(status) if status.id == id => return Ok(()),
-            Ok(other) => format!("member {} answers there", other.id.0),
+            Ok(other) => format!("that address belongs to member {}", other.id.0),
             Err(why) if why.kind() == Refused => return Err(why),
-            Err(_) => "no member answers there".into(),
+            Err(_) => "no member responds at that address".into(),
         };
-        let cure = "keep its address, or start it there first";
+        let cure = "keep its old address, or start it there first";
         Err(Refused.because(format!("member {} cannot move to {address} ({cause}): {cure}", id.0)))
     }
 
-    /// Makes a voter the leader. Even after an error, the leader may have changed.
+    /// Transfers leadership to the voter `successor`. The leader may have changed even if this
+    /// returns an error.
     pub async fn transfer_leadership(&self, successor: NodeId) -> Result<(), Error> {
         self.manage(Ask::Transfer(successor), self.timeout).await
     }
@@ -183,7 +197,8 @@ impl<M: StateMachine> Client<M> {
         match self.router.ask(&ask, Instant::now() + timeout, &mut doubt).await? {
             Answer::Done => Ok(()),
             Answer::Conflict => {
-                let why = "the members have changed meanwhile: read the status again";
+                let why = "the membership changed during this request: check the current members, \
+                    and retry if needed";
                 Err(in_doubt(doubt, Refused.because(why)))
             }
             other => Err(refusal(other)),
@@ -198,10 +213,10 @@ impl<M: StateMachine> Client<M> {
         let deadline = self.deadline();
         match timeout_at(deadline, self.turns.acquire()).await {
             Ok(Ok(turn)) => Ok((turn, deadline)),
-            _ => {
-                Err(Busy
-                    .because(format!("the client is busy with {IN_FLIGHT} requests: send less")))
-            }
+            _ => Err(Busy.because(format!(
+                "timed out behind the {IN_FLIGHT} requests that this client has in flight: send \
+                 fewer requests at a time"
+            ))),
         }
     }
 }
@@ -230,7 +245,10 @@ fn status(answer: Answer) -> Result<Status, Error> {
 fn refusal(answer: Answer) -> Error {
     match answer {
         Answer::Refused(why) => Refused.because(why),
-        _ => Refused.because("the answer does not fit the request: run matching versions"),
+        _ => Refused.because(
+            "the member sent an unexpected response: run matching versions of the client and the \
+             members",
+        ),
     }
 }
 

@@ -56,14 +56,16 @@ impl Failure {
             // Its disk may hang. If it still leads, the next member says so.
             Ok(Answer::Busy) => Self::new(
                 Weight::Overloaded,
-                Busy.because("the cluster is busy: send less, or try later"),
+                Busy.because("the cluster is overloaded: send fewer requests, or retry later"),
             ),
             Ok(Answer::NoLeader(why)) => Self::new(Weight::NoLeader, no_leader(&why)),
-            Ok(Answer::Redirect(None)) => {
-                Self::new(Weight::NoLeader, no_leader("check that a majority of the members runs"))
-            }
+            Ok(Answer::Redirect(None)) => Self::new(
+                Weight::NoLeader,
+                no_leader("check that a majority of the voters is running"),
+            ),
             Ok(Answer::Redirect(leader) | Answer::Again(leader)) => {
-                let why = "the leader has changed meanwhile: try again, or allow more time";
+                let why =
+                    "the leader changed during the request: try again, or increase the timeout";
                 Self { weight: Weight::Redirected, error: Unavailable.because(why), leader }
             }
             Ok(answer) => return Ok(answer),
@@ -161,12 +163,12 @@ impl Search<'_> {
     async fn attempt(&self, at: String) -> Result<Answer, Error> {
         let line = self.router.line(&at).await?;
         if !line.knows(self.ask) {
-            let why = "runs a version without this request: upgrade the members";
+            let why = "runs an old version that does not support this request: upgrade the members";
             return Err(Refused.because(format!("{at} {why}")));
         }
         let patience = (self.deadline - Instant::now()).as_millis() as u64 + 1;
         let Some(answer) = line.ask(self.ask, patience, &self.doubts).await else {
-            let why = "has closed the connection: check that it runs, and see its log";
+            let why = "closed the connection: check that the member is running, and see its log";
             return Err(Unavailable.because(format!("{at} {why}")));
         };
         let may_have_effect = match answer {
@@ -215,8 +217,8 @@ impl Search<'_> {
             }
             Some(stall) => format!("{at} {stall}"),
             None => format!(
-                "{at} runs, but the request takes longer than the timeout: send less, or allow \
-                 more time"
+                "{at} is reachable, but the request timed out: send fewer or smaller requests, or \
+                 increase the timeout"
             ),
         };
         Failure::new(Weight::Overloaded, Unavailable.because(why))
@@ -237,9 +239,14 @@ async fn first(attempts: &mut Vec<(Target, Attempt<'_>)>) -> (Target, Result<Ans
 }
 
 fn silent(at: &str) -> Error {
-    Unavailable.because(format!("{at} gave no answer: check that it runs, and the way to it"))
+    Unavailable
+        .because(format!("{at} did not respond: check that the member is running and reachable"))
 }
 
 pub(super) fn in_doubt(doubt: bool, error: Error) -> Error {
-    if doubt { Unknown.because(format!("the outcome is unknown: {error}")) } else { error }
+    if doubt {
+        Unknown.because(format!("the request may or may not have taken effect: {error}"))
+    } else {
+        error
+    }
 }

@@ -257,8 +257,9 @@ impl Router {
         let line = dialing.await.and_then(|(inbox, roster)| {
             if !self.accept(roster) {
                 return Err(Refused.because(format!(
-                    "{address} has different founders or another restore than the first member \
-                     that answered: create all members alike, and a new client for a new cluster"
+                    "{address} is not in the cluster that this client first reached (it has \
+                     different founders, or comes from another restore): create all members with \
+                     the same founders, and create a new client after a restore"
                 )));
             }
             let router = Arc::downgrade(self);

@@ -20,7 +20,8 @@ pub(crate) fn host_of(address: &str) -> Result<&str, Error> {
             Ok(host.trim_matches(['[', ']']))
         }
         _ => Err(Refused.because(format!(
-            "{address:?} is no address: write a host and a port above 0, as in 127.0.0.1:7001"
+            "{address:?} is not a valid address: use HOST:PORT with a port above 0, such as \
+             127.0.0.1:7001"
         ))),
     }
 }

@@ -12,21 +12,22 @@ use super::host_of;
 use crate::ErrorKind::Refused;
 use crate::{Error, Membership, NodeId};
 
-/// A consensus algorithm. Its text form is `raft`, `zab` or `multi-paxos`.
+/// The consensus algorithm of a cluster. It parses from and displays as `raft`, `zab` or
+/// `multi-paxos`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Algorithm {
-    /// Raft.
+    /// The Raft consensus algorithm.
     Raft,
-    /// Zab.
+    /// Zab, ZooKeeper's atomic broadcast protocol.
     Zab,
-    /// Multi-Paxos.
+    /// Multi-Paxos, which runs one instance of Paxos for each slot of the log.
     MultiPaxos,
 }
 
 impl Algorithm {
-    /// All algorithms.
+    /// All supported consensus algorithms.
     pub const ALL: &[Self] = &[Self::Raft, Self::Zab, Self::MultiPaxos];
 }
 
@@ -46,13 +47,13 @@ impl FromStr for Algorithm {
     fn from_str(text: &str) -> Result<Self, Error> {
         let name = text.to_lowercase().replace('_', "-");
         Self::ALL.iter().copied().find(|known| known.to_string() == name).ok_or_else(|| {
-            Refused.because(format!("{text:?} is no algorithm: write raft, zab or multi-paxos"))
+            Refused.because(format!("unknown algorithm {text:?}: use raft, zab or multi-paxos"))
         })
     }
 }
 
-/// The cluster, algorithm, id and first address of a member, for
-/// [`Node::create`](crate::Node::create).
+/// The permanent identity of a member: its cluster's name, the consensus algorithm, its id and its
+/// initial address. [`Node::create`](crate::Node::create) stores it in the member's data folder.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
     pub(crate) format: u32,
@@ -67,15 +68,21 @@ impl Identity {
     /// The version of the folder's format.
     pub(crate) const FORMAT: u32 = 1;
 
-    /// A founder of a new cluster, whose name no other cluster has. All founders must get the same
-    /// `founders`, with addresses such as `127.0.0.1:7001`.
+    /// Creates the identity of a founder: one of the initial members of a new cluster.
+    ///
+    /// `cluster` is a name that no other cluster uses. `founders` lists all initial members,
+    /// including `id`, with addresses such as `127.0.0.1:7001`. Every founder must get the same
+    /// list.
     pub fn founder(cluster: &str, algorithm: Algorithm, id: NodeId, founders: &Membership) -> Self {
         let address = founders.address(id).unwrap_or_default();
         Self { founders: Some(founders.clone()), ..Self::joiner(cluster, algorithm, id, address) }
     }
 
-    /// A future member of a running cluster, with an id that the cluster has never had. It waits
-    /// until a client adds it.
+    /// Creates the identity of a member that will join the running cluster named `cluster`.
+    ///
+    /// The cluster must never have used `id` before. Once started, the member listens at `address`,
+    /// and waits until a client adds it with
+    /// [`Client::change_members`](crate::Client::change_members).
     pub fn joiner(cluster: &str, algorithm: Algorithm, id: NodeId, address: &str) -> Self {
         let (cluster, address) = (cluster.to_owned(), address.to_owned());
         Self { format: Self::FORMAT, cluster, algorithm, id, address, founders: None }
@@ -83,13 +90,16 @@ impl Identity {
 
     pub(crate) fn check(&self) -> Result<(), Error> {
         if !(1..=256).contains(&self.cluster.len()) {
-            return Err(Refused.because("give the cluster a name of 1 to 256 bytes"));
+            return Err(
+                Refused.because("the cluster name is empty or too long: use 1 to 256 bytes")
+            );
         }
         match &self.founders {
             None => check_address(&self.address),
             Some(founders) if founders.contains(self.id) => check_members(founders),
             Some(_) => Err(Refused.because(format!(
-                "member {} is not among the founders: list it, or let it join later",
+                "member {} is not among the founders (the initial members): add it to that list, \
+                 or create it as a joining member",
                 self.id.0
             ))),
         }
@@ -98,8 +108,10 @@ impl Identity {
 
 fn check_address(address: &str) -> Result<(), Error> {
     if host_of(address)?.parse().is_ok_and(|ip: IpAddr| ip.is_unspecified()) {
-        let cure = "name the member's host here, and use the option to listen elsewhere";
-        return Err(Refused.because(format!("others cannot dial {address}: {cure}")));
+        let cure = "use the member's own host, and pass the wildcard only as its listen address \
+            (`Options::with_listen`)";
+        return Err(Refused
+            .because(format!("peers cannot connect to the wildcard address {address}: {cure}")));
     }
     Ok(())
 }
@@ -112,6 +124,8 @@ pub(crate) fn check_members(members: &Membership) -> Result<(), Error> {
     let mut seen = BTreeSet::new();
     members.iter().try_for_each(|(_, address)| match seen.insert(address) {
         true => check_address(address),
-        false => Err(Refused.because(format!("two members are at {address}: give each a port"))),
+        false => Err(Refused.because(format!(
+            "two members have the address {address}: give each its own host or port"
+        ))),
     })
 }

@@ -11,50 +11,56 @@ use crate::{Algorithm, Membership, NodeId, Role};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Status {
-    /// The member.
+    /// The id of the member that reported this status.
     pub id: NodeId,
-    /// Its role.
+    /// The reporting member's role, such as leader or follower.
     pub role: Role,
-    /// The cluster's algorithm.
+    /// The cluster's consensus algorithm.
     pub algorithm: Algorithm,
-    /// The member that leads or is about to.
+    /// The member that is the leader or is about to become it, or `None` if none is known.
     pub leader: Option<NodeId>,
-    /// The number of the configuration, which grows with each change of members.
+    /// The version number of the membership, which increases with each membership change.
     pub configuration: u64,
-    /// The members.
+    /// The cluster's voters and learners, with their addresses.
     pub members: Membership,
-    /// The index of the last entry that the member has applied.
+    /// The index of the last log entry that the reporting member has applied.
     pub applied: u64,
-    /// The other members, in the order of their ids. A member of the release dadb819 lists none.
+    /// The reporting member's view of each other member, ordered by id. Empty if the reporting
+    /// member runs release dadb819.
     #[serde(default)]
     pub peers: Vec<Peer>,
 }
 
-/// Another member, as one member sees it.
+/// The progress and health of another member, as seen by the member that reported a [`Status`].
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Peer {
-    /// The other member.
+    /// The peer's member id.
     pub id: NodeId,
-    /// The entries that this member has applied, and the peer has not reported as applied.
+    /// The number of log entries that the reporting member has applied, but that the peer has not
+    /// yet reported as applied.
     pub lag: u64,
-    /// The time since its last message, in whole ticks. `None` if this process has had none.
+    /// The time since the peer's last message, in whole heartbeat intervals, or `None` if the
+    /// reporting member has received none since it started.
     pub silence: Option<Duration>,
-    /// The index of the last comparison of [digests](crate::StateMachine::digest), if they
-    /// differed.
+    /// The log index at which the two members last compared state
+    /// [digests](crate::StateMachine::digest), if those differed. `None` if they matched or were
+    /// never compared.
     pub mismatch: Option<u64>,
 }
 
-/// The changes of a member's role, leader and members, from [`Node::watch`](crate::Node::watch).
+/// A subscription to changes of a member's role, its leader and the cluster's membership. Created
+/// by [`Node::watch`](crate::Node::watch).
 ///
-/// A member may still report that it leads after the others have elected a successor. So use the
-/// role to place work, never as a lock.
+/// A member may still report that it is the leader after the others have elected a successor. Use
+/// the role as a hint for where to run work, never for mutual exclusion.
 #[derive(Clone, Debug)]
 pub struct Watch(pub(crate) watch::Receiver<Option<Status>>);
 
 impl Watch {
-    /// Returns the status at the latest change that this watch has not returned yet, and waits if
-    /// there is none. So the first call returns at once. `None` means that the member has stopped.
+    /// Waits until the role, leader or membership changes, and returns the member's status as of
+    /// the latest change. The first call returns immediately. Returns `None` once the member has
+    /// stopped.
     pub async fn next(&mut self) -> Option<Status> {
         self.0.changed().await.ok()?;
         self.0.has_changed().ok()?;

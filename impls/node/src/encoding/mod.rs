@@ -61,7 +61,7 @@ pub(crate) fn decode_checked<T: DeserializeOwned>(
     let mut reader = read::Reader::new(bytes, depth);
     let value = T::deserialize(&mut reader)?;
     if !reader.rest.is_empty() {
-        return Err(Error::custom("bytes follow the value"));
+        return Err(Error::custom("unexpected bytes after the end of the value"));
     }
     Ok((value, reader.may_have_ignored))
 }

@@ -33,7 +33,8 @@ impl<'de> Reader<'de> {
     }
 
     fn nested<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
-        let too_deep = || Error::custom(format!("it nests more than {MAX_DEPTH} levels"));
+        let too_deep =
+            || Error::custom(format!("the value is nested more than {MAX_DEPTH} levels deep"));
         self.depth = self.depth.checked_sub(1).ok_or_else(too_deep)?;
         read(self).inspect(|_| self.depth += 1)
     }
@@ -41,7 +42,7 @@ impl<'de> Reader<'de> {
     fn compound<T>(&mut self, read: impl FnOnce(&mut Self) -> Result<T>) -> Result<T> {
         match (self.nested(read)?, self.take()?) {
             (value, Token::End) => Ok(value),
-            _ => Err(Error::custom("it has too many elements")),
+            _ => Err(Error::custom("a sequence or map has more elements than expected")),
         }
     }
 

@@ -26,40 +26,47 @@ use crate::error::panic_message;
 use crate::{Error, ErrorKind};
 use digests::Samples;
 
-/// The size of the largest encoded command or query: 1 MiB.
+/// The maximum size in bytes of an encoded command or query: 1 MiB.
 pub const MAX_COMMAND: usize = 1 << 20;
-/// The size of the largest encoded output or answer: 2 MiB.
+/// The maximum size in bytes of the encoded result of a command or query: 2 MiB.
 pub const MAX_ANSWER: usize = 2 << 20;
 
-/// A state machine to replicate. It begins in its default state. Its serde form is its snapshot.
+/// A deterministic state machine that a cluster replicates.
+///
+/// `Default` provides the initial state. Snapshots and backups store the state with serde.
 pub trait StateMachine: Default + Serialize + DeserializeOwned + 'static {
-    /// A change of the state.
+    /// A request that changes the state. The cluster replicates it through the log.
     type Command: Serialize + DeserializeOwned;
-    /// The result of a command.
+    /// The result of applying a command, which the client receives.
     type Output: Serialize + DeserializeOwned;
-    /// A question about the state.
+    /// A read-only request, which is not written to the log.
     type Query: Serialize + DeserializeOwned;
     /// The result of a query.
     type Answer: Serialize + DeserializeOwned;
 
-    /// Applies a command. Every member does so, and again after a restart. So state and command
-    /// alone must decide the result: no clock, no random number, no order of a `HashMap`.
+    /// Applies `command` to the state, and returns its output.
     ///
-    /// A panic reaches the client as [`ErrorKind::Machine`]. Changes before the panic stay.
+    /// Every member applies each command, and may apply it again when it replays its log after a
+    /// restart. The output and the new state must therefore depend only on the state and the
+    /// command, and not on a clock, random numbers or the iteration order of a `HashMap`.
+    ///
+    /// If this method panics, the client gets an error of kind [`ErrorKind::Machine`]. Changes made
+    /// before the panic are not rolled back.
     fn apply(&mut self, command: Self::Command) -> Self::Output;
 
-    /// Answers a query.
+    /// Evaluates a read-only query against the current state, and returns its result.
     fn query(&self, query: Self::Query) -> Self::Answer;
 
-    /// Returns a hash of the state, by which members notice that they have diverged. The default
-    /// is `None`, which compares nothing.
+    /// Returns a hash of the state, which members compare to detect that they have diverged. The
+    /// default implementation returns `None`, which disables the comparison.
     ///
-    /// Equal states must give equal digests, on every machine and in every version. So use a fixed
-    /// hash function, and add up the hashes of the items of a `HashMap`. Members call this at the
-    /// same indices, about once a second and for at most 1 % of their time. It is one step, so a
-    /// large state should keep its digest up to date in `apply`.
+    /// Equal states must have equal digests on every host and in every version of the program. Use
+    /// a fixed hash function, and combine the items of a `HashMap` in an order-independent way,
+    /// such as a sum. Members call this method at the same log indices, about once a second and for
+    /// at most 1 % of their time. The call blocks the member, so a large state should update its
+    /// digest incrementally in `apply`.
     ///
-    /// A member that has diverged from the majority gives its state to no peer and to no backup.
+    /// A member that has diverged from the majority refuses to supply snapshots and backups.
     fn digest(&self) -> Option<u64> {
         None
     }
@@ -77,7 +84,9 @@ pub(crate) fn pack(nonce: Nonce, value: &impl Serialize) -> Result<Bytes, Error>
 }
 
 pub(crate) fn too_large() -> Error {
-    ErrorKind::Refused.because(format!("the request exceeds {MAX_COMMAND} bytes: split it"))
+    ErrorKind::Refused.because(format!(
+        "the encoded request exceeds {MAX_COMMAND} bytes: split it into smaller requests"
+    ))
 }
 
 /// Decodes a command, a query or an answer.
@@ -110,8 +119,8 @@ pub(crate) fn admit<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, 
     match unpack_with_loss(bytes, Loss::AnyField)? {
         (value, None) => Ok(value),
         (_, Some(field)) => Err(format!(
-            "this member's {} has no field `{field}`: upgrade all members before a client sends \
-             it, and until then omit it with `skip_serializing_if`",
+            "this member's type {} has no field `{field}`: upgrade all members before a client \
+             sends the field, and until then omit it with `skip_serializing_if`",
             type_name::<T>()
         )),
     }
@@ -124,12 +133,12 @@ fn logged<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> T {
     match unpack_with_loss(bytes, Loss::FieldWithValue) {
         Ok((command, None)) => command,
         Ok((_, Some(field))) => halt(format!(
-            "in the log: a {} would lose the field `{field}`: run the program that wrote it, or a \
-             later one; if all members have ignored the field, declare it with its type and \
-             `#[serde(default, skip_serializing)]`",
+            "decoding a logged command as a {} would lose the field `{field}`: run the program \
+             version that wrote the command, or a later one; if all members have ignored the \
+             field, declare it with its type and `#[serde(default, skip_serializing)]`",
             type_name::<T>()
         )),
-        Err(why) => halt(format!("in the log: {why}")),
+        Err(why) => halt(format!("cannot apply a logged command: {why}")),
     }
 }
 
@@ -142,8 +151,10 @@ fn answer<T: Serialize>(request: &[u8], run: impl FnOnce() -> Result<T, String>)
     let nonce = request.get(..NONCE).unwrap_or_default();
     let failure = match guarded(|| encode(nonce, &run())) {
         Ok(Ok(bytes)) if bytes.len() <= MAX_ANSWER => return bytes.into(),
-        Ok(Ok(_)) => format!("the answer exceeds {MAX_ANSWER} bytes: ask for less at a time"),
-        Ok(Err(why)) => format!("cannot encode the answer: {why}"),
+        Ok(Ok(_)) => format!(
+            "the encoded result exceeds {MAX_ANSWER} bytes: ask for less data in each request"
+        ),
+        Ok(Err(why)) => format!("cannot encode the result of the command or query: {why}"),
         Err(why) => why,
     };
     let line = ErrorKind::Machine.because(failure).to_string();
@@ -178,7 +189,7 @@ impl<M: StateMachine> Encoded<M> {
         let (state, may_have_ignored) =
             decode_checked(bytes, usize::MAX).map_err(|why| why.to_string())?;
         if may_have_ignored && let Some(field) = unknown_field(bytes, &state, usize::MAX, loss) {
-            return Err(format!("it would lose the field `{field}`"));
+            return Err(format!("this program's type would lose the field `{field}`"));
         }
         Ok(Self { state, samples: Samples::default() })
     }
@@ -231,7 +242,9 @@ impl<M: StateMachine> Machine for Encoded<M> {
     fn snapshot(&self) -> Vec<Bytes> {
         match encode(&[], &self.state) {
             Ok(bytes) => vec![bytes.into()],
-            Err(why) => halt(format!("cannot encode the state ({why}): correct its `Serialize`")),
+            Err(why) => {
+                halt(format!("cannot encode the state ({why}): fix its `Serialize` implementation"))
+            }
         }
     }
 

@@ -87,25 +87,34 @@ impl<C: Core, M: StateMachine> Context<C, M> {
         let missing = Vec::from_iter(members.voters().filter(is_missing));
         let (me, voters) = (me.0, members.voters().count());
         match (self.member().role(), missing.first()) {
-            (Role::Joining, _) => format!("member {me} has not joined: add it to the members"),
-            (Role::Removed, _) => format!("member {me} was removed: name a present member"),
+            (Role::Joining, _) => format!(
+                "member {me} has not joined the cluster yet: add it with a membership change"
+            ),
+            (Role::Removed, _) => {
+                format!("member {me} was removed from the cluster: connect to a current member")
+            }
             (_, Some(first)) if 2 * missing.len() >= voters => format!(
-                "member {me} reaches {} of {voters} voters, so check that a majority of the \
-                 members runs; {}",
+                "member {me} can reach only {} of {voters} voters: check that a majority of the \
+                 voters is running; {}",
                 voters - missing.len(),
                 self.why_out_of_reach(*first)
             ),
             _ => format!(
-                "member {me} reaches a majority, but no leader lasts: look for long steps and slow \
-                 disks in the members' logs, or choose a longer tick"
+                "member {me} can reach a majority, but the cluster has no stable leader: check the \
+                 members' logs for slow state machine calls and slow disks, or increase the \
+                 heartbeat interval (`Options::with_tick`)"
             ),
         }
     }
 
     pub(crate) fn why_out_of_reach(&self, peer: NodeId) -> String {
         match self.hub.failures.borrow().get(&peer).filter(|_| self.peers.route(peer).is_none()) {
-            Some(Some(why)) => format!("member {} is out of reach: {why}", peer.0),
-            _ => format!("member {} is slow or behind: try again, or choose a longer tick", peer.0),
+            Some(Some(why)) => format!("member {} is unreachable: {why}", peer.0),
+            _ => format!(
+                "member {} is slow or lagging: try again, or increase the heartbeat interval \
+                 (`Options::with_tick`)",
+                peer.0
+            ),
         }
     }
 
@@ -131,7 +140,8 @@ impl<C: Core, M: StateMachine> Context<C, M> {
             let tick = self.hub.tick * factor.next_power_of_two();
             self.hub.warn(format!(
                 "{name} took more than half the election timeout of {timeout:?}: make that step \
-                 shorter, or give all members a tick of {tick:?} (`Options::with_tick`)"
+                 faster, or set the heartbeat interval of all members to {tick:?} \
+                 (`Options::with_tick`)"
             ));
         }
     }
@@ -144,7 +154,7 @@ impl<C: Core, M: StateMachine> Context<C, M> {
         let (member, start) = (self.driver.member(), Instant::now());
         let (machine, applied) = (member.machine(), member.applied());
         let digests = self.digests.round(now, applied, &machine.samples, || machine.digest());
-        self.warn_if_long("a digest", start.elapsed());
+        self.warn_if_long("computing a state digest", start.elapsed());
         if !digests.is_empty() {
             let note = Note::Digests(digests).encode();
             let routes = member.contacts().filter_map(|(id, _)| self.peers.route(id));
@@ -156,7 +166,11 @@ impl<C: Core, M: StateMachine> Context<C, M> {
     pub(crate) fn compare_digests(&mut self, peer: NodeId, theirs: &[Digest]) {
         let own = &self.driver.member().machine().samples;
         if let Some(index) = self.digests.compare(peer, theirs, own) {
-            self.hub.warn(format!("member {} has another state {}", peer.0, mismatch(index)));
+            self.hub.warn(format!(
+                "the state of member {} differs from this member's {}",
+                peer.0,
+                mismatch(index)
+            ));
             // The peer must know of the mismatch as soon as this member's status shows it.
             if let Some(route) = self.peers.route(peer) {
                 route.offer(Note::Digests(own.newest()).encode());
@@ -178,7 +192,8 @@ impl<C: Core, M: StateMachine> Context<C, M> {
     pub(crate) fn check_backup(&self) -> Result<(), Error> {
         self.check_digests()?;
         if self.standing() == Standing::Outvoted {
-            let why = "more voters have another state than this member's: replace this member";
+            let why = "this member's state has diverged, and more voters share a different state: \
+                replace this member";
             return Err(ErrorKind::Machine.because(why));
         }
         Ok(())
@@ -190,7 +205,10 @@ impl<C: Core, M: StateMachine> Context<C, M> {
         let mismatches = || voters().filter_map(|id| self.digests.mismatch(id));
         match mismatches().max() {
             Some(index) if 2 * mismatches().count() >= voters().count() => Err(ErrorKind::Machine
-                .because(format!("no majority has this member's state {}", mismatch(index)))),
+                .because(format!(
+                    "this member's state differs from that of at least half of the voters {}",
+                    mismatch(index)
+                ))),
             _ => Ok(()),
         }
     }
@@ -198,7 +216,7 @@ impl<C: Core, M: StateMachine> Context<C, M> {
 
 fn mismatch(index: u64) -> String {
     format!(
-        "at index {index}: make `apply` deterministic and the same in all versions, and then \
-         replace the members that are wrong"
+        "at log index {index}: make `apply` deterministic and identical in all program versions, \
+         and then replace the members that have diverged"
     )
 }

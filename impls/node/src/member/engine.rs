@@ -124,7 +124,7 @@ impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, 
                 Ok(Wake::Stop { hand_over: stop.is_ok() })
             }
             changed = self.disk.synced.changed() => {
-                changed.map_err(|_| ErrorKind::Io.because("the disk's thread has ended"))?;
+                changed.map_err(|_| ErrorKind::Io.because("the disk writer thread has stopped"))?;
                 self.disk.synced.borrow().clone().map(|()| Wake::Synced)
             }
             Some((connection, input)) = self.inputs.next() => Ok(Wake::Input(connection, input)),
@@ -202,8 +202,11 @@ impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, 
             (Input::Frame(bytes), Some(from)) => match wire::decode(&bytes) {
                 Some(frame) => driver.receive(from, frame),
                 None => {
-                    let cure = "run matching versions";
-                    hub.warn(format!("dropped a bad message of member {}: {cure}", from.0));
+                    let cure = "run matching versions on all members";
+                    hub.warn(format!(
+                        "dropped an undecodable message from member {}: {cure}",
+                        from.0
+                    ));
                 }
             },
             (Input::Note(Note::Request(request)), _) => {

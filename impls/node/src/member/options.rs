@@ -6,7 +6,8 @@ use bisim::service::Settings;
 
 use crate::Security;
 
-/// The settings of a member that may differ from one start to the next.
+/// The runtime settings of a member, for [`Node::open`](crate::Node::open). They are not stored, so
+/// they may differ from one start to the next.
 #[derive(Clone, Debug)]
 pub struct Options {
     pub(crate) security: Security,
@@ -29,34 +30,39 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Sets the protection of all connections. The default allows only loopback addresses.
+    /// Sets the transport security for connections with peers and clients. The default is plain
+    /// text, on loopback addresses only.
     #[must_use]
     pub fn with_security(self, security: Security) -> Self {
         Self { security, ..self }
     }
 
-    /// Listens on this address. The default is the one that the cluster lists for the member, and
-    /// until then the one in its [`Identity`](crate::Identity).
+    /// Sets the `host:port` on which the member listens. The default is the member's address in the
+    /// cluster's membership, or the address in its [`Identity`](crate::Identity) until it has
+    /// joined.
     #[must_use]
     pub fn with_listen(self, address: impl Into<String>) -> Self {
         Self { listen: Some(address.into()), ..self }
     }
 
-    /// Sets the time between heartbeats, from 1 ms to 1 minute: 100 ms by default. An election
-    /// begins after 10 to 20 silent ticks. All members should have the same tick.
+    /// Sets the heartbeat interval, which must be between 1 ms and 1 minute. The default is 100 ms.
+    /// A follower starts an election after 10 to 20 intervals without hearing from a leader. All
+    /// members should use the same value.
     #[must_use]
     pub fn with_tick(self, tick: Duration) -> Self {
         Self { tick, ..self }
     }
 
-    /// Sets the size of the log between snapshots, unless the state is larger: 16 MiB by default.
+    /// Sets the number of bytes by which the log grows between two snapshots. The default is 16
+    /// MiB. If the state is larger than this, the state's size is used instead.
     #[must_use]
     pub fn with_snapshot_bytes(self, snapshot_bytes: usize) -> Self {
         Self { snapshot_bytes, ..self }
     }
 
-    /// Lets the member fail when [digests](crate::StateMachine::digest) show that no majority of
-    /// the voters has its state. By default a mismatch is only reported.
+    /// Sets whether the member stops with an error when state
+    /// [digests](crate::StateMachine::digest) show that no majority of the voters shares its state.
+    /// By default the member reports the mismatch and keeps running.
     #[must_use]
     pub fn with_stop_on_mismatch(self, stops_on_mismatch: bool) -> Self {
         Self { stops_on_mismatch, ..self }

@@ -87,7 +87,9 @@ impl Drop for Sockets {
 }
 
 pub(crate) fn no_resources(why: std::io::Error) -> Error {
-    ErrorKind::Io.because(format!("cannot start a member ({why}): check `ulimit -a`"))
+    ErrorKind::Io.because(format!(
+        "cannot start a member ({why}): check the resource limits with `ulimit -a`"
+    ))
 }
 
 /// Opens the member's port, unless nobody could dial it, or the member runs elsewhere.
@@ -105,8 +107,8 @@ async fn bind<M: StateMachine>(
         let is_me = client.status_of(listed).await.is_ok_and(|status| status.id == me);
         if is_me && client.origin() == hub.origin.get() {
             return Err(ErrorKind::Refused.because(format!(
-                "member {} already runs at {listed}: never open a copy of its folder, but restore \
-                 a backup as a new cluster",
+                "member {} is already running at {listed}: never open a copy of its data folder; \
+                 to copy a cluster, restore a backup",
                 me.0
             )));
         }

@@ -48,10 +48,14 @@ pub(crate) fn watch(runtime: &Runtime, hub: &Hub, stop: &Receiver<()>) {
         if stall == Some(Stall::Disk) {
             hub.warn(format!(
                 "a write to the disk has taken more than {STALL:?}: check the disk, or stop this \
-                 member so that the others go on"
+                 member so that the others continue without it"
             ));
         } else if step >= STALL.max(STUCK * hub.election_timeout()) {
-            hub.warn("a step of the state machine does not end: look for a loop or a wait".into());
+            hub.warn(
+                "a call into the state machine appears to be stuck: check it for an infinite loop \
+                 or a blocking call"
+                    .into(),
+            );
         }
         pause = if step >= PERIOD { Duration::ZERO } else { PERIOD };
         if pause.is_zero() {

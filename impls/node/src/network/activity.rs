@@ -17,9 +17,11 @@ pub(crate) enum Stall {
 impl fmt::Display for Stall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Query => "runs a long query: ask for less at a time, or allow more time",
-            Self::Step => "is in a long step of its state machine: see the member's log",
-            Self::Disk => "waits for its disk: check the disk, or stop that member",
+            Self::Query => {
+                "is busy with a slow query: use smaller queries, or increase the timeout"
+            }
+            Self::Step => "is blocked in a slow state machine call: see that member's log",
+            Self::Disk => "is blocked on a slow disk write: check the disk, or stop that member",
         })
     }
 }

@@ -107,8 +107,10 @@ impl Hub {
             match arrival {
                 Arrival::Message(message) => {
                     let Some(input) = read(&message, is_peer) else {
-                        let cure = "run matching versions";
-                        self.warn(format!("closed a connection for a bad request: {cure}"));
+                        let cure = "run matching versions of the clients and members";
+                        self.warn(format!(
+                            "closed a connection that sent an undecodable request: {cure}"
+                        ));
                         break;
                     };
                     self.pass(&connection, message.len(), input).await;

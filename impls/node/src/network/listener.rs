@@ -45,10 +45,13 @@ pub(crate) async fn listen(listener: TcpListener, hub: Arc<Hub>) {
                 tokio::spawn(async move { (guest.attend(socket).await, slot) });
             }
             (Ok(_), Err(_)) => hub.warn(format!(
-                "refused a connection, because {MAX_CONNECTIONS} are open: let tasks share a client"
+                "refused a connection, because {MAX_CONNECTIONS} are already open: share one \
+                 `Client` between tasks"
             )),
             (Err(why), _) => {
-                hub.warn(format!("cannot accept a connection ({why}): check `ulimit -n`"));
+                hub.warn(format!(
+                    "cannot accept a connection ({why}): check the file limit, `ulimit -n`"
+                ));
                 sleep(Duration::from_millis(100)).await;
             }
         }
@@ -74,7 +77,7 @@ impl Guest {
         let ended = timeout(self.hub.patience(), &mut serving).await;
         match (ended, self.known.load(Ordering::Relaxed)) {
             (Err(_), true) => _ = serving.await,
-            (Err(_), false) => self.report("no greeting"),
+            (Err(_), false) => self.report("the handshake timed out"),
             (Ok(Err(why)), false) => self.report(&root_cause(&why)),
             (Ok(_), _) => {}
         }
@@ -108,7 +111,10 @@ impl Guest {
             let guest = self.clone();
             async move {
                 if request.uri().path() != METHOD {
-                    let why = format!("this member only knows {METHOD}: run matching versions");
+                    let why = format!(
+                        "this member serves only the gRPC method {METHOD}: run matching versions \
+                         of the clients and members"
+                    );
                     return Ok(guest.refuse(why).into_http());
                 }
                 let mut grpc = Grpc::new(Raw).max_decoding_message_size(MAX_MESSAGE);
@@ -135,7 +141,7 @@ impl Guest {
     async fn greet(self, mut incoming: Streaming<Bytes>) -> Result<Response<Messages>, Status> {
         let greeting = incoming.message().await?.and_then(|first| wire::decode_extended(&first));
         let (hello, process): (Hello, _) =
-            greeting.ok_or_else(|| self.refuse("the greeting is not valid".into()))?;
+            greeting.ok_or_else(|| self.refuse("the handshake message is not valid".into()))?;
         self.known.store(true, Ordering::Relaxed);
         if let Some(why) = hello.objection(&self.hub.identity, &self.hub.origin) {
             return Err(self.refuse(why));

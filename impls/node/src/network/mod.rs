@@ -73,11 +73,14 @@ pub(crate) async fn dial(
         let response = grpc.streaming(request, PathAndQuery::from_static(METHOD), Raw).await?;
         let mut incoming = response.into_inner();
         let greeting = incoming.message().await?.and_then(|first| wire::decode_extended(&first));
-        let (roster, process) = greeting.ok_or_else(|| Status::unavailable("no greeting"))?;
+        let (roster, process) =
+            greeting.ok_or_else(|| Status::unavailable("no valid handshake response"))?;
         Ok((Inbox::new(incoming, Outbox::new(queue, peer, process)), roster))
     };
     let connected = tokio::time::timeout(patience, Box::pin(connect)).await;
-    connected.unwrap_or(Err(Status::unavailable("no answer"))).map_err(|why| explain(address, &why))
+    connected
+        .unwrap_or(Err(Status::unavailable("the handshake timed out")))
+        .map_err(|why| explain(address, &why))
 }
 
 fn explain(address: &str, status: &Status) -> Error {
@@ -85,14 +88,14 @@ fn explain(address: &str, status: &Status) -> Error {
     // h2 passes the errors of rustls on as text.
     let is_tls = ["certificate", "fatal alert"].iter().any(|word| cause.contains(word));
     if status.code() == Code::FailedPrecondition {
-        Refused.because(format!("{address} refuses the connection: {cause}"))
+        Refused.because(format!("{address} rejected the connection: {cause}"))
     } else if status.code() == Code::ResourceExhausted {
-        Busy.because(format!("{address} is busy ({cause}): let tasks share a client"))
+        Busy.because(format!("{address} is busy ({cause}): share one `Client` between tasks"))
     } else if is_tls {
         let cure = security::CERTIFICATES;
         Refused.because(format!("TLS with {address} failed ({cause}): {cure}"))
     } else {
-        let cure = "check that a member runs there, with the same TLS settings";
+        let cure = "check that a member is running there with the same TLS settings";
         Unavailable.because(format!("cannot connect to {address} ({cause}): {cure}"))
     }
 }

@@ -53,7 +53,7 @@ impl Peers {
             open.id() == connection.id() && since.elapsed() > hub.election_timeout()
         };
         if !is_first && self.connections.iter().any(has_waited) {
-            let cure = "stop the one that runs on a copy of its folder";
+            let cure = "stop the one that runs on a copy of the data folder";
             hub.warn(format!("two processes claim to be member {}: {cure}", peer.0));
         }
         is_first
@@ -72,7 +72,7 @@ impl Peers {
                 hub.failures.send_modify(|all| _ = all.insert(to, dialed.as_ref().err().cloned()));
                 match dialed {
                     Ok((inbox, _)) => hub.relay(inbox).await,
-                    Err(why) => hub.warn(format!("member {} is out of reach: {why}", to.0)),
+                    Err(why) => hub.warn(format!("member {} is unreachable: {why}", to.0)),
                 }
                 tokio::time::sleep(REDIAL).await;
             })

@@ -19,10 +19,11 @@ use crate::cluster::host_of;
 use crate::error::root_cause;
 
 /// The cure for a certificate that is refused.
-pub(super) const CERTIFICATES: &str = "use certificates of one authority, of version 3, with \
-    CA:FALSE, serverAuth and clientAuth, and a member's host as subjectAltName";
+pub(super) const CERTIFICATES: &str = "use X.509 v3 certificates from one CA, with CA:FALSE, \
+    serverAuth and clientAuth, and with the member's host as subjectAltName";
 
-/// The protection of connections. The default is plain text, on loopback addresses only.
+/// The transport security of a member or client: mutual TLS or plain text. The default is plain
+/// text, restricted to loopback addresses.
 #[derive(Clone, Default)]
 pub struct Security(Mode);
 
@@ -43,12 +44,17 @@ struct Tls {
 }
 
 impl Security {
-    /// Mutual TLS, from the contents of three PEM files. Each side must show a certificate of the
-    /// authority, and every such certificate has full access. A member's certificate must name the
-    /// host of its address, and be valid for servers and for clients.
+    /// Creates a mutual TLS configuration from the contents of three PEM files: the certificate of
+    /// the certificate `authority` (CA), this process's `certificate`, and its unencrypted private
+    /// `key`.
+    ///
+    /// Both ends of a connection must present a certificate that the CA has signed, and any such
+    /// certificate grants full access. A member's certificate must name the host of its address,
+    /// and be valid for both server and client authentication.
     ///
     /// # Errors
-    /// A text is not what it should be, or the key is not the certificate's.
+    /// Fails if an argument is not valid PEM of the expected kind, or if the key does not match the
+    /// certificate.
     pub fn tls(
         authority: impl AsRef<[u8]>,
         certificate: impl AsRef<[u8]>,
@@ -59,14 +65,15 @@ impl Security {
                 .map(|text| text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text));
         let tls = Tls::new(authority, certificate, key).map_err(|why| {
             Refused.because(format!(
-                "cannot set up TLS ({why}): give an authority, a certificate and its unencrypted \
-                 key, each as PEM text; {CERTIFICATES}"
+                "cannot set up TLS ({why}): pass a CA certificate, a certificate and its \
+                 unencrypted key, each as PEM text; {CERTIFICATES}"
             ))
         })?;
         Ok(Self(Mode::Tls(Arc::new(tls))))
     }
 
-    /// Plain text on any address. Everyone who reaches a port can read and change everything.
+    /// Allows unencrypted, unauthenticated connections on any address. Anyone who can reach the
+    /// port of a member can read and change all data.
     pub fn insecure_plain_text() -> Self {
         Self(Mode::PlainText)
     }
@@ -77,8 +84,8 @@ impl Security {
         let is_loopback = host.eq_ignore_ascii_case("localhost")
             || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
         if matches!(self.0, Mode::Loopback) && !is_loopback {
-            let cure = "use TLS, or choose insecure plain text";
-            return Err(Refused.because(format!("{address} is no loopback address: {cure}")));
+            let cure = "use TLS, or explicitly allow insecure plain text";
+            return Err(Refused.because(format!("{address} is not a loopback address: {cure}")));
         }
         Ok(())
     }
@@ -90,7 +97,8 @@ impl Security {
         let (host, moved) = (host_of(listed)?, host_of(listen)?);
         tls.serves(host).or_else(|why| tls.serves(moved).map_err(|_| why)).map_err(|why| {
             Refused.because(format!(
-                "nobody could dial {listed} with this member's certificate ({why}): {CERTIFICATES}"
+                "peers and clients that connect to {listed} would reject this member's certificate \
+                 ({why}): {CERTIFICATES}"
             ))
         })
     }
@@ -133,7 +141,9 @@ impl Tls {
             all.ok().filter(|all| !all.is_empty()).ok_or(format!("the {name} is not valid"))
         };
         let mut roots = RootCertStore::empty();
-        certificates(authority, "authority")?.into_iter().try_for_each(|root| roots.add(root))?;
+        certificates(authority, "CA certificate")?
+            .into_iter()
+            .try_for_each(|root| roots.add(root))?;
         let (roots, chain) = (Arc::new(roots), certificates(certificate, "certificate")?);
         let secret = PrivateKeyDer::from_pem_slice(key).map_err(|_| "the key is not valid")?;
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), provider());

@@ -168,8 +168,8 @@ impl Inbox {
         if !self.outbox.process().is_current() {
             return Ok(Some(Arrival::Message(piece)));
         }
-        let (tag, bytes) =
-            postcard::take_from_bytes(&piece).map_err(|_| Status::data_loss("a bad piece"))?;
+        let (tag, bytes) = postcard::take_from_bytes(&piece)
+            .map_err(|_| Status::data_loss("cannot decode a message fragment"))?;
         if self.partial.len() + bytes.len() > MAX_MESSAGE {
             return Err(Status::out_of_range("a message is too large"));
         }
@@ -216,7 +216,8 @@ impl Encoder for Raw {
 
     fn encode(&mut self, (tag, bytes): Piece, buffer: &mut EncodeBuf<'_>) -> Result<(), Status> {
         if let Some(tag) = tag {
-            postcard::to_io(&tag, buffer.writer()).map_err(|_| Status::internal("no room"))?;
+            postcard::to_io(&tag, buffer.writer())
+                .map_err(|_| Status::internal("cannot encode a message fragment"))?;
         }
         buffer.put_slice(&bytes);
         Ok(())

@@ -65,22 +65,26 @@ impl Hello {
     pub(crate) fn objection(&self, me: &Identity, own: &Origin) -> Option<String> {
         let (Self::Client { cluster } | Self::Peer { from: Identity { cluster, .. }, .. }) = self;
         if *cluster != me.cluster {
-            let (ours, cure) = (&me.cluster, "check the name and the addresses");
+            let (ours, cure) = (&me.cluster, "check the cluster name and the addresses");
             return Some(format!("the member is in cluster {ours:?}, not {cluster:?}: {cure}"));
         }
         let Self::Peer { from, to, origin } = self else { return None };
-        let (id, other, cure) = (me.id.0, from.id.0, "create all members alike");
+        let (id, other, cure) = (me.id.0, from.id.0, "create all members with the same settings");
         if from.algorithm != me.algorithm {
             let (ours, theirs) = (me.algorithm, from.algorithm);
             Some(format!("member {id} runs {ours}, but member {other} runs {theirs}: {cure}"))
         } else if *to != me.id {
-            Some(format!("the address leads to member {id}, not {}: check the members", to.0))
+            Some(format!(
+                "the address belongs to member {id}, not member {}: check the addresses in the \
+                 cluster's membership",
+                to.0
+            ))
         } else {
             match own.meet(*origin) {
                 Ok(true) => None,
                 Ok(false) => Some(format!(
-                    "members {id} and {other} have different founders, or began with different \
-                     backups or restores: {cure}"
+                    "members {id} and {other} have different founders (initial members), or come \
+                     from different backups or restores: {cure}"
                 )),
                 Err(why) => Some(why.to_string()),
             }

@@ -46,8 +46,8 @@ impl Folder {
         let exists = |name| path.join(name).try_exists().map_err(|why| failed(path, &why));
         if !exists(IDENTITY)? && !exists(JOURNAL)? {
             return Err(Refused.because(format!(
-                "{} holds no member: check the path, or create one (with a new id, if its folder \
-                 was lost)",
+                "{} holds no member data: check the path, or create a member there (with a new id, \
+                 if the old data folder was lost)",
                 path.display()
             )));
         }
@@ -64,7 +64,7 @@ impl Folder {
             Ok(()) => Ok(Self::new(path, identity, mark)),
             Err(TryLockError::Error(why)) => Err(failed(path, &why)),
             Err(TryLockError::WouldBlock) => Err(Io.because(format!(
-                "{} is locked by a running member: stop it, or name another folder",
+                "{} is locked by a running member: stop that member, or choose another folder",
                 path.display()
             ))),
         }
@@ -90,7 +90,8 @@ impl Folder {
         let read = self.mark.rewind().and_then(|()| self.mark.read_to_end(&mut bytes));
         read.map_err(|why| failed(&self.path, &why))?;
         let serial = self.verified(&bytes).and_then(|serial| serial.try_into().ok());
-        let changed = || damaged(&self.path, format!("`{IDENTITY}` or `{MARK}` was changed"));
+        let changed =
+            || damaged(&self.path, format!("the file `{IDENTITY}` or `{MARK}` was changed"));
         serial.map(u64::from_le_bytes).ok_or_else(changed)
     }
 
@@ -110,11 +111,11 @@ impl Drop for Folder {
 
 fn parse_identity(path: &Path, text: &[u8]) -> Result<Identity, Error> {
     let text = text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text);
-    let invalid = |why| damaged(path, format!("{IDENTITY} is not the UTF-8 JSON it was: {why}"));
+    let invalid = |why| damaged(path, format!("cannot parse {IDENTITY} as UTF-8 JSON: {why}"));
     let json: serde_json::Value = serde_json::from_slice(text).map_err(invalid)?;
     match json["format"].as_u64() {
         Some(format) if format > Identity::FORMAT.into() => Err(Refused.because(format!(
-            "{} has format {format}, and this program reads format {}: run a newer one",
+            "{} has format {format}, but this program reads only format {}: run a newer program",
             path.display(),
             Identity::FORMAT
         ))),
@@ -123,15 +124,15 @@ fn parse_identity(path: &Path, text: &[u8]) -> Result<Identity, Error> {
 }
 
 pub(crate) fn damaged(path: &Path, why: impl Display) -> Error {
-    let cure =
-        "undo any edit, or else replace this member by one with a new id and an empty folder";
+    let cure = "undo any manual edit, or replace this member with one that has a new id and an \
+        empty folder";
     Damaged.because(format!("{} is damaged ({why}): {cure}", path.display()))
 }
 
 pub(crate) fn failed(path: &Path, why: &io::Error) -> Error {
     use io::ErrorKind::{FileTooLarge, QuotaExceeded, StorageFull};
     let cure = match why.kind() {
-        StorageFull | QuotaExceeded | FileTooLarge => "make room",
+        StorageFull | QuotaExceeded | FileTooLarge => "free some disk space",
         _ => "check the path, its permissions and the disk",
     };
     Io.because(format!("cannot use {} ({why}): {cure}, and start again", path.display()))

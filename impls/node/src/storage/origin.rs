@@ -36,7 +36,7 @@ impl Origin {
             }
         };
         if hash.is_none() && has_entries {
-            return Err(damaged(path, format!("`{FILE}` is missing or was changed")));
+            return Err(damaged(path, format!("the file `{FILE}` is missing or was changed")));
         }
         Ok(Self { hash: hash.map(OnceLock::from).unwrap_or_default(), folder: path.clone() })
     }

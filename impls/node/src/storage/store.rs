@@ -136,12 +136,13 @@ impl Store {
         let mut journal = Journal::default();
         for group in self.read().map_err(|why| explain(&self.folder, why))? {
             let records = self.folder.verified(&group).and_then(compact::decode::<Vec<Record<H>>>);
-            let records = records.ok_or_else(|| damaged(&self.folder.path, "a checksum is wrong"));
+            let records = records
+                .ok_or_else(|| damaged(&self.folder.path, "a journal record fails its checksum"));
             records?.into_iter().for_each(|record| journal.push(record));
         }
         let last = journal.records().last().map_or(0, |record| record.serial);
         if last < mark {
-            let why = format!("the journal ends at record {last}, but {mark} was committed");
+            let why = format!("the journal ends at record {last}, but record {mark} was committed");
             return Err(damaged(&self.folder.path, why));
         }
         Ok(journal)

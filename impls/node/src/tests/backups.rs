@@ -68,8 +68,10 @@ async fn a_backup_under_load_has_every_write_before_it() {
         soon(async || refused(new.client.status_of(&old.addresses[2]).await)).await;
         soon(async || refused(old.client.status_of(&new.addresses[0]).await)).await;
         for member in 1..=2 {
-            logs(&format!("members 3 and {member} have different founders, or began with")).await;
-            logs(&format!("members {member} and 3 have different founders, or began with")).await;
+            logs(&format!("members 3 and {member} have different founders (initial members)"))
+                .await;
+            logs(&format!("members {member} and 3 have different founders (initial members)"))
+                .await;
         }
 
         old.nodes[2] = None;
@@ -152,12 +154,12 @@ fn a_bad_backup_creates_no_folder() {
     let folder = root.path().join("member");
     let founder = Identity::founder("test", Algorithm::Raft, NodeId(1), &founders(&addresses));
     let restore = |backup: &[u8]| Node::restore::<Counter>(&folder, &founder, backup);
-    fails(restore(b""), Refused, "is no backup");
+    fails(restore(b""), Refused, "is not a backup");
     for at in 18..STORED.len() {
         let mut flipped = STORED.to_vec();
         flipped[at] ^= 1;
-        fails(restore(&flipped), Damaged, "cut or changed");
-        fails(restore(&STORED[..at]), Damaged, "cut or changed");
+        fails(restore(&flipped), Damaged, "truncated or corrupt");
+        fails(restore(&STORED[..at]), Damaged, "truncated or corrupt");
     }
     let mut later = b"bisim-node backup 3\n".to_vec();
     later.extend(xxhash_rust::xxh3::xxh3_64(&later).to_le_bytes());
@@ -203,11 +205,11 @@ fn a_restore_that_fails_leaves_no_founder() {
         Node::restore_cluster::<Counter>(&parent, name, Algorithm::Raft, founders, backup)
     };
     let nobody = Membership::default();
-    fails(restore("", &founders, STORED), Refused, "give the cluster a name");
+    fails(restore("", &founders, STORED), Refused, "cluster name is empty");
     fails(restore("test", &nobody, STORED), Refused, "voter");
-    fails(restore("test", &founders, &STORED[..30]), Damaged, "cut or changed");
+    fails(restore("test", &founders, &STORED[..30]), Damaged, "truncated or corrupt");
     std::fs::write(parent.path().join("3"), "precious").unwrap();
-    fails(restore("test", &founders, STORED), Refused, "exists: name an empty folder");
+    fails(restore("test", &founders, STORED), Refused, "exists: restore into an empty folder");
     assert_eq!(std::fs::read_dir(&parent).unwrap().count(), 1);
     assert_eq!(std::fs::read(parent.path().join("3")).unwrap(), b"precious");
 }

@@ -58,7 +58,7 @@ async fn damage(flips: usize) {
                 match load(path) {
                     Ok(journal) => assert!(journal == intact, "damage to {name} was served"),
                     Err(why) if why.to_string().contains("was committed") => rollbacks += 1,
-                    Err(why) if why.to_string().contains("run a newer one") => {}
+                    Err(why) if why.to_string().contains("run a newer program") => {}
                     error => fails(error, ErrorKind::Damaged, "a new id"),
                 }
             }

@@ -109,7 +109,9 @@ async fn a_copy_of_a_folder_does_not_open_or_is_not_heard() {
         // On a loaded machine the original may answer too late.
         soon(async || {
             let opened = Node::open::<Probe>(&twin, elsewhere()).await;
-            opened.map_err(|why| fails(Err::<(), _>(why), Refused, "3 already runs at")).is_err()
+            opened
+                .map_err(|why| fails(Err::<(), _>(why), Refused, "3 is already running at"))
+                .is_err()
         })
         .await;
 
@@ -142,8 +144,8 @@ async fn fails_soon(client: &Client<Probe>, millis: u64, change: fn() -> Change,
 async fn an_error_names_the_member_that_is_missing() {
     let mut cluster = Cluster::closed(Algorithm::Raft, 3);
     cluster.open(0, quick()).await;
-    let words = "member 1 reaches 1 of 3 voters, so check that a majority of the members runs; \
-                 member 2 is out of reach: cannot connect";
+    let words = "member 1 can reach only 1 of 3 voters: check that a majority of the voters is \
+        running; member 2 is unreachable: cannot connect";
     fails_soon(&cluster.client, 300, || ONE, words).await;
 
     let (folder, address) = (tempfile::tempdir().unwrap(), ports::free_address().unwrap());
@@ -158,7 +160,7 @@ async fn an_error_and_the_log_name_a_long_step() {
     capture_log();
     let cluster = Cluster::new(Algorithm::Raft, 1, &Options::default()).await;
     let slow = || Change::Add(Add { output_bytes: 0, millis: 2500 });
-    fails_soon(&cluster.client, 2200, slow, "is in a long step of its state machine").await;
+    fails_soon(&cluster.client, 2200, slow, "is blocked in a slow state machine call").await;
     logs("applying a command took more than half the election timeout of 1s: make that step").await;
 }
 

@@ -129,7 +129,7 @@ async fn only_intact_folders_of_one_cluster_count() {
     let warnings = |folders: &[_]| of(folders).unwrap().warnings.join("\n");
     assert_eq!(warnings(&[a, b]), "");
     assert!(warnings(&[a, a]).contains("1 of 3 voters"));
-    fails(of(&[]), Refused, "name the folders");
+    fails(of(&[]), Refused, "pass the folders");
     fails(of(&[a, other.folders[1].path()]), Refused, "belong to different clusters");
     fails(of(&[a, &b.join("typo")]), Refused, "holds no member");
 

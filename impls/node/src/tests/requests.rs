@@ -41,7 +41,7 @@ async fn a_bad_request_harms_no_member() {
     fails(client.transfer_leadership(NodeId(9)).await, Refused, "no voter");
     fails(client.change_members(|all| all.without(NodeId(1))).await, Refused, "needs a voter");
     let twin = client.change_members(|all| all.with_voter(NodeId(2), &addresses[0]));
-    fails(twin.await, Refused, "give each a port");
+    fails(twin.await, Refused, "give each its own host or port");
 
     let mut raw = probe::Raw::dial(&addresses[0]).await;
     assert!(raw.ask(wire::Ask::Read(vec![0; MAX_MESSAGE].into()), 0).await.is_none());
@@ -150,11 +150,11 @@ fn plain_text_needs_loopback_or_an_option() {
         fails(Security::default().check(address), Refused, "use TLS");
         Security::insecure_plain_text().check(address).unwrap();
     }
-    fails(Security::default().check("127.0.0.256:1"), Refused, "is no address");
+    fails(Security::default().check("127.0.0.256:1"), Refused, "is not a valid address");
     let wildcard = Identity::joiner("test", Algorithm::Raft, NodeId(1), "0.0.0.0:1");
-    fails(wildcard.check(), Refused, "cannot dial");
+    fails(wildcard.check(), Refused, "cannot connect to the wildcard");
     for address in ["", "a", ":1", "a:0", "a:65536", "http://a:1", "a:1/", "b@a:1", "::1:1"] {
-        fails(Security::insecure_plain_text().check(address), Refused, "is no address");
+        fails(Security::insecure_plain_text().check(address), Refused, "is not a valid address");
     }
 }
 
@@ -169,7 +169,7 @@ async fn a_member_gets_a_new_address_only_if_it_answers_there() {
     let swapped = |all: Membership| {
         all.with_voter(NodeId(1), &addresses[1]).with_voter(NodeId(2), &addresses[0])
     };
-    fails(client.change_members(swapped).await, Refused, "member 2 answers there");
+    fails(client.change_members(swapped).await, Refused, "address belongs to member 2");
     second.stop().await.unwrap();
     let second = Node::open::<Counter>(&folders[1], quick().with_listen(&new)).await.unwrap();
     let client = Client::<Counter>::new("test", [&addresses[0], &new]).unwrap();
@@ -208,5 +208,5 @@ fn an_unfinished_folder_is_not_called_a_member() {
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("committed"), "").unwrap();
     let identity = Identity::joiner("test", Algorithm::Raft, NodeId(1), "127.0.0.1:1");
-    fails(Node::create(&folder, &identity), Refused, "is not empty: name an empty folder");
+    fails(Node::create(&folder, &identity), Refused, "is not empty: choose an empty folder");
 }

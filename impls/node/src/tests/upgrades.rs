@@ -78,7 +78,7 @@ async fn a_mismatch_shows_in_the_status_and_the_log_also_under_load() {
         assert!(!mismatches(&cluster, 1).await.contains(&1));
     })
     .await;
-    logs("member 3 has another state at index").await;
+    logs("the state of member 3 differs from this member's at log index").await;
 }
 
 #[tokio::test]
@@ -88,7 +88,7 @@ async fn only_the_member_that_differs_stops_if_asked_to() {
     upgrade_wrongly(&cluster).await;
     cluster.client.call(ONE).await.unwrap();
     let why = timeout(PATIENCE, cluster.node(2).failure()).await.unwrap();
-    fails(Err::<(), _>(why), Machine, "no majority has this member's state");
+    fails(Err::<(), _>(why), Machine, "differs from that of at least half of the voters");
     assert_eq!(cluster.client.call(ONE).await.unwrap().0, 2);
 }
 
@@ -176,7 +176,9 @@ async fn a_member_that_has_diverged_gives_no_backup_after_a_restart() {
     let mut raw = Raw::dial(&cluster.addresses[2]).await;
     soon(async || match raw.ask(wire::Ask::Backup, 0).await.unwrap() {
         wire::Answer::Backup { .. } => panic!("member 3 has given a backup"),
-        answer => matches!(answer, wire::Answer::Refused(why) if why.contains("no majority has")),
+        answer => {
+            matches!(answer, wire::Answer::Refused(why) if why.contains("half of the voters"))
+        }
     })
     .await;
 }
