@@ -21,7 +21,7 @@ pub struct Test {
     pub(crate) delivery: Delivery,
     pub(crate) restarts: bool,
     pub(crate) patience: Duration,
-    skipped: Vec<Property>,
+    pub(crate) skipped: Vec<Property>,
 }
 
 impl Default for Test {
