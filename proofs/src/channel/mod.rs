@@ -1,4 +1,4 @@
-//! The channels. Each target's `rules.toml` relates its model to its code.
+//! The checks of the channels. Each target's `rules.toml` relates its model to its code.
 
 pub mod channel;
 pub mod rendezvous;

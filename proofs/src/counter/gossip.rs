@@ -1,4 +1,4 @@
-//! The nodes that gossip, whatever they count, with their model.
+//! The conformance checks that the three counter CRDTs share.
 
 use std::marker::PhantomData;
 
@@ -21,11 +21,11 @@ use crate::simulation::shipped;
 
 pub use super::gossip_payloads::Modelled;
 
-/// The nodes that gossip about a counter.
+/// The refinement mapping from a cluster that replicates the counter `C` by gossip to its model.
 #[derive(Clone)]
 pub struct GossipNodes<C>(PhantomData<fn() -> C>);
 
-/// The map shows the disks: nothing else leaves a node.
+/// The mapping uses each node's durable state, because a node only sends state that is on disk.
 impl<C: Modelled> NodeMapping for GossipNodes<C> {
     type Node = Replica<C>;
     type Model = Gossip<C::Payload>;
@@ -106,7 +106,7 @@ impl<C: Modelled> NodeMapping for GossipNodes<C> {
     fn exceptions(_: &Bounds) -> Vec<Exception<Nodes<Self>>> {
         vec![Exception {
             name: "lost",
-            reason: "a message to a node that is down does not come again",
+            reason: "the network does not redeliver a message that was sent to a crashed node",
             applies: |_, state: &StateOf<Self>, action| {
                 let Action::Receive { to, message } = action else { return false };
                 !state.network.under_way().iter().any(|envelope| {
@@ -139,12 +139,12 @@ impl<C: Modelled> Note<C> for C {
     }
 }
 
-/// The page of these counters.
+/// The path of the counter CRDTs' documentation, from the repository's root.
 pub const PAGE: &str = "impls/src/counter/gossip/README.md";
-/// The map to their models.
+/// The path of the source file with their refinement mapping, from the repository's root.
 pub const MAPPING: &str = "proofs/src/counter/gossip.rs";
 
-/// The target of a counter, without its bugs.
+/// Returns the target of the counter `C`, with its checks but without seeded bugs.
 pub fn target<C: Modelled>() -> Target {
     let mut target = Target {
         papers: &[

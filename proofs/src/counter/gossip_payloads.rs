@@ -7,12 +7,12 @@ use bisim_models::counter::gossip::{self as model, Payload};
 
 use crate::cluster::small;
 
-/// A shipped counter with its model.
+/// A counter CRDT of the library whose state can be converted to its model's.
 pub trait Modelled: Counter + Value {
-    /// A copy of the counter in the model.
+    /// The state of one replica in the model.
     type Payload: Payload;
 
-    /// The model's copy, among so many nodes.
+    /// Converts this replica's state to the model's, for a cluster of `nodes` nodes.
     fn payload(&self, nodes: usize) -> Self::Payload;
 }
 

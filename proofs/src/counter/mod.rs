@@ -1,4 +1,4 @@
-//! The counters. The shipped ones are described in `impls/src/counter/README.md`.
+//! The checks of the counters. `impls/src/counter/README.md` describes the implementations.
 
 pub mod counter;
 pub(crate) mod shared_counter;

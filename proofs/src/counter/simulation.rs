@@ -1,4 +1,4 @@
-//! The counters under the fault simulator. Each node that counts has a user.
+//! The counters under the fault simulator. Each counting node serves one simulated user.
 
 use std::sync::Arc;
 
@@ -10,22 +10,23 @@ use crate::simulation::{Follows, Local, Rng, Turn};
 type Durable<M> = <<M as NodeMapping>::Node as Protocol>::Durable;
 type Request<M> = <<M as NodeMapping>::Node as Protocol>::Request;
 
-/// The counters that are explored: it takes seconds.
+/// The bounds for the exhaustive search of a counter's cluster, which takes seconds.
 pub const COUNTED: Bounds = Bounds { calls: 0, timeouts: 2, crashes: 1, ..Bounds::SMALL };
 
-/// Nodes that count.
+/// A cluster that replicates a counter, with the checks that the simulator applies to it.
 pub trait Counts: NodeMapping<Scope = Bounds> + Clone {
-    /// See [`Local::FOLLOWS`].
+    /// Returns whether a node's durable state may change from `before` to `after`. See
+    /// [`Local::FOLLOWS`].
     fn follows(before: &Durable<Self>, after: &Durable<Self>) -> bool;
 
-    /// See [`Local::agree`].
+    /// Returns whether the nodes have converged. See [`Local::agree`].
     fn agree(_nodes: &[&Self::Node]) -> bool {
         true
     }
 }
 
-/// A cluster whose users make its requests, each in turn. Nobody judges the replies: none leaves
-/// before the disks have what it says, and they keep it.
+/// A simulated workload in which each user cycles through its node's requests. It checks the
+/// durable state instead of the replies, because a node only replies with a value that is on disk.
 #[derive(Clone)]
 pub struct Counting<M: Counts>(Arc<NodesOf<M>>);
 

@@ -1,4 +1,4 @@
-//! The locks. Each target's `rules.toml` relates its model to its code.
+//! The checks of the locks. Each target's `rules.toml` relates its model to its code.
 
 pub mod mutex;
 pub(crate) mod condvar;

@@ -5,18 +5,18 @@ use bisim_models::lock::mutex::Call;
 use crate::shared::exclusion::excluded;
 use crate::threads::{Algorithm, Plain, Runtime, ScenarioOf, System, Tell};
 
-/// A lock without data.
+/// A lock under test that protects no data of its own.
 pub trait RawLock: Send + Sync + 'static {
-    /// Takes the lock, and waits until it can.
+    /// Takes the lock, blocking until it is free.
     fn lock(&self);
 
-    /// Takes the lock if it is free. A lock without such a call waits.
+    /// Takes the lock if it is free, and returns whether it did. The default blocks like `lock`.
     fn try_lock(&self) -> bool {
         self.lock();
         true
     }
 
-    /// Takes the lock unless a deadline passes. A lock without such a call waits.
+    /// Takes the lock, or returns `false` at a deadline. The default blocks like `lock`.
     fn timed_lock(&self) -> bool {
         self.lock();
         true
@@ -25,7 +25,7 @@ pub trait RawLock: Send + Sync + 'static {
     /// Frees the lock, which the caller holds.
     fn unlock(&self);
 
-    /// Takes the lock in the way of a call. Returns whether the caller holds it.
+    /// Calls the locking method that `call` names, and returns whether it took the lock.
     fn take(&self, call: Call) -> bool {
         match call {
             Call::TryLock => self.try_lock(),
@@ -38,8 +38,8 @@ pub trait RawLock: Send + Sync + 'static {
     }
 }
 
-/// A raw lock that protects a count, in plain memory of its runtime. It is a system under test for
-/// every algorithm whose calls are those of a mutex.
+/// A system under test in which the lock `L` protects a non-atomic counter. It serves every
+/// algorithm that has the calls of a mutex.
 #[derive(Debug, Default)]
 pub struct Counted<R: Runtime, L> {
     lock: L,

@@ -1,4 +1,4 @@
-//! The schedulers. The page is `impls/src/scheduler/README.md`.
+//! The checks of the schedulers. `impls/src/scheduler/README.md` describes the implementations.
 
 pub mod task_queue;
 pub mod work_stealing;

@@ -19,14 +19,14 @@ use crate::threads::{
     Algorithm, Noted, Observed, Runtime as _, ScenarioOf, Setup, Shuttle, Step, System, Tell,
 };
 
-/// A pool of threads.
+/// The configuration of a scenario's thread pool.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Pool {
-    /// The threads.
+    /// The number of worker threads.
     pub workers: u8,
-    /// The places of the queue, if it has a bound.
+    /// The capacity of the task queue, or 0 for a pool whose queue is unbounded.
     pub capacity: u8,
-    /// True if the shutdown gives up the tasks that have not begun.
+    /// Whether the shutdown cancels the tasks that have not started, instead of running them.
     pub cancels: bool,
 }
 
@@ -43,34 +43,34 @@ pub(super) const SHUTS_DOWN: u8 = 100;
 /// The number of a task that blocks its worker until another task has begun.
 pub(super) const BLOCKS: u8 = 101;
 
-/// A call of a client. The tasks are numbered. Task 100 shuts its own pool down, and task 101
-/// blocks until another task has begun.
+/// A call that a client makes on a thread pool. Tasks have numbers, and two are special: task 100
+/// shuts its own pool down, and task 101 blocks until another task has started.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Call {
-    /// Submit a task.
+    /// Submits a task.
     Submit {
-        /// The task.
+        /// The number of the task.
         task: u8,
-        /// The tasks that it joins before it does its work.
+        /// The numbers of the tasks that this task waits for before it does its own work.
         joins: SmallSet,
-        /// True if it panics.
+        /// Whether the task panics.
         panics: bool,
     },
-    /// Wait for the outcome of a task.
+    /// Waits for the outcome of a task.
     Join {
-        /// The task.
+        /// The number of the task.
         task: u8,
     },
-    /// Shut the pool down.
+    /// Shuts the pool down.
     ShutDown,
 }
 
-/// The result of a call.
+/// The result of a client's call on a thread pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Outcome {
-    /// True if the task was accepted.
+    /// The result of a submission: `true` if the pool accepted the task.
     Submitted(bool),
-    /// The outcome of a task; none if this client does not have its handle.
+    /// The outcome of a joined task, or `None` if this client does not have its handle.
     Joined(Option<Joined>),
     /// The pool is shut down.
     ShutDown,
@@ -79,29 +79,29 @@ pub enum Outcome {
 /// The outcome of a task, as its handle reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Joined {
-    /// It has done its work.
+    /// The task completed its work.
     Done,
-    /// It has ended without it, because a task that it joins has no result.
+    /// The task skipped its work, because a task that it depends on produced no result.
     GivenUp,
-    /// It has panicked.
+    /// The task panicked.
     Panicked,
-    /// It has never begun.
+    /// The task was cancelled before it started.
     Cancelled,
 }
 
-/// A step of a pool.
+/// An observed step of a thread pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum TaskStep {
-    /// A step of a channel: of the queue, or of the channel for an outcome.
+    /// A step of the task queue's channel, or of the channel that carries a task's outcome.
     Channel(Noted),
     /// A worker begins the work of a task.
     Begins {
-        /// The task.
+        /// The number of the task.
         task: u8,
     },
-    /// The work ends.
+    /// A worker finishes the work of its current task.
     Ends {
-        /// True if it panics.
+        /// Whether the task panics.
         panics: bool,
     },
 }
@@ -145,23 +145,23 @@ pub(super) fn with_shutdown(mut clients: Vec<Vec<Call>>, is_late: bool) -> Vec<V
 /// The work of a task. It returns false if the task was given up.
 pub(super) type Work = Box<dyn FnOnce() -> bool + Send>;
 
-/// A pool of threads that runs tasks.
+/// A thread pool under test: one of the library's implementations, or a mutant.
 pub trait Runs: Send + Sync + 'static {
     /// The handle of a task.
     type Handle: Send + 'static;
 
-    /// Starts the threads.
+    /// Starts a pool with the configuration `pool`.
     fn start(pool: &Pool) -> Self;
 
-    /// Submits a task, if the pool accepts it.
+    /// Submits a task and returns its handle, or `None` if the pool rejects it.
     fn submit(&self, work: Work) -> Option<Self::Handle>;
 
-    /// Submits a task without waiting, and waits for room only if the pool was full.
+    /// Submits a task like `submit`, but first tries the pool's non-blocking call, if it has one.
     fn offer(&self, work: Work) -> Option<Self::Handle> {
         self.submit(work)
     }
 
-    /// Waits for a task.
+    /// Waits for a task. Returns whether it did its work, or an error after a panic or a cancel.
     fn join(handle: Self::Handle) -> Result<bool, JoinError>;
 
     /// Shuts the pool down.
@@ -215,7 +215,7 @@ impl Runs for Executor {
     }
 }
 
-/// A pool and the handles of its tasks.
+/// A system under test that holds the thread pool `P` and the handles of its tasks.
 pub struct Tasks<P: Runs> {
     pool: Arc<P>,
     how: Shutdown,

@@ -92,7 +92,10 @@ fn one_wait_set() -> Bug {
         notifies(queue, state, action, SmallSet::below(queue.threads().into()))
     });
     known("channel/one-wait-set", "H1")
-        .title("any waiting thread is notified, a producer or a consumer")
+        .title(
+            "producers and consumers share one wait set, so a notification can wake the wrong kind \
+             of thread",
+        )
         .source("lemmy/BlockingQueue; Charpentier")
         .killed_by([
             explored(model, "Invariant: no deadlock"),
@@ -120,7 +123,10 @@ fn if_not_while() -> Bug {
     })
     .with_flags(&["notified"]);
     known("channel/if-not-while", "H2")
-        .title("a thread that was notified goes on without another look")
+        .title(
+            "a notified thread does not check the buffer again, because it waits in an if instead \
+             of a loop",
+        )
         .source("textbook: Java's wait in a loop")
         .killed_by([explored(model, "TypeInv"), in_code::<IF_NOT_WHILE>("finds the buffer empty")])
 }
@@ -134,7 +140,7 @@ fn wrong_class() -> Bug {
         notifies(queue, state, action, own)
     });
     known("channel/wrong-class", "H15")
-        .title("a producer notifies a producer, and a consumer a consumer")
+        .title("put notifies a producer instead of a consumer, and get notifies a consumer")
         .source("lemmy/BlockingQueue, v20 to v22")
         .killed_by([
             explored(model, "Invariant: no deadlock"),

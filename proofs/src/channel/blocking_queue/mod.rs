@@ -1,4 +1,4 @@
-//! The bounded buffer with one set of waiting threads.
+//! The checks of the bounded blocking queue for producers and consumers.
 
 mod bugs;
 mod mapping;
@@ -12,10 +12,10 @@ use crate::threads::Threads;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a bounded buffer with one set of waiting threads",
+        title: "a bounded blocking queue for producers and consumers",
         papers: &[
             "lemmy/BlockingQueue, BlockingQueue.tla",
             "Hoare, Monitors: An Operating System Structuring Concept, 1974, section 4",

@@ -5,8 +5,9 @@ use bisim_models::channel::channel::{Action, Outcome, Pc, State, outcome};
 use super::{Buffered, ChannelAlgorithm};
 use crate::threads::{At, ChannelSeen, ChannelStep, Mapping, Noted, same};
 
-/// The mapping from `impls/src/channel/state.rs` to `models/src/channel/channel.rs`: the identity,
-/// in which a waiting thread is its seat in a queue. The hint is not mapped: it decides no step.
+/// The refinement mapping from `impls/src/channel/state.rs` to `models/src/channel/channel.rs`.
+/// Each step of the code is the same action of the model, and each wait queue entry is a waiting
+/// thread.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ChannelMapping;
 

@@ -1,4 +1,4 @@
-//! The channel with a buffer.
+//! The checks of the buffered channel.
 
 pub mod bugs;
 mod mapping;
@@ -22,10 +22,10 @@ pub use scenarios::{
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "channels as in Go: a buffer, and two queues of waiting threads",
+        title: "a Go-style buffered channel with queues of waiting senders and receivers",
         papers: &[
             "The Go Programming Language Specification, Channel types",
             "The Go Memory Model, Channel communication",

@@ -15,7 +15,7 @@ fn overwrites() -> Bug {
         _ => None,
     });
     known("channel/buffer-overwrites", "own")
-        .title("a new message replaces those in the buffer")
+        .title("the buffer replaces its queued messages with a new one instead of appending it")
         .source("InnerFIFO.tla, where BufRcv appends")
         .killed_by([explored(model, "a message waits behind another")])
 }

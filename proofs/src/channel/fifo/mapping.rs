@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use crate::evidence::ConformOptions;
 use crate::refinement::{BoundedRefinement, Exception, Refinement};
 
-/// The model `channel` with the wires of `fifo` as history.
+/// The model `channel`, with the input and output wires of the model `fifo` as history variables.
 pub struct Wired {
     channel: Channel,
 }
@@ -105,7 +105,7 @@ impl Model for Wired {
     }
 }
 
-/// The claim for some bounds.
+/// The check that the model `channel` refines the model `fifo`, within given bounds.
 pub struct ChannelRefinesFifo {
     wired: Wired,
     fifo: Fifo,
@@ -197,14 +197,14 @@ impl Refinement for ChannelRefinesFifo {
         let mut classes = vec![
             Exception {
                 name: "no thread sends this value next",
-                reason: "a value belongs to one call of one thread; fifo can send every value at \
-                         any time",
+                reason: "each value belongs to one call of one thread, whereas the fifo model can \
+                         send any value at any time",
                 applies: Self::is_not_offered,
             },
             Exception {
                 name: "the value cannot be accepted now",
-                reason: "the thread waits or is about to return, or the channel is full or \
-                         closed; fifo has no bound and no end",
+                reason: "the sender is waiting or about to return, or the channel is full or \
+                         closed; the fifo model is unbounded and never closes",
                 applies: Self::cannot_be_accepted,
             },
         ];
@@ -212,7 +212,8 @@ impl Refinement for ChannelRefinesFifo {
         if self.wired.channel.capacity() > 0 {
             classes.push(Exception {
                 name: "no thread receives",
-                reason: "no thread has a call left to receive with; the receiver of fifo has",
+                reason: "no thread has a call left for a receive, whereas the fifo model's \
+                         receiver never stops",
                 applies: Self::no_thread_receives,
             });
         }

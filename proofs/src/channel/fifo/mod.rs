@@ -12,10 +12,10 @@ pub use mapping::{ChannelRefinesFifo, Wired};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a first-in first-out buffer between two wires",
+        title: "Lamport's FIFO buffer between an input and an output channel",
         papers: &[
             "Lamport, Specifying Systems, 2002, chapter 4",
             "tlaplus/Examples, SpecifyingSystems/FIFO/InnerFIFO.tla",

@@ -27,7 +27,7 @@ fn send_returns_early() -> Bug {
             on(0, [&[Call::Send], &[Call::Recv]])
         });
     known("channel/send-returns-early", "own")
-        .title("a send leaves its value in a slot, and returns before a receive takes it")
+        .title("a send on an unbuffered channel returns before a receiver has taken the value")
         .source("Go memory model, Channel communication")
         .killed_by([
             explored(model, "a send completes only with its receive"),

@@ -1,4 +1,4 @@
-//! The channel without a buffer. Its code, its mapping and its scenarios are those of
+//! The checks of the unbuffered channel. It shares its code, its mapping and its scenarios with
 //! [`channel`](super::channel).
 
 mod bugs;
@@ -13,10 +13,10 @@ use crate::threads::{ShippedConstants, Threads};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a channel without a buffer: a send and a receive meet",
+        title: "an unbuffered channel, in which each send waits for a receive",
         papers: &["Hoare, Communicating Sequential Processes, CACM 21(8), 1978"],
         files: &[
             "models/src/channel/rendezvous.rs",

@@ -73,7 +73,10 @@ fn met_while_timing_out() -> Bug {
         actions.extend(served.map(|(thread, _)| Action::GiveUp { thread }));
     });
     known("channel/met-while-timing-out", "own")
-        .title("a select that is served while it times out returns the time-out")
+        .title(
+            "a select reports a time-out although another thread has just completed one of its \
+             cases",
+        )
         .source("the result of give_up in Select::wait_in_queues")
         .killed_by([explored(model, "a call has one outcome"), code::<MetWhileTimingOut>()])
 }
@@ -104,7 +107,9 @@ fn second_case() -> Bug {
         _ => None,
     });
     known("channel/second-case", "own")
-        .title("the other cases of a select can still take place after one has")
+        .title(
+            "a select leaves its other cases active after one completes, so a second case can run",
+        )
         .source("Go runtime, select.go: selectDone")
         .killed_by([explored(model, "only a call without an outcome waits"), code::<SecondCase>()])
 }
@@ -121,7 +126,7 @@ impl Variant for FirstCaseOnly {
 
 fn first_case_only() -> Bug {
     known("channel/first-case-only", "own")
-        .title("a select takes its default before it has tried every case")
+        .title("a non-blocking select takes the default branch after trying only its first case")
         .source("Go specification, Select statements: default")
         .killed_by([code::<FirstCaseOnly>()])
 }
@@ -146,7 +151,7 @@ fn uncounted_drop() -> Bug {
         })
     });
     known("channel/uncounted-drop", "own")
-        .title("a dropped handle is still counted, so the last one leaves the channel open")
+        .title("dropping a handle does not decrement the handle count, so the channel never closes")
         .source("the count in Shared::drop_sender")
         .killed_by([
             explored(model, "a channel without a handle is closed"),

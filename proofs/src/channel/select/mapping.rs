@@ -13,7 +13,7 @@ use crate::threads::{At, Atomic, ChannelStep, Mapping, Noted, Observed, Operatio
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum SelectStep {
-    /// An operation on the lock of a channel, or on the word or the seat of a waiting call.
+    /// An atomic operation on a channel's lock, or on a waiting call's state or wait queue entry.
     Atomic(Atomic),
     /// A critical section of the channel that the thread has locked.
     Channel(Noted),
@@ -44,9 +44,9 @@ impl Step for SelectStep {
 
 /// The mapping from `impls/src/channel` to `models/src/channel/select.rs`.
 ///
-/// The first words of an execution are the locks of the channels, and each later one belongs to a
-/// waiting call or to its seat. A call is in the model's queues until its word says that the wait
-/// has ended. It stays in the code's queues until its own thread or a partner takes it out.
+/// The first atomics that an execution creates are the channels' locks. Each later one belongs to a
+/// waiting call or to its wait queue entry. A call leaves the model's queues when its state says
+/// that the wait has ended, and the code's queues when its own thread or a partner removes it.
 #[derive(Clone, Debug, Default)]
 pub struct SelectMapping {
     /// The threads that are in a call.

@@ -1,4 +1,4 @@
-//! `select` among channels, with deadlines, closing, and handles that are dropped.
+//! The checks of `select` over several channels, with deadlines, closing and dropped handles.
 
 mod bugs;
 mod mapping;
@@ -16,10 +16,10 @@ pub use scenarios::{Call, Capacities, Handles, Selecting, StdHandles, Users};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "one of several sends and receives, with deadlines and dropped handles",
+        title: "select over several sends and receives, with deadlines and dropped handles",
         papers: &[
             "The Go Programming Language Specification, Select statements",
             "Vyukov, Go channels on steroids, 2014",

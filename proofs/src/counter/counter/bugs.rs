@@ -1,4 +1,4 @@
-//! The known bugs of counters of one number.
+//! The known bugs of counters that threads share.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -34,7 +34,7 @@ fn no_wait_group() -> Bug {
         _ => None,
     });
     known("counter/no-wait-group", "own")
-        .title("the main program prints without waiting for its goroutines")
+        .title("the main goroutine prints the count without waiting for the other goroutines")
         .source("the usual first Go program with goroutines")
         .killed_by([
             explored(model, "prints the number of increments"),
@@ -42,7 +42,7 @@ fn no_wait_group() -> Bug {
         ])
 }
 
-/// Adds by a look and a store.
+/// A mutant counter that increments with a separate load and store, and so loses updates.
 pub struct TornCount(<Loom as Runtime>::Word);
 
 impl Makes for TornCount {
@@ -86,7 +86,10 @@ fn lost_update() -> Bug {
     })
     .with_numbers("read", |model| 64 / model.goroutines() as u32, 1);
     known("counter/lost-update", "C1")
-        .title("read, add and write are separate steps")
+        .title(
+            "an increment loads and stores the count in separate steps, so it can overwrite \
+             another increment",
+        )
         .source("textbook lost update")
         .killed_by([explored(model, "prints the number of increments"), code::<TornCount>()])
 }
@@ -113,7 +116,10 @@ impl Counts for LooksAgain {
 
 fn looks_again() -> Bug {
     known("counter/looks-again", "own")
-        .title("an addition returns the count that it sees when it looks again")
+        .title(
+            "an increment returns the result of a separate load, which can include other threads' \
+             increments",
+        )
         .source("textbook: why fetch_add returns the old value")
         .killed_by([code::<LooksAgain>()])
 }

@@ -1,5 +1,5 @@
-//! A Go program that counts, and the memory orderings of the shipped counters of one number. The
-//! target `shared-counter` compares their steps with a model.
+//! The checks of a Go program that counts in goroutines, and of the memory orderings of the atomic,
+//! bounded and locked counters. The target `shared-counter` compares their steps with a model.
 
 pub mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use scenarios::{Call, CounterAlgorithm, Counts, Judged, Kind, Makes, Shipped
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a Go program that counts in goroutines",
+        title: "a Go program whose goroutines increment a shared counter",
         papers: &["The Go Programming Language Specification", "Go package sync"],
         files: &[
             "models/src/counter/counter.rs",

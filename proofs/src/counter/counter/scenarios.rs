@@ -15,15 +15,15 @@ use crate::threads::{
 
 use Call::{Enter, Get, Increment};
 
-/// The counters of one number.
+/// The counter implementation that a scenario tests.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[expect(missing_docs, reason = "they are described where they are made")]
 pub enum Kind {
     #[default]
     AtomicCounter,
-    /// A bounded counter with room for two.
+    /// A bounded counter whose maximum is 2.
     BoundedCounter,
-    /// A bounded counter with room for one: a thread that has entered is alone until it leaves.
+    /// A bounded counter whose maximum is 1, used as a lock: adding acquires, subtracting releases.
     Place,
     LockedCounter,
     RwLockedCounter,
@@ -35,18 +35,19 @@ impl Setup for Kind {
     }
 }
 
-/// The calls of a thread.
+/// A call that a thread makes in a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Call {
-    /// Add one. The outcome is the sum, or 0 if there is no room.
+    /// Adds 1. The outcome is the new count, or 0 if the counter is at its maximum.
     Increment,
-    /// Read the count.
+    /// Reads the count.
     Get,
-    /// Enter a [place](Kind::Place) and leave it. The outcome is 0 if it was taken.
+    /// Acquires and releases a [counter used as a lock](Kind::Place). The outcome is 0 if another
+    /// thread holds it.
     Enter,
 }
 
-/// The counters of one number.
+/// The check of the atomic, bounded and locked counters under loom's interleavings.
 #[derive(Clone, Copy, Debug)]
 pub struct CounterAlgorithm;
 
@@ -106,20 +107,20 @@ fn group(name: &'static str, kind: Kind, quick: bool) -> Group<CounterAlgorithm>
     Group::new(name, scenarios).compared(Compared::Results)
 }
 
-/// A counter that adds one at a time.
+/// A counter under test, which changes in steps of 1.
 pub trait Counts: Send + Sync {
-    /// Adds one. Returns the sum, or none if it would be too large.
+    /// Adds 1 and returns the new count, or `None` if the counter is at its maximum.
     fn add(&self) -> Option<u32>;
 
-    /// The count.
+    /// Returns the current count.
     fn get(&self) -> u32;
 
-    /// The largest count.
+    /// Returns the maximum count that the counter allows.
     fn most(&self) -> u32 {
         u32::MAX
     }
 
-    /// Subtracts one, if the counter can.
+    /// Subtracts 1. The default, for a counter that cannot subtract, does nothing.
     fn subtract(&self) {}
 }
 
@@ -157,13 +158,13 @@ impl Counts for BoundedCounter {
     }
 }
 
-/// Code that makes counters: the shipped code, or code with a bug.
+/// A factory for counters under test: the library's implementations, or mutants.
 pub trait Makes: Send + Sync + 'static {
-    /// Makes a counter.
+    /// Creates a counter of the given kind.
     fn make(kind: Kind) -> Box<dyn Counts>;
 }
 
-/// The shipped counters.
+/// The factory for the library's own counters, without a seeded bug.
 #[derive(Clone, Copy, Debug)]
 pub struct Shipped;
 
@@ -179,8 +180,8 @@ impl Makes for Shipped {
     }
 }
 
-/// A counter, judged as one number: additions that succeed return 1, 2, 3, each once; the looks of
-/// a thread do not go back, also after its own additions.
+/// A system under test that checks a counter from the factory `M`. Successful increments must
+/// return 1, 2, 3 and so on, once each. A thread must never read less than it has seen before.
 pub struct Judged<M> {
     counter: Box<dyn Counts>,
     /// Memory that a place protects.

@@ -35,7 +35,10 @@ pub(super) fn bugs() -> Vec<Bug> {
         (state.counter[usize::from(node)].value() > 0).then_some(Ok(next))
     });
     let bug = known("counter/looks-at-value", "own")
-        .title("a node decrements because the value that it sees is above 0")
+        .title(
+            "a node allows a decrement because its local value is positive, without checking its \
+             own rights",
+        )
         .source("O'Neil 1986, section 1")
         .killed_by([
             explored(model, "no node sees a value below 0"),

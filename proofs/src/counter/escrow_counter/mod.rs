@@ -1,4 +1,4 @@
-//! The counter without a leader that never falls below 0.
+//! The checks of the escrow counter, a bounded counter CRDT that never falls below 0.
 
 mod bugs;
 
@@ -10,10 +10,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a counter without a leader that never falls below 0",
+        title: "a bounded counter CRDT that never falls below 0",
         papers: &[
             "O'Neil, The Escrow transactional method, 1986",
             "Balegas et al., Extending eventually consistent cloud databases, 2015",

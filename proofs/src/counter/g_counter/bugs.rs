@@ -54,7 +54,7 @@ fn merged_by_sum() -> Bug {
         own.0.iter_mut().zip(&other.0).for_each(|(own, other)| *own += other);
     });
     known("counter/merged-by-sum", "C2")
-        .title("a merge adds the counts up")
+        .title("a merge adds the two counts of each node instead of taking their maximum")
         .source(SHAPIRO)
         .killed_by([
             explored(model, "a node knows its own part best"),
@@ -65,7 +65,7 @@ fn merged_by_sum() -> Bug {
 fn last_writer_wins() -> Bug {
     let code = Code::on_write(|disk, change| disk.clone_from(change));
     known("counter/last-writer-wins", "C3")
-        .title("a merge takes the other copy in the place of its own")
+        .title("a merge replaces the local state with the received state")
         .source(SHAPIRO)
         .killed_by([
             explored(merging(model::GCounter::clone_from), "no node forgets"),
@@ -90,7 +90,9 @@ fn shared_name() -> Bug {
         Some(Ok(next))
     });
     known("counter/shared-name", "C4")
-        .title("two nodes have the same name: 1 and 1 are 1")
+        .title(
+            "two nodes increment under the same id, so a merge counts their two increments as one",
+        )
         .source("nurl-lang/nurl pull request 169")
         .killed_by([
             explored(model, "copies that agree have counted every update once"),
@@ -101,10 +103,10 @@ fn shared_name() -> Bug {
 fn restarts_empty() -> Bug {
     let code = Code::on_recovery(|counts| *counts = GCounter::default());
     known("counter/restarts-empty", "C5")
-        .title("a node restarts with its old name and without its counts")
+        .title("a node restarts with its old id but without its counts")
         .source("pathosDev/actor-ts 955")
         .killed_by([Counters::explored(code, Failure::WrongEnd)])
-        .note("The model's nodes are durable by definition.")
+        .note("Only the code has a mutant, because the model's nodes never lose their state.")
 }
 
 fn drops_unknown_nodes() -> Bug {
@@ -121,7 +123,7 @@ fn drops_unknown_nodes() -> Bug {
         known.for_each(|(own, other)| *own = (*own).max(*other));
     });
     known("counter/drops-unknown-nodes", "C8")
-        .title("a merge drops the counts of nodes that the receiver does not know")
+        .title("a merge drops the counts of nodes that the receiver has not seen before")
         .source("textbook lost update")
         .killed_by([
             explored(model, "the copies agree"),
@@ -143,11 +145,11 @@ fn forgets_departed() -> Bug {
         Some(Ok(next))
     });
     known("counter/forgets-departed", "C11")
-        .title("node 0 drops the count of the last node, which has left")
+        .title("a node discards the count of a node that has left the cluster")
         .source("pathosDev/actor-ts 955")
         .killed_by([
             explored(model, "no node forgets"),
             Counters::explored(code, Failure::WrongEnd),
         ])
-        .note("The shipped counters keep the counts of all nodes for ever.")
+        .note("The library's counters keep the count of every node forever.")
 }

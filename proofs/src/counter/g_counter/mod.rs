@@ -1,4 +1,4 @@
-//! The counter without a leader that only grows.
+//! The checks of the G-Counter, a grow-only counter CRDT.
 
 mod bugs;
 
@@ -10,10 +10,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a counter without a leader that only grows",
+        title: "a grow-only counter CRDT",
         files: &["models/src/counter/gossip/g_counter.rs", gossip::PAGE, gossip::MAPPING],
         bugs: bugs::bugs(),
         ..gossip::target::<GCounter>()

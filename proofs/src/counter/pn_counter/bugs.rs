@@ -36,7 +36,10 @@ pub(super) fn bugs() -> Vec<Bug> {
         Some(Ok(next))
     });
     let bug = known("counter/lowers-increments", "C7")
-        .title("a decrement lowers the count of increments")
+        .title(
+            "a decrement lowers the increment count P instead of raising the decrement count N, so \
+             a merge undoes it",
+        )
         .source("Shapiro et al. 2011, specification 7")
         .killed_by([
             explored(model, "no node forgets"),

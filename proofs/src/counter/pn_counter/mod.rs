@@ -1,4 +1,4 @@
-//! The counter without a leader that goes up and down.
+//! The checks of the PN-Counter, a counter CRDT with increments and decrements.
 
 mod bugs;
 
@@ -10,10 +10,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a counter without a leader that goes up and down",
+        title: "a counter CRDT with increments and decrements",
         files: &["models/src/counter/gossip/pn_counter.rs", gossip::PAGE, gossip::MAPPING],
         bugs: bugs::bugs(),
         ..gossip::target::<PnCounter>()

@@ -51,7 +51,10 @@ fn counts_retry_twice() -> Bug {
         }
     });
     known("counter/counts-retry-twice", "C6")
-        .title("an add that is sent again without its number counts twice")
+        .title(
+            "a client retries an add without checking whether the store has applied it, so the add \
+             counts twice",
+        )
         .source("XiaoMi/rdsn pull request 411")
         .killed_by([
             explored(model, "no add counts twice"),
@@ -72,7 +75,10 @@ fn changed_since() -> Bug {
         }
     });
     known("counter/changed-since", "C1")
-        .title("a client reads, adds and writes, and does not ask whether the counter has changed")
+        .title(
+            "a client writes the new count without checking that the counter is unchanged since \
+             its read",
+        )
         .source("textbook lost update")
         .killed_by([
             explored(model, "no add is lost"),
@@ -93,7 +99,10 @@ fn error_means_unchanged() -> Bug {
         }
     });
     known("counter/error-means-unchanged", "own")
-        .title("an add that the store applies and answers with an error is reported as not counted")
+        .title(
+            "a client reports an add as not applied after an error reply, although the store has \
+             applied it",
+        )
         .source("etcd-io/etcd 16659")
         .killed_by(CounterNodes::misinforming(code))
 }
@@ -101,7 +110,7 @@ fn error_means_unchanged() -> Bug {
 fn damage_reads_zero() -> Bug {
     let lenient = |value: &[u8]| String::from_utf8_lossy(value).parse().unwrap_or(0);
     known("counter/damage-reads-zero", "own")
-        .title("a client reads a value that is no number as a count of 0")
+        .title("a client treats a stored value that is not a number as a count of 0")
         .source("textbook")
         .killed_by([Sequences::<Values>::mutant(lenient, SAME)])
 }

@@ -22,7 +22,7 @@ use crate::shared::store_clients::LateErrors;
 /// The name of the counter.
 const NAME: &str = "counter";
 
-/// The clients of a counter with their store.
+/// The refinement mapping from a counter's clients and their store to `replicated-counter`.
 #[derive(Clone)]
 pub struct CounterNodes;
 
@@ -124,14 +124,15 @@ impl NodeMapping for CounterNodes {
         vec![
             Exception {
                 name: "no crash is left",
-                reason: "a scope bounds the crashes",
+                reason: "the bounds of the search limit the number of crashes",
                 applies: |_, state, action| {
                     matches!(action, Action::Crash { .. }) && state.crashes_left == 0
                 },
             },
             Exception {
                 name: "arrived",
-                reason: "a message does not come again, unless a client repeats its request",
+                reason: "the network does not redeliver a message unless a client resends its \
+                         request",
                 applies: |_, state, action| {
                     let message = match *action {
                         Action::Execute { client, revision, added } => {

@@ -1,4 +1,4 @@
-//! The counter on a store: each add counts once, although its outcome may be unknown.
+//! The checks of the counter in a key-value store, which applies each add once despite retries.
 
 mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use mapping::CounterNodes;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     let mut target = Target {
-        title: "a counter on a store that counts each add once, however often it is sent",
+        title: "a counter in a key-value store that applies each add once, despite retries",
         papers: &[
             "Birrell, Nelson, Implementing remote procedure calls, 1984",
             "Lee et al., Implementing linearizability at large scale and low latency, 2015",

@@ -74,7 +74,10 @@ impl Counter for Unconditional {
 fn check_then_add() -> Bug {
     let model = Mutation::remembering(steps::check_then_add).with_flags(&["fitted"]);
     known("counter/check-then-add", "own")
-        .title("a thread compares the count with the bound, and adds in a later step")
+        .title(
+            "an add checks the bound and updates the count in separate steps, so the count can \
+             exceed the bound",
+        )
         .source("textbook check-then-act")
         .killed_by([
             explored(model, "the count never passes its bound"),
@@ -95,7 +98,10 @@ impl Makes for ReplyOutsideLock {
 
 fn reply_outside_lock() -> Bug {
     known("counter/reply-outside-lock", "own")
-        .title("an addition unlocks, and locks again to read the sum that it returns")
+        .title(
+            "an add releases the lock before it reads its result, which can then include other \
+             adds",
+        )
         .source("textbook atomicity violation")
         .killed_by([scheduled::<ReplyOutsideLock>()])
 }
@@ -108,7 +114,7 @@ fn half_a_word() -> Bug {
         })
     });
     known("counter/half-a-word", "own")
-        .title("an amount is cut to 32 bits")
+        .title("an add truncates its 64-bit amount to 32 bits")
         .source("textbook")
         .killed_by([code])
 }
@@ -123,7 +129,7 @@ fn sum_wraps() -> Bug {
         })
     });
     known("counter/sum-wraps", "own")
-        .title("a sum wraps around before it is compared with the bound")
+        .title("an add checks the bound after the sum has overflowed and wrapped around")
         .source("textbook integer overflow")
         .killed_by([code])
 }
@@ -139,7 +145,7 @@ fn refusal_resets() -> Bug {
         })
     });
     known("counter/refusal-resets", "own")
-        .title("an update that the actor refuses resets its count to 0")
+        .title("the actor resets its count to 0 when it refuses an update")
         .source("textbook")
         .killed_by([code])
 }

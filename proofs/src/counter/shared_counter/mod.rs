@@ -15,7 +15,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target);
 
 fn target() -> Target {
     Target {
-        title: "one number that threads share: atomic, bounded, locked or owned by an actor",
+        title: "a counter that threads share: atomic, bounded, locked or owned by an actor",
         papers: &["Herlihy & Wing, Linearizability, ACM TOPLAS 12(3), 1990"],
         files: &[
             "models/src/counter/shared.rs",

@@ -43,7 +43,9 @@ impl Stripes for TornAdd {
 fn torn_add() -> Bug {
     let additions = || Scenario::new([&[Increment], &[Increment]]);
     known("counter/torn-add", "C1")
-        .title("an addition loads a stripe, and stores the sum")
+        .title(
+            "an add loads and stores its stripe in separate steps, so it can overwrite another add",
+        )
         .source("textbook lost update")
         .killed_by([
             interleaved::<StripedAlgorithm, PowersOfTwo<TornAdd>>(additions).failing("count")
@@ -52,11 +54,14 @@ fn torn_add() -> Bug {
 
 fn claimed_linearizable() -> Bug {
     known("counter/claimed-linearizable", "C9")
-        .title("a sum that is read stripe by stripe is claimed to be linearizable")
+        .title(
+            "a striped counter claims that its sum is linearizable, although it reads one stripe \
+             at a time",
+        )
         .source("textbook; Herlihy & Wing 1990")
         .cannot_show(
-            "This counter does not claim it: the model reaches `a sum that the counter \
-             never had`, and states the weaker guarantees.",
+            "This counter makes no such claim. Its model reaches `a sum that the counter never \
+             had`, and states weaker guarantees.",
         )
 }
 
@@ -78,7 +83,7 @@ fn missed_stripe() -> Bug {
         _ => None,
     });
     known("counter/missed-stripe", "own")
-        .title("a look returns before it has read all stripes")
+        .title("the sum leaves out some of the stripes")
         .source("textbook")
         .killed_by([explored(model, "each addition before the look is counted"), code])
 }
@@ -96,7 +101,7 @@ fn stripe_read_twice() -> Bug {
         _ => None,
     });
     known("counter/stripe-read-twice", "own")
-        .title("a look reads a stripe twice")
+        .title("the sum counts a stripe twice")
         .source("textbook")
         .killed_by([explored(model, "no addition is counted twice"), code])
 }

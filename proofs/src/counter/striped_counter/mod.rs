@@ -1,4 +1,4 @@
-//! The striped counter.
+//! The checks of the striped counter.
 
 mod bugs;
 mod mapping;
@@ -16,10 +16,10 @@ pub use scenarios::{Call, PowersOfTwo, StripedAlgorithm, Stripes};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a counter whose sum is read stripe by stripe",
+        title: "a counter split into stripes, which a read sums one at a time",
         papers: &[
             "Lea, LongAdder in java.util.concurrent.atomic",
             "Herlihy & Wing, Linearizability, ACM TOPLAS 12(3), 1990",

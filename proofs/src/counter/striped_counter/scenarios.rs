@@ -26,16 +26,16 @@ const THREADS: usize = 4;
 /// The stripes of the shipped counter under an explorer.
 const STRIPES: usize = 2;
 
-/// The calls of a thread.
+/// A call that a thread makes in a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Call {
-    /// Add the next power of two of the thread.
+    /// Adds a power of two that no other call adds, so that a sum shows which calls it includes.
     Increment,
-    /// Read the sum.
+    /// Reads the sum of all stripes.
     Get,
 }
 
-/// The striped counter, compared with its model.
+/// The conformance check of the striped counter against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct StripedAlgorithm;
 
@@ -83,7 +83,10 @@ impl Algorithm for StripedAlgorithm {
             looks.insert(place.min(looks.len()), Get);
             Scenario { setup: (), calls }
         });
-        vec![Samples::new("2 to 4 threads, up to 2 additions each, and one look", scenarios)]
+        vec![Samples::new(
+            "2 to 4 threads, up to 2 additions each, and one read of the sum",
+            scenarios,
+        )]
     }
 }
 
@@ -97,15 +100,15 @@ fn looks() -> Group<StripedAlgorithm> {
     Group::new("looks", scenarios).bounded(3).compared(Compared::Results)
 }
 
-/// The functions of a striped counter.
+/// A striped counter under test: the library's implementation, or a mutant.
 pub trait Stripes: Default + Send + Sync + 'static {
-    /// The runtime that its memory is of.
+    /// The runtime that provides the counter's atomics: std, loom or shuttle.
     type Runtime: Runtime;
 
-    /// Adds.
+    /// Adds `summand` to the counter.
     fn add(&self, summand: u64);
 
-    /// The sum.
+    /// Returns the sum of all stripes.
     fn sum(&self) -> u64;
 }
 
@@ -127,7 +130,8 @@ macro_rules! shipped {
 
 shipped!(bisim_loom Loom bisim_shuttle Shuttle);
 
-/// A striped counter, and the additions so far, which no explorer sees.
+/// A system under test that adds distinct powers of two to the striped counter `C`. It checks that
+/// a sum includes every completed addition, and no addition that has not begun.
 #[derive(Debug, Default)]
 pub struct PowersOfTwo<C> {
     counter: C,

@@ -7,8 +7,8 @@ use crate::threads::{At, ChannelStep, Mapping, Noted};
 
 /// The mapping from `impls/src/lock/actor_lock.rs` to `models/src/lock/actor_lock.rs`.
 ///
-/// A client asks when its request is in the channel, and hears when its call returns. The owner
-/// serves when it receives the request: its steps up to the next one are decided then.
+/// In the model, a client sends a request when the request enters the channel, and gets the reply
+/// when its call returns. The actor serves a request in one step, when it receives the request.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ActorLockMapping {
     /// True if a client has handed the owner a request that it has not yet received.

@@ -1,4 +1,4 @@
-//! The lock that belongs to an owner.
+//! The checks of the actor lock, which one thread grants in reply to messages.
 
 mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use scenarios::{ActorLockAlgorithm, Call, Client, Locked, clients};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a lock that one thread owns and others ask for by messages",
+        title: "a lock that an actor thread grants in reply to messages",
         papers: &["channel-based lock, as introductory texts on Go have it"],
         files: &["models/src/lock/actor_lock.rs", "impls/src/lock/actor_lock.rs"],
         systems: vec![Threads::<ActorLockAlgorithm>::boxed()],

@@ -19,7 +19,7 @@ use Request::{Acquire, Leave, Release};
 /// A call of a client. A client that has left makes no more calls.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Call {
-    /// The client.
+    /// The index of the calling client.
     pub client: u8,
     /// The request that it makes.
     pub request: Request,
@@ -31,7 +31,7 @@ impl fmt::Debug for Call {
     }
 }
 
-/// The lock that belongs to an owner, compared with its model.
+/// The conformance check of the actor lock against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct ActorLockAlgorithm;
 
@@ -115,7 +115,7 @@ fn clients_of(scenario: &Scenario<Call>) -> usize {
     clients.max().unwrap_or(1)
 }
 
-/// Clients that make these requests, each on a thread of its own, and then leave.
+/// Returns a scenario in which client `i` makes `requests[i]` on its own thread, and then leaves.
 pub fn clients<const C: usize>(requests: [&[Request]; C]) -> Scenario<Call> {
     scenario(&requests.map(<[Request]>::to_vec))
 }
@@ -144,13 +144,13 @@ fn in_turn_of(clients: u8, calls: &[(u8, Request)]) -> Scenario<Call> {
 
 /// A client of a lock. It leaves when it is dropped.
 pub trait Client: Sized + Send + 'static {
-    /// Starts the owner, whose thread has this number, and makes so many clients.
+    /// Starts the lock's actor as thread number `owner`, and returns `clients` new clients.
     fn start(owner: usize, clients: usize) -> Vec<Self>;
 
-    /// Asks for the lock. Returns whether the client has it from now on.
+    /// Requests the lock, and returns whether the actor granted it.
     fn acquire(&self) -> bool;
 
-    /// Gives the lock back. Returns whether the client had it.
+    /// Releases the lock, and returns whether the client held it.
     fn release(&self) -> bool;
 }
 
@@ -175,7 +175,7 @@ macro_rules! shipped {
 
 shipped!(bisim_loom bisim_shuttle);
 
-/// The clients of a lock, and a count in plain memory, which each acquisition raises by one.
+/// A system under test whose clients increment a non-atomic counter each time they get the lock.
 pub struct Locked<R: Runtime, C> {
     /// Each client is used by one thread alone, until it leaves.
     clients: Vec<Mutex<Option<C>>>,

@@ -15,7 +15,7 @@ use mapping::CondvarAlgorithm;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 fn target() -> Target {
     Target {
         title: "a condition variable with time-outs and spurious wake-ups",

@@ -23,8 +23,8 @@ use crate::simulation::simulated;
 type Code = NodeMutation<Role<Client, Server>>;
 
 const KLEPPMANN: &str = "Kleppmann, How to do distributed locking, 2016";
-const REDLOCK: &str = "it is a bug of locks on several independent servers, of which a majority \
-                       must agree in time; this lock is one key in one consistent store";
+const REDLOCK: &str = "The bug affects locks such as Redlock, which need timely grants from a \
+                       majority of independent servers. This lock uses a single consistent store.";
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![
@@ -43,32 +43,47 @@ pub(super) fn bugs() -> Vec<Bug> {
         waits_behind_any_key(),
         super::recovery::looks_once(),
         known("lock/no-margin-for-drift", "D11")
-            .title("a client believes in its lease for its whole time to live, by its own clock")
+            .title(
+                "a client relies on its lease for the full time to live, with no margin for clock \
+                 drift",
+            )
             .source("etcd-io/etcd pull request 11490")
             .killed_by([simulated::<SimulatedLock>(Code::lasting(believing::<1_000>), TWO_HOLDERS)])
-            .note("No clock is in the model."),
+            .note("Only the code has a mutant, because the model has no clock."),
         known("lock/late-renewal", "D8")
-            .title("the store renews a lease that has ended")
+            .title("the store renews a lease that has already expired")
             .source("etcd-io/etcd pull request 11490")
-            .cannot_show("the client stops by its own clock before its lease can have ended"),
+            .cannot_show(
+                "The client gives the lock up by its own clock before its lease can expire.",
+            ),
         known("lock/clock-jump", "D4")
-            .title("the clock of one of several lock servers jumps")
+            .title(
+                "the clock of one of several lock servers jumps forward, so a lock expires early \
+                 there",
+            )
             .source(KLEPPMANN)
             .cannot_show(REDLOCK),
         known("lock/forgetful-server", "D5")
-            .title("one of several lock servers restarts without its locks")
+            .title("one of several lock servers loses its locks in a restart and grants them again")
             .source("Redis distributed locks, delayed restarts")
             .cannot_show(REDLOCK),
         known("lock/late-majority", "D9")
-            .title("a majority of lock servers that agreed too late still counts")
+            .title(
+                "a client accepts a majority of grants that took longer to collect than the lock \
+                 is valid",
+            )
             .source("Redis distributed locks")
             .cannot_show(REDLOCK),
         known("lock/no-lock-delay", "D12")
-            .title("the next holder begins while writes of the last one are under way")
+            .title(
+                "the next holder gets the lock while writes of the previous holder are still in \
+                 flight",
+            )
             .source("Burrows, The Chubby lock service, 2006, section 2.4")
             .cannot_show(
-                "the resource may accept such a write until the next holder has written: fencing \
-                 keeps the writes in order, and a delay would only make that case rarer",
+                "The resource may accept such a write until the next holder has written. Fencing \
+                 tokens keep the writes in order, and a lock delay would only make this case \
+                 rarer.",
             ),
     ]
 }
@@ -104,12 +119,14 @@ fn unfenced() -> Bug {
     let [edges, schedules] = nodes(code, 4, Disabled);
     let overtaken = simulated::<SimulatedLock>(code, "a stale token was accepted");
     known("lock/unfenced", "D1")
-        .title("the resource does not look at the token")
+        .title(
+            "the resource does not check the fencing token, so it accepts a former holder's write",
+        )
         .source(KLEPPMANN)
         .killed_by([explored(accepting(|_, _| true), STALE), edges, schedules, overtaken])
         .note(
-            "A client stands still while its lease ends, another one writes, and then the first \
-             one writes too.",
+            "A client pauses until its lease expires. The next holder writes, and then the first \
+             client resumes and writes too.",
         )
 }
 
@@ -127,7 +144,10 @@ fn refuses_only_the_last() -> Bug {
     });
     let [edges, schedules] = nodes(code, 4, Disabled);
     known("lock/refuses-only-the-last", "D3")
-        .title("the resource compares the token with the last one for equality")
+        .title(
+            "the resource rejects only a fencing token equal to the last one, and accepts older \
+             tokens",
+        )
         .source(KLEPPMANN)
         .killed_by([explored(accepting(|token, fence| token != fence), STALE), edges, schedules])
 }
@@ -142,7 +162,7 @@ fn tokens_begin_again() -> Bug {
     });
     let code = Code::on_recovery(|(_, store)| *store = Store::default());
     known("lock/tokens-begin-again", "D2")
-        .title("the tokens begin again when the lock server restarts")
+        .title("the lock server resets its fencing tokens when it restarts")
         .source("palantir/atlasdb 1504")
         .killed_by([
             explored(model, "a new token is the greatest"),
@@ -158,10 +178,10 @@ fn release_of_another() -> Bug {
         }
     });
     known("lock/release-of-another", "D7")
-        .title("a release deletes the key of whoever holds the lock")
+        .title("a release deletes the lock's key even if another client now holds the lock")
         .source("the documentation of Redis SET")
         .killed_by(nodes(code, 3, SilentChange))
-        .note("In the model a lease may end at any time, so that the bug would not show there.")
+        .note("Only the code has a mutant, because the model lets a lease expire at any time.")
 }
 
 fn youngest_key_holds() -> Bug {
@@ -182,7 +202,10 @@ fn youngest_key_holds() -> Bug {
     });
     let [edges, schedules] = nodes(code, 4, Disabled);
     known("lock/youngest-key-holds", "D13")
-        .title("a participant that joins takes itself for the leader")
+        .title(
+            "a client that joins the queue considers itself the holder, although an older key \
+             exists",
+        )
         .source("apache/curator 568")
         .killed_by([
             explored(model, "no two leases hold the lock").from(Preset::Quick),
@@ -215,10 +238,12 @@ fn counts_from_the_answer() -> Bug {
     });
     let code = Code { lasting: believing::<815>, ..later };
     known("lock/counts-from-the-answer", "D6")
-        .title("a client counts its lease from the answer, not from its request")
+        .title(
+            "a client measures its lease from the store's response instead of from its own request",
+        )
         .source("Redis distributed locks")
         .killed_by([simulated::<SimulatedLock>(code, TWO_HOLDERS)])
-        .note("No clock is in the model.")
+        .note("Only the code has a mutant, because the model has no clock.")
 }
 
 fn ignores_the_end_of_its_lease() -> Bug {
@@ -227,10 +252,16 @@ fn ignores_the_end_of_its_lease() -> Bug {
         other => vec![other],
     });
     known("lock/ignores-the-end-of-its-lease", "D10")
-        .title("the holder takes no notice when its lease may have ended")
+        .title(
+            "the holder ignores its lease timer, and keeps using the lock after the lease may have \
+             expired",
+        )
         .source("CURATOR-206")
         .killed_by([simulated::<SimulatedLock>(code, TWO_HOLDERS)])
-        .note("In the model a client may believe in its lock for ever.")
+        .note(
+            "Only the code has a mutant, because a client in the model may assume forever that it \
+             holds the lock.",
+        )
 }
 
 fn renewals_put_off_the_retry() -> Bug {
@@ -240,17 +271,23 @@ fn renewals_put_off_the_retry() -> Bug {
         }
     });
     known("lock/renewals-put-off-the-retry", "own")
-        .title("each renewal starts the timer anew that repeats lost requests")
+        .title(
+            "each lease renewal restarts the retry timer, so the client never resends a lost \
+             request",
+        )
         .source("an earlier version of this client")
         .killed_by([simulated::<SimulatedLock>(code, "no progress")])
-        .note("The client waits for ever for a lock that is its own.")
+        .note("The client waits forever for a lock that the store has already granted to it.")
 }
 
 fn error_means_unchanged() -> Bug {
     let code = LeaseLockNodes::passing_on();
     let [edges, schedules] = LeaseLockNodes::misinforming(code);
     known("lock/error-means-unchanged", "own")
-        .title("a write that the store applies and answers with an error is reported as refused")
+        .title(
+            "a client reports a write as refused after an error reply, although the store has \
+             applied it",
+        )
         .source("etcd-io/etcd 16659")
         .killed_by([edges, schedules, simulated::<SimulatedLock>(code, "reported as refused")])
 }
@@ -299,10 +336,10 @@ fn unpadded_write_number() -> Bug {
         }
     };
     known("lock/unpadded-write-number", "own")
-        .title("the fence compares write numbers as text, in which 10 comes before 9")
+        .title("the fencing check compares unpadded write numbers as text, so 10 sorts before 9")
         .source("the format of the value in fenced()")
         .killed_by([simulated::<SimulatedLock>(Code { arrival, ..sending }, LOST_EARLY)])
-        .note("The model has no write numbers.")
+        .note("Only the code has a mutant, because the model does not number writes.")
 }
 
 fn keeps_the_old_timer() -> Bug {
@@ -314,10 +351,13 @@ fn keeps_the_old_timer() -> Bug {
         }
     });
     known("lock/keeps-the-old-timer", "own")
-        .title("a confirmed renewal does not stop the timer of the one before")
+        .title(
+            "a confirmed renewal does not cancel the previous lease timer, so the client gives up \
+             a valid lease",
+        )
         .source("the cancellation in Session::answer")
         .killed_by([simulated::<SimulatedLock>(code, LOST_EARLY)])
-        .note("No clock is in the model.")
+        .note("Only the code has a mutant, because the model has no clock.")
 }
 
 fn loses_on_a_look() -> Bug {
@@ -329,10 +369,10 @@ fn loses_on_a_look() -> Bug {
     });
     let [edges, schedules] = nodes(code, 3, Failure::Property(REPLIES));
     known("lock/loses-on-a-look", "own")
-        .title("a waiting client takes another timer for the end of its lease")
-        .source("the arms of Client::fired")
+        .title("a waiting client mistakes its polling timer for the expiry of its lease")
+        .source("the match arms of Client::fired")
         .killed_by([edges, schedules, simulated::<SimulatedLock>(code, LOST_EARLY)])
-        .note("In the model a client may stop at any time.")
+        .note("Only the code has a mutant, because the model lets a client stop at any time.")
 }
 
 fn waits_behind_any_key() -> Bug {
@@ -343,8 +383,11 @@ fn waits_behind_any_key() -> Bug {
         }
     });
     known("lock/waits-behind-any-key", "own")
-        .title("a key under the lock's name that has no lease blocks the lock for ever")
+        .title(
+            "a client waits forever behind an unrelated key that has the lock's prefix and no \
+             lease",
+        )
         .source("the search for the oldest contender in Client::look")
         .killed_by([simulated::<SimulatedLock>(code, WAITS_FOR_NOBODY)])
-        .note("The model has no other keys.")
+        .note("Only the code has a mutant, because the model has no unrelated keys.")
 }

@@ -28,7 +28,7 @@ pub(super) const FENCE: &str = "fence";
 /// The cluster that is explored first. It takes seconds.
 pub(super) const SMALL: Bounds = Bounds { max: 3, calls: 3, ..Bounds::SMALL };
 
-/// The clients of the lock with their store.
+/// The refinement mapping from the lock's clients and their store to the model `lease-lock`.
 pub struct LeaseLockNodes;
 
 impl LateErrors for LeaseLockNodes {
@@ -142,19 +142,21 @@ impl NodeMapping for LeaseLockNodes {
         vec![
             Exception {
                 name: "the client believes that it holds the lock",
-                reason: "it asks for the lock again only when it has stopped believing so",
+                reason: "a client requests the lock again only after it has released or lost it",
                 applies: |_, state, action| {
                     wants(state, action).is_some_and(|of| held(of).is_some())
                 },
             },
             Exception {
                 name: "the lease has ended",
-                reason: "the resource is in the store, which also looks for the holder's key",
+                reason: "the resource is in the store, which also rejects a write if the holder's \
+                         key is gone",
                 applies: |_, state, action| has_key(state, action) == Some(false),
             },
             Exception {
                 name: "the message has arrived",
-                reason: "the model's messages may arrive again; here each arrives once",
+                reason: "the model can deliver a message repeatedly, but this network delivers it \
+                         once",
                 applies: |nodes, state, action| match *action {
                     Action::Hold { client, token } => {
                         !can_arrive(state, |note| note == model::Message::Granted { client, token })
@@ -165,7 +167,8 @@ impl NodeMapping for LeaseLockNodes {
             },
             Exception {
                 name: "the client has few requests left",
-                reason: "the bounds end the exploration before the step",
+                reason: "the client reaches the search's limit on requests before it can take the \
+                         step",
                 applies: |nodes, state, action| {
                     let (client, needed) = match *action {
                         Action::Write { client } => {

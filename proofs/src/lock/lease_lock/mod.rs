@@ -1,4 +1,4 @@
-//! The distributed lock: clients of one store, with leases and fencing tokens.
+//! The checks of the distributed lock, which uses a key-value store, leases and fencing tokens.
 
 mod bugs;
 mod mapping;
@@ -16,7 +16,7 @@ pub use scenarios::SimulatedLock;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     let mut nodes = LeaseLockNodes::target("lock");
     nodes.systems.push(Sequences::<scenarios::Crowded>::boxed());

@@ -85,8 +85,11 @@ pub(super) fn looks_once() -> Bug {
         effects.retain(|effect| *effect != Effect::Arm(Role::Client(Timer::Look)));
     });
     known("lock/looks-once", "own")
-        .title("a client that finds the lock taken renews its lease, but never looks again")
-        .source("this client, which looks again by a timer")
+        .title(
+            "a client that finds the lock held keeps renewing its lease, but never checks the lock \
+             again",
+        )
+        .source("the polling timer of this client")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress.")
+        .note("The bug violates liveness, but not safety.")
 }

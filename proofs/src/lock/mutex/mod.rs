@@ -1,4 +1,4 @@
-//! The mutex.
+//! The checks of the futex mutex.
 
 pub mod bugs;
 mod mapping;
@@ -17,7 +17,7 @@ pub use scenarios::{MutexAlgorithm, rounds};
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
         title: "the three-state futex mutex",

@@ -10,7 +10,7 @@ use crate::threads::{
 
 use Call::{Lock, TimedLock, TryLock};
 
-/// The mutex, compared with its model.
+/// The conformance check of the mutex against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct MutexAlgorithm;
 
@@ -44,11 +44,11 @@ impl Algorithm for MutexAlgorithm {
         let begun: usize =
             others.map(|(_, other)| group.rounds() - usize::from(other.rounds)).sum();
         (state.thread(thread).pc == Pc::Spinning && begun < 2)
-            .then_some("while Spinning, with one call of the others: it has not seen the lock free")
+            .then_some("while Spinning, a retry needs a free lock, which takes two other calls")
     }
 }
 
-/// Two threads that come back: the second calls find the traces of the first.
+/// Returns scenarios in which two threads lock repeatedly, so later calls see earlier calls' state.
 pub fn rounds() -> Vec<Scenario<Call>> {
     vec![
         Scenario::new([&[Lock, Lock], &[Lock, Lock]]),

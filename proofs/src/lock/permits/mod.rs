@@ -17,7 +17,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target);
 
 fn target() -> Target {
     Target {
-        title: "a weighted FIFO semaphore whose permits are guards",
+        title: "a weighted FIFO semaphore with RAII guards",
         papers: &[
             "Dijkstra, Cooperating Sequential Processes (EWD 123), 1965",
             "The Go Authors, golang.org/x/sync/semaphore, 2017",

@@ -7,9 +7,9 @@ use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
 /// The mapping from `impls/src/lock/raw_rw_lock.rs` to `models/src/lock/rw_lock`.
 ///
-/// The lock has three words: its state, the readers' eventcount and the writers'. The first is the
-/// model's word. Of an eventcount only the queue is compared: the model knows whether it has
-/// advanced since a look, not how often.
+/// The lock has three atomics: its state, and one eventcount each for readers and writers. The
+/// state maps to the model's `word`. The mapping compares only an eventcount's sleepers, because
+/// the model records whether an eventcount has advanced since a thread read it, but not how often.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct RwLockMapping;
 

@@ -1,4 +1,4 @@
-//! The readers-writer lock.
+//! The checks of the readers-writer lock.
 
 pub mod bugs;
 mod mapping;
@@ -17,7 +17,7 @@ pub use scenarios::{Call, RwLockAlgorithm};
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
         title: "a readers-writer lock that prefers writers",

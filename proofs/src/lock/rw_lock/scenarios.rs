@@ -17,39 +17,40 @@ use crate::threads::{
 
 use Call::{Downgrade, Lock, Read, TimedLock, TimedRead, TryLock, TryRead};
 
-/// The calls of a thread.
+/// A call that a thread makes in a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Call {
-    /// Take the lock as a writer, and wait until it is free.
+    /// Takes the write lock, blocking until it is free.
     Lock,
-    /// The same without waiting.
+    /// Takes the write lock if that is possible without blocking.
     TryLock,
-    /// The same, but wait only until a deadline.
+    /// Takes the write lock, blocking at most until a deadline.
     TimedLock,
-    /// Take the lock as a reader, together with others.
+    /// Takes the read lock, blocking until it is available.
     Read,
-    /// The same without waiting.
+    /// Takes the read lock if that is possible without blocking.
     TryRead,
-    /// The same, but wait only until a deadline.
+    /// Takes the read lock, blocking at most until a deadline.
     TimedRead,
-    /// Take the lock as a writer, and then keep it as a reader.
+    /// Takes the write lock, and then downgrades it to a read lock.
     Downgrade,
 }
 
 impl Call {
-    /// Returns whether the call takes the lock as a reader alone.
+    /// Returns whether the call takes only the read lock. Returns `false` for `Downgrade`.
     pub fn reads(self) -> bool {
         matches!(self, Read | TryRead | TimedRead)
     }
 }
 
-/// The readers-writer lock, compared with its model.
+/// The conformance check of the readers-writer lock against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct RwLockAlgorithm;
 
 /// The reason why loom does not miss the orderings of an eventcount.
-const LATEST: &str = "loom makes each exchange on the latest value: a thread that reads after an \
-                      event also finds the changes before it. A processor needs the order.";
+const LATEST: &str = "loom runs each read-modify-write on the latest value, so a thread that reads \
+                      after an event also sees the earlier changes; real processors need the \
+                      ordering";
 
 impl Algorithm for RwLockAlgorithm {
     type Model = RwLock;
@@ -113,7 +114,7 @@ impl Algorithm for RwLockAlgorithm {
         let others = (0..).zip(&state.threads).filter(|(other, _)| *other != thread);
         let alone = others.into_iter().all(|(_, other)| other.pc == Pc::Idle && other.rounds > 0);
         (looks && state.thread(thread).pc == Pc::Idle && alone)
-            .then_some("from Idle, before any other call: it has not seen the lock taken")
+            .then_some("a thread reads the eventcount only after it has found the lock held")
     }
 }
 

@@ -13,13 +13,13 @@ use crate::evidence::{Bug, explored, explored_at, known};
 use crate::lock::RawLock;
 use crate::threads::{Loom, Scenario, Word, interleaved, relaxed};
 
-/// The bugs.
+/// Returns the seeded bugs of this target.
 pub fn bugs() -> Vec<Bug> {
     vec![one_wake_up(), woken_without_a_look(), relaxed_release()]
 }
 
-/// A semaphore of one word, the permits, that wakes at each V. A mutant wakes less often, or lets a
-/// woken thread in without another look.
+/// A semaphore for seeding bugs. With `WAKES_ONCE`, a release wakes a waiter only if no permit was
+/// free. Without `LOOKS`, a woken thread takes a permit without checking that one is free.
 pub struct Varied<const WAKES_ONCE: bool, const LOOKS: bool>(AtomicU32);
 
 impl<const WAKES_ONCE: bool, const LOOKS: bool> From<Permits> for Varied<WAKES_ONCE, LOOKS> {
@@ -59,7 +59,10 @@ fn one_wake_up() -> Bug {
         _ => None,
     });
     known("lock/one-wake-up", "own")
-        .title("V wakes a thread only if there was no free permit")
+        .title(
+            "a release (V) wakes a waiter only if no permit was free, so a second waiter stays \
+             asleep",
+        )
         .source("Jiu-xiao/libxr pull request 264; smol-rs/async-lock 18")
         .killed_by([
             explored(model, "no lost wake-up").from(Preset::Standard),
@@ -81,7 +84,7 @@ fn woken_without_a_look() -> Bug {
         _ => None,
     });
     known("lock/woken-without-a-look", "own")
-        .title("a woken thread enters without another look at the permits")
+        .title("a woken thread takes a permit without checking that one is still free")
         .source("RIOT-OS/RIOT pull request 6696")
         .killed_by([
             explored_at(model, "no permit is lost or made", &[("threads", 3), ("permits", 1)]),
@@ -95,7 +98,10 @@ fn woken_without_a_look() -> Bug {
 
 fn relaxed_release() -> Bug {
     known("lock/relaxed-release", "own")
-        .title("the exchange in V is relaxed")
+        .title(
+            "a release (V) has relaxed ordering, so the next holder can miss the previous holder's \
+             writes",
+        )
         .source("textbook; the ordering in try_release()")
         .killed_by([relaxed::<SemaphoreAlgorithm>("try_release", || {
             Scenario::new([&[Lock], &[Lock]])

@@ -1,4 +1,4 @@
-//! The semaphore.
+//! The checks of the counting semaphore.
 
 pub mod bugs;
 mod mapping;
@@ -16,10 +16,10 @@ pub use scenarios::{Guarded, Permits, SemaphoreAlgorithm};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "permits that threads take and return: P and V",
+        title: "a counting semaphore with Dijkstra's P and V",
         papers: &["Dijkstra, Cooperating Sequential Processes (EWD 123), 1965"],
         files: &["models/src/lock/semaphore.rs", "impls/src/lock/semaphore.rs"],
         systems: vec![Threads::<SemaphoreAlgorithm>::boxed(), Box::new(timeouts::SEMAPHORE)],

@@ -18,7 +18,7 @@ use crate::threads::{
 
 use Call::{Lock, TimedLock};
 
-/// The permits at the beginning.
+/// The initial number of permits in a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Permits(pub u8);
 
@@ -34,7 +34,8 @@ impl Setup for Permits {
     }
 }
 
-/// The semaphore, compared with its model. A call is a P, and a V if P has succeeded.
+/// The conformance check of the semaphore against its model. Each call acquires a permit (P), and
+/// releases it (V) if that succeeded.
 #[derive(Clone, Copy, Debug)]
 pub struct SemaphoreAlgorithm;
 
@@ -80,11 +81,12 @@ impl Algorithm for SemaphoreAlgorithm {
     fn reason(_: &Group<Self>, state: &State, action: &Action) -> Option<&'static str> {
         let looks = matches!(action, Action::Look { .. });
         (looks && state.threads[usize::from(action.thread())].pc == Pc::Entering)
-            .then_some("the thread looks again only if another one has changed the word")
+            .then_some("a thread reloads the state only if another thread has changed it")
     }
 }
 
-/// Data that a semaphore guards. With one permit it is plain memory.
+/// A system under test that checks that the semaphore `S` admits no more threads than it has
+/// permits. With one permit, the threads also update non-atomic data.
 pub struct Guarded<R: Runtime, S> {
     semaphore: S,
     permits: u32,

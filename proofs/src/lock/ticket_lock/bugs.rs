@@ -70,7 +70,10 @@ fn two_step_draw() -> Bug {
     })
     .with_numbers("seen", |_| 8, 1);
     known("lock/two-step-draw", "L8")
-        .title("to draw a number is a look and a store")
+        .title(
+            "a thread takes its ticket with a load and a store, so two threads can get the same \
+             ticket",
+        )
         .source("textbook")
         .killed_by([
             explored(model, "a number is drawn once"),
@@ -81,10 +84,16 @@ fn two_step_draw() -> Bug {
 
 fn relaxed_serve() -> Bug {
     known("lock/relaxed-serve", "own")
-        .title("the store in unlock is relaxed")
+        .title(
+            "the store in unlock has relaxed ordering, so the next holder can miss the previous \
+             holder's writes",
+        )
         .source("textbook; the ordering in unlock()")
         .killed_by([
             relaxed::<TicketLockAlgorithm>("unlock", two_threads).failing("Causality violation")
         ])
-        .note("Only loom can see it: the model and shuttle are sequentially consistent.")
+        .note(
+            "Only loom detects this bug, because the model and shuttle are sequentially \
+             consistent.",
+        )
 }

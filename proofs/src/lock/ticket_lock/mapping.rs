@@ -5,8 +5,8 @@ use bisim_models::lock::ticket_lock::{Action, State};
 use super::TicketLockAlgorithm;
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
-/// The mapping from `impls/src/lock/ticket_lock.rs` to `models/src/lock/ticket_lock.rs`: the two
-/// words are the two numbers.
+/// The refinement mapping from `impls/src/lock/ticket_lock.rs` to `models/src/lock/ticket_lock.rs`.
+/// The code's two atomics are the model's next ticket and the ticket being served.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TicketLockMapping;
 

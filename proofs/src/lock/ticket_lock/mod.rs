@@ -1,4 +1,4 @@
-//! The ticket lock.
+//! The checks of the ticket lock.
 
 mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use scenarios::TicketLockAlgorithm;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a lock that serves in turn",
+        title: "a lock that serves threads in the order of their tickets",
         papers: &[
             "Mellor-Crummey & Scott, Algorithms for Scalable Synchronization, 1991, section 2.2",
         ],

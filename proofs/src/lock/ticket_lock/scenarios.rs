@@ -9,7 +9,7 @@ use crate::threads::{Algorithm, Atomic, Group, Loom, Scenario, Shuttle, Std, Sys
 
 use Call::{Lock, TryLock};
 
-/// The ticket lock, compared with its model.
+/// The conformance check of the ticket lock against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct TicketLockAlgorithm;
 
@@ -40,8 +40,8 @@ impl Algorithm for TicketLockAlgorithm {
 
     fn reason(_: &Group<Self>, state: &State, action: &Action) -> Option<&'static str> {
         (matches!(action, Action::TryDraw { .. }) && state.serving > 0).then_some(
-            "after another was served: loom puts a look behind a store only where no other look \
-             of the storing thread is between them; shuttle takes the step",
+            "after an unlock, loom orders a load after a store only if the storing thread makes no \
+             load in between; shuttle covers this step",
         )
     }
 }

@@ -74,7 +74,10 @@ fn early_done() -> Bug {
     })
     .with_flags(&["loaded", "was_last"]);
     known("lock/early-done", "own")
-        .title("a worker looks whether it is the last before it is done")
+        .title(
+            "a worker checks whether it is the last one before it decrements the count, so no \
+             worker wakes the waiters",
+        )
         .source("as asterinas/asterinas 1303, in a wait group")
         .killed_by([
             explored(model, "no lost wake-up"),
@@ -88,9 +91,14 @@ fn early_done() -> Bug {
 
 fn relaxed_done() -> Bug {
     known("lock/relaxed-done", "C10")
-        .title("after the wait the work is not seen: the subtraction in done is relaxed")
-        .source("textbook: relaxed increments with an early look at done")
+        .title(
+            "the decrement in done has relaxed ordering, so a waiter can miss the workers' writes",
+        )
+        .source("textbook: relaxed increments, read too early")
         .killed_by([relaxed::<WaitGroupAlgorithm>("change", || Scenario::new([&[Work], &[Wait]]))
             .failing("work unseen")])
-        .note("Only loom can see it: the model and shuttle are sequentially consistent.")
+        .note(
+            "Only loom detects this bug, because the model and shuttle are sequentially \
+             consistent.",
+        )
 }

@@ -1,4 +1,4 @@
-//! The wait group.
+//! The checks of the wait group.
 
 mod bugs;
 mod mapping;
@@ -16,10 +16,10 @@ pub use scenarios::{Call, OnThreads, WaitGroupAlgorithm};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "waiting until others are done",
+        title: "a Go-style wait group, which blocks until all workers are done",
         papers: &["Go, package sync, WaitGroup"],
         files: &["models/src/lock/wait_group.rs", "impls/src/lock/wait_group.rs"],
         systems: vec![Threads::<WaitGroupAlgorithm>::boxed(), Box::new(timeouts::WAIT_GROUP)],

@@ -14,18 +14,18 @@ use crate::threads::{
 
 use Call::{TimedWait, Wait, Work};
 
-/// The calls of a thread in a group.
+/// A call that a thread makes on a wait group.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Call {
-    /// Work: one `add`, and one `done`.
+    /// Calls `add`, does some work, and calls `done`.
     Work,
-    /// Wait until no thread works.
+    /// Blocks until the wait group's count is 0.
     Wait,
-    /// The same, but only until a deadline.
+    /// Blocks until the wait group's count is 0 or a deadline passes.
     TimedWait,
 }
 
-/// The wait group, compared with its model.
+/// The conformance check of the wait group against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct WaitGroupAlgorithm;
 
@@ -167,5 +167,5 @@ impl<R: Runtime, G: Waits> System<WaitGroupAlgorithm> for Working<R, G> {
     }
 }
 
-/// The wait group on real threads.
+/// The library's wait group as a system under test on operating system threads.
 pub type OnThreads = Working<Std, bisim::lock::WaitGroup>;

@@ -33,7 +33,7 @@ fn before_its_dependency() -> Bug {
         Some(Executor::run(state, worker.into(), task.into()))
     });
     known("scheduler/before-its-dependency", "W12")
-        .title("a task runs before a task that it joins has completed")
+        .title("a task runs before a task that it depends on has completed")
         .source("literature")
         .killed_by([
             explored(model, "a task runs after those it joins"),
@@ -53,7 +53,7 @@ fn shutdown_drops() -> Bug {
         Some(Ok(next))
     });
     known("scheduler/shutdown-drops", "W16")
-        .title("shutdown drops the tasks that wait to begin")
+        .title("a graceful shutdown drops the tasks that have not started")
         .source("literature")
         .killed_by([
             explored(model, "shutdown loses nothing"),
@@ -72,7 +72,7 @@ fn panic_ends_worker() -> Bug {
         Some(Ok(next))
     });
     known("scheduler/panic-ends-worker", "own")
-        .title("a panic ends the worker, and nothing replaces it")
-        .source("textbook: unwinding through the loop of a worker")
+        .title("a panicking task kills its worker thread, and the executor does not replace it")
+        .source("textbook: unwinding through a worker's main loop")
         .killed_by([explored(model, "every task is over in the end")])
 }

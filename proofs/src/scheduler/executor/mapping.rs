@@ -8,12 +8,12 @@ use crate::threads::{At, Mapping};
 
 /// The mapping from `impls/src/scheduler/executor` to `models/src/scheduler/executor.rs`.
 ///
-/// A task joins others by their handles before it does its work. While it waits its worker is idle
-/// in the model, for the tasks that it joins may begin there.
+/// A task joins its dependencies before it does its own work. While it waits, its worker is idle in
+/// the model, because that worker may run the dependencies.
 ///
-/// A task is spawned when the call that submits it returns, or when it begins if that is earlier.
-/// The shutdown is the last step: the tasks that have not begun must be given up then, which the
-/// model allows to a task that joins a panic, and to every task if the shutdown cancels.
+/// The model spawns a task when its submission returns or when it starts, whichever is first. The
+/// shutdown is the last step, and abandons the tasks that have not started. The model allows that
+/// for a task whose dependency panicked, and for every task in a cancelling shutdown.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ExecutorMapping {
     /// The calls that have ended.

@@ -1,4 +1,4 @@
-//! The executor.
+//! The checks of the executor: task dependencies, panics and shutdown.
 
 mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use scenarios::ExecutorAlgorithm;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "tasks that join others, panics, shutdown",
+        title: "a thread pool with task dependencies, panics and shutdown",
         papers: &[
             "Blumofe & Leiserson, Scheduling Multithreaded Computations by Work Stealing, 1999",
         ],

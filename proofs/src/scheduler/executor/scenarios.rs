@@ -12,7 +12,7 @@ use super::ExecutorMapping;
 use crate::scheduler::tasks::{Call, Outcome, Pool, TaskStep, Tasks, lanes, with_shutdown};
 use crate::threads::{Absent, Algorithm, Loom, Samples, Scenario};
 
-/// The executor, compared with its model.
+/// The conformance check of the executor against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct ExecutorAlgorithm;
 

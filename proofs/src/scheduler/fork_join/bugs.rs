@@ -77,7 +77,7 @@ fn unwinds_early() -> Bug {
     });
     let case = || single(1, Op::Run(vec![Op::Join(vec![Op::Panic], Vec::new())]));
     known("scheduler/unwinds-early", "own")
-        .title("a join passes on a panic while its other task still borrows from the caller")
+        .title("join propagates a panic while its other task still borrows from the caller's stack")
         .source("textbook: a borrow must outlive the task, also during unwinding")
         .killed_by([
             explored(model, "a call ends after its tasks"),
@@ -102,7 +102,7 @@ fn swallowed_panic() -> Bug {
     });
     let case = || single(1, Op::Join(Vec::new(), vec![Op::Panic]));
     known("scheduler/swallowed-panic", "own")
-        .title("a join returns although its second task has panicked")
+        .title("join returns normally although its second task has panicked")
         .source("textbook")
         .killed_by([
             explored(model, "a panic reaches the caller"),
@@ -138,7 +138,7 @@ impl Variant for SleepsOnSetLatch {
 fn sleeps_on_set_latch() -> Bug {
     let case = || single(1, Op::Join(Vec::new(), Vec::new()));
     known("scheduler/sleeps-on-set-latch", "own")
-        .title("a waiter sleeps on a latch that was set after its last load")
+        .title("a joining thread goes to sleep although the latch was set after its last check")
         .source("textbook: a lost wake-up")
         .killed_by([code::<SleepsOnSetLatch>(case).failing("lost wake-up")])
 }
@@ -146,7 +146,10 @@ fn sleeps_on_set_latch() -> Bug {
 fn relaxed_scope() -> Bug {
     let code = relaxed::<ForkJoinAlgorithm>("leave", || blocked_client(1)).within(2);
     known("scheduler/relaxed-scope", "own")
-        .title("a task leaves its scope without a release, and the caller misses its writes")
+        .title(
+            "a task leaves its scope with relaxed ordering, so the caller can miss the task's \
+             writes",
+        )
         .source("textbook: message passing needs a release and an acquire")
         .killed_by([code.failing("work unseen")])
 }

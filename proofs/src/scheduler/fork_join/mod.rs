@@ -1,4 +1,4 @@
-//! The executor's calls that wait for their tasks: `run`, `join`, `scope`, and handles.
+//! The checks of the executor's calls that wait for tasks: `run`, `join`, `scope`, and handles.
 
 mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use scenarios::on_real_threads;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "joins and scopes, whose tasks borrow from the caller",
+        title: "fork-join and scoped tasks that borrow from the caller",
         papers: &[
             "Blumofe & Leiserson, Scheduling Multithreaded Computations by Work Stealing, 1999",
         ],

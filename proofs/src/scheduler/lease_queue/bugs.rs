@@ -48,7 +48,7 @@ fn completed_by_any_attempt() -> Bug {
         }
     });
     known("scheduler/completed-by-any-attempt", "own")
-        .title("a worker completes its task without a look at the claim")
+        .title("a worker completes a task without checking that it still holds the claim")
         .source("OptimalBits/bull 308: a slow worker and its successor complete one job")
         .killed_by([explored(model, ONCE), Queues::explored(code, Failure::Disabled)])
 }
@@ -66,7 +66,10 @@ fn failed_by_any_attempt() -> Bug {
         }
     });
     known("scheduler/failed-by-any-attempt", "own")
-        .title("a worker gives up the task of its successor")
+        .title(
+            "a worker whose claim has expired reports a failure, which ends another worker's \
+             attempt",
+        )
         .source("OptimalBits/bull 1416: a stale worker writes its failure into the job of another")
         .killed_by([
             explored(model, "a later attempt makes the earlier ones void"),
@@ -83,7 +86,7 @@ fn claimed_for_ever() -> Bug {
         effects.retain(|effect| !matches!(effect, Effect::Arm(Role::Server(_))));
     });
     known("scheduler/claimed-for-ever", "own")
-        .title("a claim has no lease, and stays when its worker vanishes")
+        .title("a claim never expires, so a task stays claimed after its worker crashes")
         .source("schmittjoh/JMSJobQueueBundle 258")
         .killed_by([
             explored(model, "every task is done or dead at last"),
@@ -104,7 +107,9 @@ fn removed_when_claimed() -> Bug {
         }
     });
     known("scheduler/removed-when-claimed", "own")
-        .title("a task leaves the queue when a worker begins it")
+        .title(
+            "claiming a task removes it from the queue, so the task is lost if the worker crashes",
+        )
         .source("bigcompany/resources 16: a process is killed, and its job is lost")
         .killed_by([explored(model, "no task is lost"), Queues::explored(code, Failure::WrongEnd)])
 }
@@ -121,7 +126,9 @@ fn submitted_after_its_end() -> Bug {
         }
     });
     known("scheduler/submitted-after-its-end", "own")
-        .title("the store looks for a submitted task in one place only, and takes it twice")
+        .title(
+            "the duplicate check of a submission ignores finished tasks, so a task can run twice",
+        )
         .source("sidekiq/sidekiq 182: unique jobs do not count those that will be retried")
         .killed_by([explored(model, ONCE), Queues::explored(code, Failure::Disabled)])
 }
@@ -141,7 +148,10 @@ fn attempts_without_limit() -> Bug {
         }
     });
     known("scheduler/attempts-without-limit", "own")
-        .title("only failures that a worker reports count, so that a task can crash all workers")
+        .title(
+            "only reported failures count as attempts, so a task that crashes its workers is \
+             retried forever",
+        )
         .source("nazarli-shabnam/clevis 130")
         .killed_by([
             explored(model, "no task has too many attempts"),
@@ -159,10 +169,13 @@ fn trusts_the_list() -> Bug {
         }
     });
     known("scheduler/trusts-the-list", "own")
-        .title("a worker claims a task that was free when it was listed, and is no longer")
+        .title(
+            "a worker claims a task from a stale listing, although another worker has claimed it \
+             since",
+        )
         .source("the read before a claim in this client")
         .killed_by([Queues::explored(code, Failure::Disabled)])
-        .note("The model has no lists.")
+        .note("Only the code has a mutant, because workers in the model do not list tasks.")
 }
 
 fn takes_back_any_claim() -> Bug {
@@ -174,10 +187,10 @@ fn takes_back_any_claim() -> Bug {
         }
     });
     known("scheduler/takes-back-any-claim", "own")
-        .title("a worker that stops takes back the attempt of another, which has won the task")
+        .title("a stopping worker undoes a claim without checking that the claim is its own")
         .source("the comparison in Queue::take_back")
         .killed_by([simulated::<SimulatedQueue>(code, SAME_ATTEMPT)])
-        .note("In the model every claim is an attempt.")
+        .note("Only the code has a mutant, because a worker in the model cannot undo a claim.")
 }
 
 /// The transaction in a message, with its purpose.
@@ -197,7 +210,10 @@ fn error_means_unchanged() -> Bug {
     let code = LeaseQueueNodes::passing_on();
     let [edges, schedules] = LeaseQueueNodes::misinforming(code);
     known("scheduler/error-means-unchanged", "own")
-        .title("a request that the store applies and answers with an error is reported as refused")
+        .title(
+            "a client reports a request as refused after an error reply, although the store has \
+             applied it",
+        )
         .source("etcd-io/etcd 16659")
         .killed_by([edges, schedules, simulated::<SimulatedQueue>(code, "reported as refused")])
 }

@@ -20,7 +20,7 @@ use crate::cluster::{
 use crate::refinement::{Exception, Mismatch, Refinement as _};
 use crate::shared::store_clients::LateErrors;
 
-/// The clients of the queue with their store.
+/// The refinement mapping from the queue's clients and their store to the model `lease-queue`.
 pub struct LeaseQueueNodes;
 
 type QueueState = StateOf<LeaseQueueNodes>;
@@ -124,7 +124,8 @@ impl NodeMapping for LeaseQueueNodes {
         let mut exceptions: Vec<Exception<Nodes<Self>>> = vec![
             Exception {
                 name: "the message has arrived",
-                reason: "the model's messages may arrive again; here each arrives once",
+                reason: "the model can deliver a message repeatedly, but this network delivers it \
+                         once",
                 applies: |_, state, action| {
                     let Action::Begin { worker, run } = *action else { return false };
                     let claimed = model::Message::Claimed { worker, run };
@@ -133,12 +134,13 @@ impl NodeMapping for LeaseQueueNodes {
             },
             Exception {
                 name: "the client has a task",
-                reason: "it claims another one only when it has ended the first",
+                reason: "a client claims another task only after it has finished the current one",
                 applies: |_, state, action| client_of(state, action).is_some_and(is_running),
             },
             Exception {
                 name: "the client has had its lease",
-                reason: "each client has one lease here, and few requests to the store",
+                reason: "the search limits each client to one lease and a few requests to the \
+                         store",
                 applies: |_, state, action| {
                     let has_begun =
                         |client: &Client| client.calls().count() > 0 && !is_running(client);
@@ -149,7 +151,7 @@ impl NodeMapping for LeaseQueueNodes {
         if scope.max > 1 {
             exceptions.push(Exception {
                 name: "an older task is free",
-                reason: "the model claims any task; a client begins with the oldest",
+                reason: "the model may claim any free task, but a client tries the oldest first",
                 applies: |_, state, action| {
                     let is_new = |client: &Client| client.calls().count() == 0;
                     matches!(action, Action::Claim { task, .. } if has_older(state, *task))

@@ -1,4 +1,4 @@
-//! The distributed queue of tasks: clients of one store, with leases and attempts.
+//! The checks of the distributed task queue, whose workers claim tasks in a store under leases.
 
 mod bugs;
 mod mapping;
@@ -15,13 +15,13 @@ pub use scenarios::{QueueNode, SimulatedQueue};
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     let mut nodes = LeaseQueueNodes::target("scheduler");
     nodes.systems.push(Box::new(scenarios::Backlogs));
     nodes.systems.push(recovery::Check::boxed());
     Target {
-        title: "a queue of tasks for workers on many machines, which may vanish",
+        title: "a distributed task queue with leases, whose workers may crash",
         papers: &[
             "Gray, Cheriton, Leases, 1989",
             "Bernstein, Hsu, Mann, Implementing Recoverable Requests Using Queues, 1990",

@@ -95,8 +95,11 @@ pub(super) fn looks_once() -> Bug {
         effects.retain(|effect| *effect != Effect::Arm(Role::Client(Timer::Look)));
     });
     known("scheduler/looks-once", "own")
-        .title("a worker that finds no free task renews its lease, but never looks again")
-        .source("this client, which looks again by a timer")
+        .title(
+            "a worker that finds no free task keeps renewing its lease, but never checks the queue \
+             again",
+        )
+        .source("the polling timer of this client")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress.")
+        .note("The bug violates liveness, but not safety.")
 }

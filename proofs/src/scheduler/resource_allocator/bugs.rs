@@ -17,10 +17,13 @@ fn allocator_without_schedule() -> Bug {
         Some(model.give(state, client.into(), set))
     });
     known("scheduler/allocator-without-schedule", "W14")
-        .title("free resources are given to any client, and the allocator is weakly fair")
+        .title(
+            "the allocator gives free resources to any client, so a client can starve under weak \
+             fairness",
+        )
         .source("tlaplus/Examples, allocator: SimpleAllocator.tla asks for strong fairness")
         .killed_by([explored(model, "ClientsWillObtain")])
-        .note("Under strong fairness (--set fairness=strong) every client obtains.")
+        .note("Under strong fairness (--set fairness=strong), every client obtains its resources.")
 }
 
 /// `Allocate` without looking at the clients that come earlier.
@@ -30,7 +33,7 @@ fn allocated_in_any_order() -> Bug {
         state.sched.contains(&client).then(|| model.give(state, client.into(), set))
     });
     known("scheduler/allocated-in-any-order", "W15")
-        .title("scheduled clients are given resources in any order, which may deadlock")
+        .title("the allocator ignores the order of its schedule, so clients can deadlock")
         .source("tlaplus/Examples, allocator: the guard of Allocate")
         .killed_by([explored(model, "AllocatorInvariant")])
 }

@@ -1,4 +1,4 @@
-//! The allocator that serves clients by a schedule.
+//! The checks of the allocator that grants resources to clients in a scheduled order.
 
 mod bugs;
 
@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "clients are given resources by a schedule",
+        title: "an allocator that grants resources to clients in a scheduled order",
         papers: &[
             "tlaplus/Examples, allocator/SchedulingAllocator.tla and SimpleAllocator.tla (Merz)",
         ],

@@ -54,7 +54,10 @@ fn trusted_searcher() -> Bug {
         })
     });
     known("scheduler/trusted-searcher", "W7")
-        .title("the producer leaves the task to a worker that has looked for the last time")
+        .title(
+            "a producer wakes no worker because one is still searching, but that worker has made \
+             its last check",
+        )
         .source("tokio-rs/tokio 1768, PR 1788; PR 4383")
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<TrustedSearcher>()])
 }
@@ -82,7 +85,10 @@ fn unchecked_sleep() -> Bug {
         Some(Ok(SleepProtocol::moved(state, worker, Worker::Sleeping)))
     });
     known("scheduler/unchecked-sleep", "W8")
-        .title("a worker falls asleep although a task has come since it looked")
+        .title(
+            "a worker goes to sleep without checking the eventcount, so it misses a task that has \
+             just arrived",
+        )
         .source("hew-lang/hew 2830")
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<UncheckedSleep>()])
 }
@@ -138,7 +144,10 @@ fn hidden(after: Caller) -> Mutation {
 
 fn private_inbox() -> Bug {
     known("scheduler/private-inbox", "W9")
-        .title("a task is put where only a busy worker finds it")
+        .title(
+            "a producer puts a task in a busy worker's private queue, where idle workers cannot \
+             find it",
+        )
         .source("tokio-rs/tokio PR 621")
         .killed_by([explored(hidden(Caller::Looking), NO_TASK_WAITS)])
 }
@@ -178,14 +187,17 @@ fn uncounted_sleeper() -> Bug {
     })
     .with_flags(&["counted"]);
     known("scheduler/uncounted-sleeper", "W10")
-        .title("a worker that is about to sleep is counted only when it sleeps")
+        .title(
+            "a worker counts itself as idle only after its last check for tasks, so a producer \
+             does not wake it",
+        )
         .source("kvark/choir 7")
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<UncountedSleeper>()])
 }
 
 fn lifo_slot() -> Bug {
     known("scheduler/lifo-slot", "W11")
-        .title("a task in a busy worker's slot cannot be stolen, and no worker is woken for it")
+        .title("a task in a busy worker's LIFO slot cannot be stolen, and no idle worker is woken")
         .source("tokio-rs/tokio PR 8069 and 8071")
         .killed_by([explored(hidden(Caller::Idle), NO_TASK_WAITS)])
 }
@@ -208,8 +220,8 @@ fn no_second_look() -> Bug {
         Some(Ok(SleepProtocol::moved(state, worker, Worker::Waiting(epoch))))
     });
     known("scheduler/no-second-look", "own")
-        .title("a worker does not look again after it has announced that it is idle")
-        .source("Dekker: each must look after it has written")
+        .title("a worker does not check for tasks again after announcing that it is idle")
+        .source("Dekker's algorithm: each thread writes its flag, then reads the other's")
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<NoSecondLook>()])
 }
 
@@ -221,7 +233,7 @@ fn endless_search() -> Bug {
         Some(Ok(SleepProtocol::moved(state, worker, Worker::Retiring)))
     });
     known("scheduler/endless-search", "own")
-        .title("a worker without a task searches again and again, and never sleeps")
+        .title("an idle worker keeps searching for tasks and never sleeps")
         .source("rayon-rs/rayon 343")
         .killed_by([explored(model, "without new tasks every worker sleeps for good")])
 }

@@ -1,4 +1,4 @@
-//! The protocol by which workers sleep.
+//! The checks of the protocol that lets idle workers sleep without missing a task.
 
 mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use scenarios::{Call, SleepAlgorithm, SleepOnThreads};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "workers sleep when there is no task, and miss none",
+        title: "an eventcount protocol that lets idle workers sleep without missing a task",
         papers: &[
             "Reed & Kanodia, Synchronization with Eventcounts and Sequencers, CACM 22(2), 1979",
         ],

@@ -20,20 +20,20 @@ pub(super) const STOP: u32 = 1 << 16;
 /// The threads that come before the workers.
 pub(super) const CALLERS: usize = 2;
 
-/// The calls of a thread.
+/// A call that a thread makes in a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Call {
-    /// Push a task.
+    /// Pushes a task, and notifies a worker.
     Push,
-    /// Announce that there will be no more tasks.
+    /// Announces that there will be no more tasks.
     Stop,
-    /// Run tasks until there will be no more.
+    /// Runs tasks until a thread has called `Stop` and no task is left.
     Serve,
-    /// Run one task.
+    /// Waits for one task, and runs it.
     RunOne,
 }
 
-/// The protocol, compared with its model.
+/// The conformance check of the workers' sleep protocol against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct SleepAlgorithm;
 
@@ -190,7 +190,7 @@ macro_rules! shipped {
 }
 
 shipped! {
-    /// The protocol on the operating system's threads.
+    /// The workers' sleep protocol as a system under test on operating system threads.
     SleepOnThreads bisim Std
     /// The protocol on loom's types.
     SleepOnLoom bisim_loom Loom

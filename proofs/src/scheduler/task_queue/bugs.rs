@@ -18,8 +18,11 @@ pub(super) fn bugs() -> Vec<Bug> {
 fn taken_twice() -> Bug {
     let model = Mutation::new(steps::taken_twice);
     known("scheduler/taken-twice", "own")
-        .title("an executor looks at the oldest task and leaves it in the queue")
-        .source("textbook: taking is one step")
+        .title(
+            "an executor starts the oldest task without removing it from the queue, so the task \
+             runs twice",
+        )
+        .source("textbook: a dequeue must be atomic")
         .killed_by([explored(model, "each task runs at most once")])
 }
 
@@ -44,7 +47,10 @@ fn panic_without_outcome() -> Bug {
         Some(Ok(next))
     });
     known("scheduler/panic-without-outcome", "own")
-        .title("a panic leaves no outcome: the handle of the task waits for ever")
+        .title(
+            "an executor records no outcome for a task that panics, so the task's handle never \
+             reports the panic",
+        )
         .source("textbook")
         .killed_by([
             explored(model, "every task has an outcome"),
@@ -55,8 +61,11 @@ fn panic_without_outcome() -> Bug {
 fn closed_before_empty() -> Bug {
     let model = Mutation::new(steps::closed_before_empty);
     known("scheduler/closed-before-empty", "own")
-        .title("executors end as soon as the queue is closed, and drop the tasks in it")
-        .source("row W16 of the bug catalogue, in the queue")
+        .title(
+            "executors exit as soon as the queue is closed, and drop the tasks that are still \
+             queued",
+        )
+        .source("bug W16, scheduler/shutdown-drops, applied to the task queue")
         .killed_by([
             explored(model, "shutdown loses nothing"),
             diverging::<QueueAlgorithm, Shipped, AlwaysCancels>(),

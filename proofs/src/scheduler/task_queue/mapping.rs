@@ -10,10 +10,9 @@ use crate::threads::{At, ChannelSeen, ChannelStep, Mapping, Noted, same};
 
 /// The mapping from `impls/src/scheduler/task_queue` to `models/src/scheduler/task_queue.rs`.
 ///
-/// The queue is a channel, whose critical sections note their steps. A client that puts a task into
-/// it submits the task; an executor that receives a task takes it. Two steps are one critical
-/// section where a task is handed to a waiting executor, and where a receive makes room for a
-/// waiting client.
+/// The queue is a channel whose critical sections report their steps. A client's send submits a
+/// task, and an executor's receive takes it. One critical section maps to two actions if it hands a
+/// task to a waiting executor, or makes room for a waiting client.
 #[derive(Debug, Default)]
 pub struct QueueMapping {
     /// The model's numbers of the tasks: it counts them as they come into the queue.

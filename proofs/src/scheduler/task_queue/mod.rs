@@ -1,4 +1,4 @@
-//! The queue of tasks.
+//! The checks of the task queue and its pool of executor threads.
 
 mod bugs;
 mod mapping;
@@ -16,10 +16,10 @@ pub use scenarios::QueueAlgorithm;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a queue of tasks with executors that take from it",
+        title: "a shared task queue served by a pool of executor threads",
         papers: &["textbook; Go's worker pools"],
         files: &["models/src/scheduler/task_queue.rs", "impls/src/scheduler/task_queue/mod.rs"],
         systems: vec![Threads::<QueueAlgorithm>::boxed()],

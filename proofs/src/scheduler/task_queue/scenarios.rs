@@ -13,7 +13,7 @@ use crate::scheduler::tasks::{
 };
 use crate::threads::{Absent, Algorithm, Loom, Samples, Scenario};
 
-/// The queue of tasks, compared with its model.
+/// The conformance check of the task queue against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct QueueAlgorithm;
 

@@ -95,9 +95,10 @@ impl Lockstep {
         match self.wheel.cancel(timer) {
             None => self.step(Action::Miss(timer)),
             Some(stopped) if stopped == timer => self.step(Action::Stop(timer)),
-            Some(other) => {
-                Err(Failed { check: RESULT, why: format!("the key of {timer} stops {other}") })
-            }
+            Some(other) => Err(Failed {
+                check: RESULT,
+                why: format!("the key of timer {timer} cancels timer {other}"),
+            }),
         }
     }
 

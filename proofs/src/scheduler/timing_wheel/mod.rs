@@ -14,7 +14,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target);
 
 fn target() -> Target {
     Target {
-        title: "a hierarchical wheel expires timers as a sorted map does",
+        title: "a hierarchical timing wheel that expires timers in deadline order",
         papers: &["Varghese & Lauck, Hashed and Hierarchical Timing Wheels, SOSP 1987"],
         files: &[
             "models/src/scheduler/timing_wheel.rs",

@@ -1,4 +1,4 @@
-//! The work-stealing deque.
+//! The checks of the Chase-Lev work-stealing deque.
 
 pub mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use scenarios::{Call, DequeAlgorithm, DequeOnThreads};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a deque whose owner pushes and takes while thieves steal",
+        title: "the Chase-Lev deque: its owner pushes and takes while other threads steal",
         papers: &[
             "Chase & Lev, Dynamic Circular Work-Stealing Deque, SPAA 2005",
             "Lê et al., Correct and Efficient Work-Stealing for Weak Memory Models, PPoPP 2013",

@@ -18,7 +18,7 @@ use crate::threads::{
 
 use Call::{Push, Steal, Take};
 
-/// The calls of a thread.
+/// A call that a thread makes in a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Call {
     /// The owner pushes the next task.
@@ -29,7 +29,7 @@ pub enum Call {
     Steal,
 }
 
-/// The deque, compared with its model.
+/// The conformance check of the deque against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct DequeAlgorithm;
 
@@ -48,17 +48,17 @@ impl Algorithm for DequeAlgorithm {
     const SURVIVORS: &'static [Survivor] = &[
         (
             "Acquire of top.load in push, scheduler/deque/mod.rs",
-            "it keeps a thief's load of a slot before the owner's next store to it: load \
-             buffering, which loom does not explore",
+            "it orders a thief's load of a slot before the owner's next store to that slot; a \
+             violation needs load buffering, which loom does not explore",
         ),
         (
             "Acquire of top.load in steal, scheduler/deque/mod.rs",
-            "the fence that follows the load is an Acquire as well; the paper has both",
+            "the fence after the load also has Acquire ordering; the paper uses both",
         ),
         (
             "AcqRel of top.compare_exchange in raise, scheduler/deque/mod.rs",
-            "the exchange alone decides which thread has the task, and the fences order the rest; \
-             the paper has SeqCst for its proof, which loom does not tell from AcqRel",
+            "the compare-and-swap alone decides which thread gets the task, and the fences order \
+             the rest; the paper's proof uses SeqCst, which loom treats as AcqRel",
         ),
     ];
 
@@ -193,7 +193,7 @@ macro_rules! shipped {
 }
 
 shipped! {
-    /// The deque on the operating system's threads.
+    /// The library's work-stealing deque as a system under test on operating system threads.
     DequeOnThreads bisim Std
     /// The deque on loom's types.
     DequeOnLoom bisim_loom Loom

@@ -4,19 +4,32 @@ use crate::evidence::{Deferred, deferred};
 
 /// The rows of the catalogue.
 pub(in crate::channel::channel) const DEFERRED: &[Deferred] = &[
-    deferred("H3", "a permit that is returned on close wakes no thread")
+    deferred("H3", "a permit that is returned when the channel closes wakes no waiting thread")
         .source("tokio PR 8260, 8075")
-        .needs("permits", "room is not reserved apart from a value"),
-    deferred("H7", "a oneshot send races with a close")
-        .source("tokio 4225")
-        .needs("a oneshot channel", "there is none, and a send and a close take the same lock"),
-    deferred("H8", "the drop of a list frees a block twice")
+        .needs("permits", "These channels cannot reserve capacity without sending a value."),
+    deferred("H7", "a send on a oneshot channel races with a close").source("tokio 4225").needs(
+        "a oneshot channel",
+        "The library has none, and in its channels a send and a close take the same lock.",
+    ),
+    deferred("H8", "dropping a linked-list channel frees a block twice")
         .source("crossbeam PR 1187, 1188")
-        .needs("a list of blocks", "the channels have none: they are written in safe Rust"),
-    deferred("H9", "a list is dropped while it is used")
+        .needs(
+            "a list of blocks",
+            "These channels have no such list, and are written in safe Rust.",
+        ),
+    deferred("H9", "a linked-list channel is freed while another thread still uses it")
         .source("crossbeam 971; rust-lang/rust 110001")
-        .needs("a list of blocks", "the channels have none: they are written in safe Rust"),
-    deferred("H11", "a node is freed and used again between a look and an exchange (ABA)")
-        .source("Michael and Scott 1996; openjdk/jdk18 PR 104")
-        .needs("a list of blocks", "a seat is used again only when no other thread refers to it"),
+        .needs(
+            "a list of blocks",
+            "These channels have no such list, and are written in safe Rust.",
+        ),
+    deferred(
+        "H11",
+        "a queue node is freed and reused between a load and a compare-and-swap (the ABA problem)",
+    )
+    .source("Michael and Scott 1996; openjdk/jdk18 PR 104")
+    .needs(
+        "a list of blocks",
+        "These channels reuse a wait queue entry only when no other thread refers to it.",
+    ),
 ];

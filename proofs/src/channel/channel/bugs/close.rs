@@ -42,7 +42,7 @@ impl Unannounced for SilentClose {
 pub(super) fn close_forgets_senders() -> Bug {
     let model = closed_for_some(Pc::Ended);
     known("channel/close-forgets-senders", "H4")
-        .title("the receiver closes, and the waiting senders are not woken")
+        .title("closing the channel does not wake the blocked senders")
         .source("EasyTier PR 1483 (tachyonix)")
         .killed_by([
             explored(model.clone(), NO_LOST_WAKE_UP),
@@ -54,7 +54,7 @@ pub(super) fn close_forgets_senders() -> Bug {
 pub(super) fn close_forgets_receivers() -> Bug {
     let model = closed_for_some(Pc::GivenBack);
     known("channel/close-forgets-receivers", "H5")
-        .title("the sender closes, and the waiting receivers are not woken")
+        .title("closing the channel does not wake the blocked receivers")
         .source("tokio-rs/loom 213")
         .killed_by([
             explored(model.clone(), NO_LOST_WAKE_UP),
@@ -78,7 +78,7 @@ impl Variant for ForgottenClose {
 
 pub(super) fn forgotten_close() -> Bug {
     known("channel/forgotten-close", "H5")
-        .title("the last sender is gone, and the channel is not closed")
+        .title("dropping the last sender does not close the channel, so a receiver blocks forever")
         .source("tokio-rs/loom 213")
         .killed_by([code::<ForgottenClose>(|| on(1, [&[Recv], &[Close]])).failing("lost wake-up")])
 }
@@ -94,10 +94,10 @@ impl Variant for LeakedBuffer {
 
 pub(super) fn leaked_buffer() -> Bug {
     known("channel/leaked-buffer", "H10")
-        .title("the values in the buffer are not dropped with the last handle")
+        .title("dropping the channel's last handle leaks the buffered values")
         .source("rust-lang/rust PR 108164")
         .killed_by([code::<LeakedBuffer>(|| on(1, [&[TrySend], &[TryRecv]])).failing("values")])
-        .note("The model has no memory: only the implementation can leak.")
+        .note("The model does not represent allocations, so only the implementation can leak.")
 }
 
 /// Takes out the values in the buffer after a close.
@@ -119,7 +119,7 @@ pub(super) fn close_discards() -> Bug {
         step_with(channel, state, action, |next| next.buffer.clear())
     });
     known("channel/close-discards", "H12")
-        .title("a close discards the values in the buffer")
+        .title("closing the channel discards the buffered values")
         .source("textbook")
         .killed_by([
             explored(model, "a closed channel is drained and then ends"),
@@ -147,7 +147,7 @@ pub(super) fn sent_after_close() -> Bug {
         _ => None,
     });
     known("channel/sent-after-close", "H13")
-        .title("a send on a closed channel reports that it has sent")
+        .title("a send on a closed channel reports success")
         .source("textbook")
         .killed_by([
             explored(model, "nothing is sent after the close"),

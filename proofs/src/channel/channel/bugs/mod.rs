@@ -23,7 +23,7 @@ pub use variant::{Unchanged, Variant, Varied};
 
 type Mutation = crate::checker::Mutation<Channel>;
 
-/// The bugs.
+/// Returns the seeded bugs of this target.
 pub fn bugs() -> Vec<Bug> {
     vec![
         late_waiter(),
@@ -110,7 +110,10 @@ fn late_waiter() -> Bug {
     })
     .with_flags(&["checked"]);
     known("channel/late-waiter", "H6")
-        .title("a receive looks first and joins the waiting threads later")
+        .title(
+            "a receiver finds the channel empty and joins the wait queue in a later step, so it \
+             misses a send in between",
+        )
         .source("fereidani/kanal 15")
         .killed_by([
             explored(model, NO_LOST_WAKE_UP),
@@ -118,7 +121,7 @@ fn late_waiter() -> Bug {
         ])
 }
 
-/// Makes room for one value more.
+/// A mutant of the channel that buffers one value more than its capacity.
 pub struct CapacityOffByOne;
 
 impl Variant for CapacityOffByOne {
@@ -140,7 +143,7 @@ fn capacity_off_by_one() -> Bug {
         Some(Ok(next))
     });
     known("channel/capacity-off-by-one", "H14")
-        .title("the buffer holds one value too many")
+        .title("the channel buffers one value more than its capacity")
         .source("textbook")
         .killed_by([
             explored(model, "the k-th receive comes before the (k + capacity)-th send completes"),
@@ -158,12 +161,15 @@ fn last_come_first_served() -> Bug {
         step_with(channel, &turned, action, |next| next.receivers.reverse())
     });
     known("channel/last-come-first-served", "H16")
-        .title("the thread that has waited for the shortest time is served first")
+        .title("a send serves the newest waiting receiver instead of the oldest")
         .source("lemmy/BlockingQueue, v28 to v31")
         .killed_by([
             explored(model, "the longest waiting thread is served first").from(Preset::Standard)
         ])
-        .note("No call of the shipped channel can change the order of its waiting threads.")
+        .note(
+            "Only the model has a mutant, because the channel's API cannot reorder the waiting \
+             threads.",
+        )
 }
 
 /// Wakes no thread after a receive.
@@ -184,7 +190,7 @@ fn room_unannounced() -> Bug {
         Some(Ok(next))
     });
     known("channel/room-unannounced", "own")
-        .title("a receive makes room, and no waiting sender moves up")
+        .title("a receive frees a buffer slot but does not wake a blocked sender")
         .source("Go runtime, chan.go: recv takes from sendq")
         .killed_by([
             explored(model, NO_LOST_WAKE_UP),
@@ -196,9 +202,15 @@ fn room_unannounced() -> Bug {
 
 fn relaxed_end() -> Bug {
     known("channel/relaxed-end", "own")
-        .title("a sender does not see the earlier writes of the receiver that it has met")
+        .title(
+            "the operation that ends a wait has relaxed ordering, so a sender can miss the \
+             receiver's earlier writes",
+        )
         .source("Go memory model: the ordering in Waiter::end")
         .killed_by([relaxed::<ChannelAlgorithm<Channel>>("end", || on(0, [&[Send], &[Recv]]))
             .failing("values")])
-        .note("Only loom can see it: the model and shuttle are sequentially consistent.")
+        .note(
+            "Only loom detects this bug, because the model and shuttle are sequentially \
+             consistent.",
+        )
 }

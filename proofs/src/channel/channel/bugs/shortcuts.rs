@@ -33,8 +33,11 @@ impl Variant for TrustedHint {
 pub(super) fn trusted_hint() -> Bug {
     let code = code::<TrustedHint>(|| on(2, [&[Send, Send], &[Recv, Recv]]));
     known("channel/trusted-hint", "own")
-        .title("a receive waits for as long as a stale hint says that the buffer is empty")
-        .source("the test under the lock in recv_or_wait")
+        .title(
+            "a receiver trusts a stale \"empty\" flag instead of checking the buffer under the \
+             lock",
+        )
+        .source("the check under the lock in recv_or_wait")
         .killed_by([code.within(2).failing("lost wake-up")])
 }
 
@@ -57,8 +60,8 @@ impl Variant for LateValue {
 
 pub(super) fn late_value() -> Bug {
     known("channel/late-value", "own")
-        .title("a sender ends the receiver's wait before the value is in the seat")
-        .source("the order in Seat::meet")
+        .title("a sender wakes the waiting receiver before it has stored the value")
+        .source("the order of the steps in Seat::meet")
         .killed_by([code::<LateValue>(|| on(1, [&[Send], &[Recv]])).within(2).failing("values")])
 }
 
@@ -71,10 +74,13 @@ pub(super) fn seat_taken_early() -> Bug {
         })
     });
     known("channel/seat-taken-early", "own")
-        .title("a receiver takes the seat of one that has not yet read its value")
+        .title(
+            "a new receiver reuses the wait queue entry of a receiver that has not read its value \
+             yet",
+        )
         .source("Arc::get_mut in Queue::join")
         .killed_by([explored_at(model, "the queues hold the waiting threads", &[("threads", 3)])])
-        .note("In the code, only a seat that no other thread refers to can be overwritten.")
+        .note("The implementation can overwrite an entry only if no other thread refers to it.")
 }
 
 pub(super) fn put_past_receiver() -> Bug {
@@ -88,8 +94,10 @@ pub(super) fn put_past_receiver() -> Bug {
         Some(Ok(next))
     });
     known("channel/put-past-receiver", "own")
-        .title("a send that finds room does not look for a waiting receiver")
-        .source("the order in State::send")
+        .title(
+            "a send buffers its value without checking for a waiting receiver, which stays blocked",
+        )
+        .source("the order of the checks in State::send")
         .killed_by([explored(model, NO_LOST_WAKE_UP)])
 }
 
@@ -99,7 +107,7 @@ pub(super) fn newest_in_front() -> Bug {
         step_with(channel, state, action, |next| next.buffer.rotate_right(1))
     });
     known("channel/newest-in-front", "own")
-        .title("a value is put in front of the older ones in the buffer")
-        .source("the end that Buffer::push appends to")
+        .title("a send inserts its value at the front of the buffer instead of the back")
+        .source("Buffer::push, which appends at the back")
         .killed_by([explored_at(model, "first in, first out", &[("capacity", 2)])])
 }

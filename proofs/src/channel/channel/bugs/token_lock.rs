@@ -44,14 +44,17 @@ fn code<const ROOM: usize, const EAGER: bool>() -> Mutant {
 
 pub(super) fn eager_token() -> Bug {
     known("channel/eager-token", "own")
-        .title("a failed attempt on a token lock drops a token, which frees the lock")
-        .source("then_some in place of then in TokenLock::acquire")
+        .title(
+            "a failed attempt to take a channel-based lock drops a token, which releases the \
+             holder's lock",
+        )
+        .source("then_some instead of then in TokenLock::acquire")
         .killed_by([code::<1, true>()])
 }
 
 pub(super) fn room_for_two_tokens() -> Bug {
     known("channel/room-for-two-tokens", "own")
-        .title("the channel of a token lock has room for two tokens")
+        .title("a channel-based lock has capacity 2, so two threads can hold it at once")
         .source("the capacity in TokenLock::new")
         .killed_by([code::<2, false>()])
 }

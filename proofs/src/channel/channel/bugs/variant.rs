@@ -13,25 +13,25 @@ use crate::threads::{Loom, Runtime, Word};
 /// A word of loom's memory.
 pub(super) type LoomWord = <Loom as Runtime>::Word;
 
-/// A way to use the channel.
+/// A wrapper around the library's channel. A mutant overrides one function to seed a bug.
 pub trait Variant: Send + Sync + 'static {
-    /// The capacity of the channel that is made.
+    /// Returns the capacity to use when a scenario asks for `capacity`. `None` means unbounded.
     fn capacity(capacity: Option<usize>) -> Option<usize> {
         capacity
     }
 
-    /// Makes a call. The word is for the variant's own use.
+    /// Performs `call` on `channel`. `_word` is a spare atomic that a mutant may use.
     fn call(channel: &LoomChannel, _word: &LoomWord, call: Call, value: Tracked) -> Outcome {
         channel.call(call, value)
     }
 
-    /// Drops the handles.
+    /// Drops the sender and the receiver at the end of a run.
     fn end(channel: LoomChannel) {
         drop(channel);
     }
 }
 
-/// The right way.
+/// The variant that overrides no function, and so has no bug.
 #[derive(Debug)]
 pub struct Unchanged;
 
@@ -71,7 +71,7 @@ impl<U: Unannounced> Variant for U {
     }
 }
 
-/// The shipped channel, used in the way of a variant.
+/// The library's channel on loom, with its calls routed through the variant `V`.
 pub struct Varied<V: Variant> {
     channel: Option<LoomChannel>,
     word: LoomWord,

@@ -25,22 +25,22 @@ pub use values::{Adapter, LoomChannel, ShuttleChannel, StdChannel, Tracked, Valu
 
 use Call::{Close, Recv, Send, TimedRecv, TimedSend, TryRecv, TrySend};
 
-/// A call of a channel. The value that is sent names its sender, and the call that sends it.
+/// A call that a thread makes on a channel. Each sent value identifies its sender and its call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Call {
-    /// Send, and wait for as long as it takes.
+    /// Sends a value, blocking without a deadline.
     Send,
-    /// Send now or not at all.
+    /// Sends a value if that is possible without blocking.
     TrySend,
-    /// Send, and wait until a deadline.
+    /// Sends a value, blocking at most until a deadline.
     TimedSend,
-    /// Receive, and wait for as long as it takes.
+    /// Receives a value, blocking without a deadline.
     Recv,
-    /// Receive now or not at all.
+    /// Receives a value if that is possible without blocking.
     TryRecv,
-    /// Receive, and wait until a deadline.
+    /// Receives a value, blocking at most until a deadline.
     TimedRecv,
-    /// Close the channel.
+    /// Closes the channel.
     Close,
 }
 
@@ -55,7 +55,7 @@ impl Call {
     }
 }
 
-/// The most values in the buffer: 0 for a rendezvous, none for no bound.
+/// The capacity of a scenario's channel: `Some(0)` for a rendezvous, and `None` if it is unbounded.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Capacity(pub Option<u8>);
@@ -66,20 +66,20 @@ impl Setup for Capacity {
     }
 }
 
-/// Threads that make these calls on a channel of this capacity.
+/// Returns a scenario in which thread `i` makes `calls[i]` on a channel of the given capacity.
 pub fn on<const T: usize>(capacity: u8, calls: [&[Call]; T]) -> Scenario<Call, Capacity> {
     Scenario::with(Capacity(Some(capacity)), calls)
 }
 
-/// A model of the shipped channel: [`Channel`], or [`Rendezvous`] for one without a buffer.
+/// A model of the library's channel: [`Channel`], or [`Rendezvous`] for an unbuffered one.
 pub trait Buffered: Spec<State = State, Action = Action> {
-    /// The capacity of the explored channels.
+    /// The capacity of the channel in the scenarios whose interleavings are explored.
     const CAPACITY: u8;
 
-    /// The constant for the capacity, if the model has one.
+    /// Returns the name and value of the model's capacity parameter, or `None` if it has none.
     fn capacity(capacity: usize) -> Option<(&'static str, usize)>;
 
-    /// The capacities that are sampled.
+    /// Returns a strategy for the capacities of random scenarios. `None` means unbounded.
     fn sampled() -> BoxedStrategy<Option<u8>>;
 }
 
@@ -107,7 +107,7 @@ impl Buffered for Rendezvous {
     }
 }
 
-/// The channel, compared with one of its models.
+/// The conformance check of the channel against the model `M`.
 #[derive(Clone, Copy, Debug)]
 pub struct ChannelAlgorithm<M>(PhantomData<fn() -> M>);
 

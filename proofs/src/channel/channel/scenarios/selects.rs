@@ -47,7 +47,7 @@ pub enum Act {
 /// The numbers of values that a thread has sent and received.
 type Passed = (u8, u8);
 
-/// Selects on the shipped channels.
+/// The check of fixed scenarios in which threads call `select` on the library's channels.
 #[derive(Clone, Copy, Debug)]
 pub struct SelectAlgorithm;
 

@@ -98,7 +98,7 @@ impl Mapping<TokenLockAlgorithm> for TokenLockMapping {
 
 /// A lock whose holder has a token.
 pub(in crate::channel) trait Tokens: Default + Send + Sync + 'static {
-    /// The runtime that its threads and its memory are of.
+    /// The runtime that provides the threads and the memory: std, loom or shuttle.
     type Runtime: Runtime;
 
     /// Takes the lock in the way of a call. Returns the token, which frees it.

@@ -23,25 +23,25 @@ impl Drop for Tracked {
 }
 
 impl Tracked {
-    /// The outcome of the call that has received this value.
+    /// Consumes the value, and returns the outcome of a call that received it.
     pub fn received(self) -> Outcome {
         Outcome::Received(self.value)
     }
 }
 
-/// A channel: a shipped one, or one with a bug.
+/// A channel under test: the library's implementation, or a mutant.
 pub trait Adapter: Send + Sync + 'static {
-    /// The runtime that its threads and its memory are of.
+    /// The runtime that provides the threads and the memory: std, loom or shuttle.
     type Runtime: Runtime;
 
-    /// Makes a channel with room for so many values.
+    /// Creates a channel that buffers `capacity` values, or an unbounded one for `None`.
     fn new(capacity: Option<usize>) -> Self;
 
-    /// Makes a call. A call that does not send drops the value.
+    /// Performs `call` and returns its outcome. Drops `value` unless the call sends it.
     fn call(&self, call: Call, value: Tracked) -> Outcome;
 
-    /// Returns whether the handles show this length, capacity and state. A channel without such
-    /// accessors shows anything.
+    /// Returns whether the sender and the receiver report this length, capacity and closed state.
+    /// The default, for a channel without such accessors, returns `true`.
     fn shows(&self, _len: usize, _capacity: Option<usize>, _is_closed: bool) -> bool {
         true
     }
@@ -53,9 +53,9 @@ macro_rules! shipped {
         $(#[$doc])*
         #[derive(Debug)]
         pub struct $adapter {
-            /// The handle to send through.
+            /// The sending half of the channel.
             pub sender: $copy::channel::Sender<Tracked>,
-            /// The handle to receive through.
+            /// The receiving half of the channel.
             pub receiver: $copy::channel::Receiver<Tracked>,
         }
 
@@ -125,21 +125,21 @@ macro_rules! shipped {
 }
 
 shipped! {
-    /// The channel on the operating system's threads.
+    /// The library's channel, for tests on operating system threads.
     StdChannel, bisim, Std
 }
 
 shipped! {
-    /// The channel on loom's types.
+    /// The library's channel, compiled for loom.
     LoomChannel, bisim_loom, Loom
 }
 
 shipped! {
-    /// The channel on shuttle's types.
+    /// The library's channel, compiled for shuttle.
     ShuttleChannel, bisim_shuttle, Shuttle
 }
 
-/// A channel, and a record of the values that threads pass through it.
+/// A system under test that wraps the channel `C`, and checks the values that pass through it.
 pub struct Values<C: Adapter> {
     channel: C,
     drops: Arc<Vec<AtomicUsize>>,

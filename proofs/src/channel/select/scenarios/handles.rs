@@ -14,16 +14,16 @@ pub(in crate::channel::select) type Token = (u8, Arc<()>);
 
 /// The senders and receivers of one thread.
 pub trait Handles: Sized + Send + 'static {
-    /// The runtime that its threads and its memory are of.
+    /// The runtime that provides the threads and the memory: std, loom or shuttle.
     type Runtime: Runtime;
 
-    /// Makes the channels, and all their handles for each of so many threads.
+    /// Creates the channels, and returns `threads` sets of all their senders and receivers.
     fn of_threads(capacities: Capacities, threads: usize) -> Vec<Self>;
 
-    /// The handles that the thread still has.
+    /// Returns the send and receive cases for which the thread still has a handle.
     fn held(&self) -> Cases;
 
-    /// Makes a call for which the thread has the handles. Each send offers a clone of the value.
+    /// Performs `call`, whose handles the thread must hold. Each send offers a clone of `value`.
     fn call(&mut self, call: Call, value: &Token) -> Outcome;
 }
 
@@ -175,7 +175,7 @@ macro_rules! shipped {
 }
 
 shipped! {
-    /// The handles of a thread of the operating system.
+    /// The senders and receivers of one operating system thread.
     StdHandles, bisim, Std
 }
 
@@ -189,7 +189,7 @@ shipped! {
     ShuttleHandles, bisim_shuttle, Shuttle
 }
 
-/// The threads that use the channels.
+/// A system under test that holds each thread's senders and receivers, and detects leaked values.
 pub struct Users<H> {
     /// The handles of each thread, and the calls that it has made. Only that thread locks them.
     threads: Vec<Mutex<(H, u8)>>,

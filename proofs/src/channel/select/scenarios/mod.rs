@@ -35,17 +35,17 @@ impl Setup for Capacities {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Call {
-    /// A `select` among these cases.
+    /// Selects among the given cases, waiting as long as the `Patience` allows.
     Select(Cases, Patience),
-    /// The same with one more case, which is off: a send from an empty slot.
+    /// Selects like `Select`, with an extra disabled case: a send that has no value.
     SelectWithOff(Cases, Patience),
     /// A send or a receive without `select`.
     Plain(Case, Patience),
-    /// Close a channel.
+    /// Closes the channel with this index.
     Close(u8),
-    /// Drop a sender or a receiver.
+    /// Drops the thread's sender or receiver for this case.
     Drop(Case),
-    /// Upgrade the weak sender of a channel, after the sender was dropped.
+    /// Upgrades the weak sender of the channel with this index, after the sender was dropped.
     Upgrade(u8),
 }
 
@@ -81,7 +81,7 @@ impl Call {
     }
 }
 
-/// `select`, compared with its model.
+/// The conformance check of `select` against its model.
 #[derive(Clone, Copy, Debug)]
 pub struct Selecting;
 

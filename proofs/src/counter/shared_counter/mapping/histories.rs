@@ -87,5 +87,7 @@ fn linearize(
     }
     let (calls, done, value) = furthest;
     let stuck: Vec<_> = next(done).collect();
-    Err(format!("after {calls} calls the count is {value}, and none can come next: {stuck:?}"))
+    Err(format!(
+        "no linearization goes past {calls} calls and count {value}; next calls: {stuck:?}"
+    ))
 }

@@ -11,8 +11,8 @@ use crate::threads::{At, Atomic, Mapping, Operation};
 pub(super) use production::{Production, SUM, stripes};
 pub(super) use sums::SUMS;
 
-/// The mapping from `impls/src/counter/striped.rs` to `models/src/counter/striped.rs`: the words
-/// are the stripes.
+/// The refinement mapping from `impls/src/counter/striped.rs` to `models/src/counter/striped.rs`.
+/// Each atomic of the code is one stripe of the model.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StripedMapping;
 

@@ -46,7 +46,7 @@ fn unowned_release() -> Bug {
         }
     });
     known("lock/unowned-release", "L12")
-        .title("the owner takes a release from a client that does not have the lock")
+        .title("the lock's actor accepts a release from a client that does not hold the lock")
         .source("textbook")
         .killed_by([
             explored(model, "a client that has the lock is its holder"),
@@ -75,7 +75,7 @@ fn wedged_by_the_gone() -> Bug {
         }
     });
     known("lock/wedged-by-the-gone", "own")
-        .title("a client that is gone keeps the lock")
+        .title("the lock's actor does not release the lock when its holder disconnects")
         .source("channel-based locks of introductory texts")
         .killed_by([
             explored(model, "a client that is gone does not keep the lock"),
@@ -91,8 +91,10 @@ impl Owner for Unchanged {}
 
 fn one_channel_for_all_answers() -> Bug {
     known("lock/one-channel-for-all-answers", "own")
-        .title("all clients hear from one channel, where one takes the answer of another")
-        .source("textbook: why a request carries the channel for its answer")
+        .title(
+            "all clients share one reply channel, so a client can receive another client's reply",
+        )
+        .source("textbook: why each request carries its own reply channel")
         .killed_by([interleaved_with::<Unchanged, true>(|| clients([&[Acquire], &[Acquire]]))])
-        .note("Calls one after the other do not show it.")
+        .note("The bug needs concurrent calls.")
 }

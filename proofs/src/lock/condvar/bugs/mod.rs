@@ -41,7 +41,10 @@ fn late_enqueue() -> Bug {
     })
     .with_flags(&["not yet queued"]);
     known("lock/late-enqueue", "L13")
-        .title("a waiter frees the mutex before it joins the queue")
+        .title(
+            "a waiter releases the mutex before it joins the wait queue, so it misses a \
+             notification in between",
+        )
         .source("Birrell 2004: the wake-up waiting race")
         .killed_by([
             explored(model, "no deadlock beside a token"),
@@ -71,7 +74,9 @@ fn shared_semaphore() -> Bug {
         _ => None,
     });
     known("lock/shared-semaphore", "L15")
-        .title("all waiters share one semaphore, so a later waiter takes an earlier one's signal")
+        .title(
+            "all waiters share one semaphore, so a later waiter steals an earlier waiter's signal",
+        )
         .source("Birrell 2004")
         .killed_by([
             explored_at(model, "no stolen notification", &[("threads", 2), ("rounds", 3)]),
@@ -94,7 +99,10 @@ fn time_out_wins() -> Bug {
         _ => None,
     });
     known("lock/time-out-wins", "L16")
-        .title("a waiter that a notification has chosen reports a time-out")
+        .title(
+            "a waiter reports a time-out although a notification has chosen it, so the \
+             notification is lost",
+        )
         .source("Java Language Specification 17.2.4, which forbids the same for interrupts")
         .killed_by([
             explored_at(model, "no lost notification", &[("threads", 3), ("rounds", 1)]),
@@ -113,7 +121,10 @@ fn trusted_wake_up() -> Bug {
         _ => None,
     });
     known("lock/trusted-wake-up", "own")
-        .title("a waiter takes a spurious wake-up for its signal, and stays in the queue")
+        .title(
+            "a waiter treats a spurious wake-up as a notification, and returns while it is still \
+             queued",
+        )
         .source("futex(2), RETURN VALUE")
         .killed_by([
             explored(model, "no spurious return"),
@@ -131,7 +142,7 @@ fn signal_without_wake() -> Bug {
         step_with(model, state, action, |next| next.thread_mut(waiter).pc = state.thread(waiter).pc)
     });
     known("lock/signal-without-wake", "own")
-        .title("a notifier signals a sleeping waiter, and leaves it to a spurious wake-up")
+        .title("a notifier sets a sleeping waiter's flag but does not call futex wake")
         .source("futex(2), FUTEX_WAKE")
         .killed_by([
             explored(model.clone(), "no deadlock beside a token"),
@@ -145,7 +156,10 @@ fn signal_without_wake() -> Bug {
 
 fn relaxed_signal() -> Bug {
     known("lock/relaxed-signal", "own")
-        .title("the exchange that signals a waiter is relaxed")
+        .title(
+            "the swap that signals a waiter has relaxed ordering, so the waiter can miss the \
+             notifier's writes",
+        )
         .source("textbook; the ordering in signal()")
         .killed_by([relaxed::<CondvarAlgorithm>("signal", || Scenario::new([&[Take], &[Give]]))
             .failing("work unseen")])

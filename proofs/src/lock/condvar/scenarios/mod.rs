@@ -93,8 +93,14 @@ impl Algorithm for CondvarAlgorithm {
             Scenario { setup: Conditions::default(), calls }
         });
         vec![
-            Samples::new("1 to 3 threads of 1 or 2 calls, and one that gives", scenarios),
-            Samples::new("4 threads that take one token each, and one that gives", queues),
+            Samples::new(
+                "1 to 3 threads of 1 or 2 calls, and one that adds tokens and notifies",
+                scenarios,
+            ),
+            Samples::new(
+                "4 threads that wait for one token each, and one that adds tokens and notifies",
+                queues,
+            ),
         ]
     }
 }

@@ -105,7 +105,7 @@ impl Crowded {
             let Some(message) = response else { return Ok((replies, looks_again)) };
             event = Event::Message { from: STORE, message };
         }
-        Err(Failed { check: SAME, why: format!("client {client} asks the store without end") })
+        Err(Failed { check: SAME, why: format!("client {client} never stops sending requests") })
     }
 
     fn key(&self, client: u8) -> Option<&KeyValue> {

@@ -28,7 +28,7 @@ impl Leaseholder for Client {
     }
 }
 
-/// Users who take the lock, write to the resource a few times, and give the lock back.
+/// A simulated workload in which clients acquire the lock, write a few times, and release it.
 #[derive(Clone, Copy)]
 pub struct SimulatedLock {
     clients: u32,

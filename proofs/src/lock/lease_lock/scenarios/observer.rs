@@ -138,6 +138,8 @@ fn applies_once(server: &Server) -> Result<(), String> {
     let puts = |key| server.store().get(key).map_or(0, |kv| kv.version);
     match (puts(FENCE), puts(RESOURCE)) {
         (accepted, applied) if accepted == applied => Ok(()),
-        (accepted, applied) => Err(format!("{accepted} writes are accepted, {applied} applied")),
+        (accepted, applied) => {
+            Err(format!("the store accepted {accepted} writes, but applied {applied}"))
+        }
     }
 }

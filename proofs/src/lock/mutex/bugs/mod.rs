@@ -20,7 +20,7 @@ pub use variant::{Unchanged, Variant, Varied};
 
 type Mutation = crate::checker::Mutation<Mutex>;
 
-/// The bugs.
+/// Returns the seeded bugs of this target.
 pub fn bugs() -> Vec<Bug> {
     vec![
         unlock_by_non_owner(),
@@ -42,7 +42,7 @@ fn two_threads() -> Scenario<Call> {
     Scenario::new([&[Lock], &[Lock]])
 }
 
-/// Ends a call that did not get the lock by freeing it.
+/// A mutant that unlocks the mutex after a failed attempt to acquire it.
 #[derive(Debug, Default)]
 pub struct UnlockByNonOwner;
 
@@ -68,7 +68,7 @@ fn unlock_by_non_owner() -> Bug {
         actions.extend(spinning.map(|(thread, _)| Action::Release { thread }));
     });
     known("lock/unlock-by-non-owner", "L12")
-        .title("a thread that did not get the lock frees it")
+        .title("a thread that fails to acquire the mutex unlocks it anyway")
         .source("textbook")
         .killed_by([
             explored(model, "ownership"),
@@ -77,7 +77,7 @@ fn unlock_by_non_owner() -> Bug {
         ])
 }
 
-/// Looks at the word first, and then sleeps whatever it is by now.
+/// A mutant that checks the lock state, and then sleeps even if the state has changed since.
 #[derive(Debug, Default)]
 pub struct LateSleeper;
 
@@ -92,7 +92,10 @@ impl Variant for LateSleeper {
 fn late_sleeper() -> Bug {
     let model = Mutation::new(steps::late_sleeper);
     known("lock/late-sleeper", "L13")
-        .title("the sleeper looks first and queues later, after the waker has looked")
+        .title(
+            "a thread checks the lock and goes to sleep in separate steps, so it misses an unlock \
+             in between",
+        )
         .source("asterinas/asterinas 1642; tokio-rs/tokio 525")
         .killed_by([
             explored(model.clone(), "no lost wake-up"),
@@ -101,7 +104,7 @@ fn late_sleeper() -> Bug {
         ])
 }
 
-/// Sleeps on a locked word without marking it.
+/// A mutant that sleeps without marking the lock as contended.
 #[derive(Debug, Default)]
 pub struct SkippedMark;
 
@@ -118,7 +121,7 @@ impl Variant for SkippedMark {
 fn skipped_mark() -> Bug {
     let model = Mutation::new(steps::skipped_mark);
     known("lock/skipped-mark", "own")
-        .title("a thread sleeps without having marked the word")
+        .title("a thread sleeps without marking the lock as contended, so unlock does not wake it")
         .source("Drepper 2011, section 5: the reason for Mutex, Take 2")
         .killed_by([
             explored(model, "sleepers are announced"),
@@ -126,7 +129,7 @@ fn skipped_mark() -> Bug {
         ])
 }
 
-/// Takes the lock after a wake-up as if the thread had never waited.
+/// A mutant in which a woken thread takes the lock as uncontended, although others may sleep.
 #[derive(Debug, Default)]
 pub struct ForgottenSleepers;
 
@@ -140,7 +143,10 @@ impl Variant for ForgottenSleepers {
 fn forgotten_sleepers() -> Bug {
     let model = Mutation::new(steps::forgotten_sleepers);
     known("lock/forgotten-sleepers", "own")
-        .title("a woken thread takes the lock as if no other thread slept")
+        .title(
+            "a woken thread takes the lock as uncontended, so its unlock does not wake the other \
+             sleepers",
+        )
         .source("Drepper 2011, section 6, Take 3: why lock() stores 2 after a wait")
         .killed_by([
             explored(model, "sleepers are announced").from(Preset::Standard),
@@ -150,7 +156,7 @@ fn forgotten_sleepers() -> Bug {
         ])
 }
 
-/// Wakes a sleeper before the lock is free.
+/// A mutant whose unlock wakes a sleeper before it releases the lock.
 #[derive(Debug, Default)]
 pub struct WakeBeforeStore;
 
@@ -203,7 +209,10 @@ fn wake_before_store() -> Bug {
         }
     });
     known("lock/wake-before-store", "own")
-        .title("unlocking wakes a sleeper before the lock is free")
+        .title(
+            "unlock wakes a sleeper before it releases the lock, so the sleeper can go back to \
+             sleep forever",
+        )
         .source("the order of the two lines in unlock()")
         .killed_by([
             explored(model, "no lost wake-up"),
@@ -212,7 +221,7 @@ fn wake_before_store() -> Bug {
         ])
 }
 
-/// Looks at the word and then stores, instead of one exchange.
+/// A mutant whose unlock uses a load and a store instead of one swap.
 #[derive(Debug, Default)]
 pub struct PlainStore;
 
@@ -246,7 +255,10 @@ fn plain_store() -> Bug {
     })
     .with_flags(&["loaded", "saw_mark"]);
     known("lock/plain-store", "own")
-        .title("unlocking looks and then stores, instead of one exchange")
+        .title(
+            "unlock uses a load and a store instead of one swap, so it misses a waiter that \
+             arrives in between",
+        )
         .source("Bos, chapter 9: why unlock() is a swap")
         .killed_by([
             explored(model, "no lost wake-up"),
@@ -256,10 +268,16 @@ fn plain_store() -> Bug {
 
 fn relaxed_unlock() -> Bug {
     known("lock/relaxed-unlock", "own")
-        .title("the exchange in unlock is relaxed")
+        .title(
+            "the swap in unlock has relaxed ordering, so the next holder can miss the previous \
+             holder's writes",
+        )
         .source("textbook; the ordering in unlock()")
         .killed_by(
             [relaxed::<MutexAlgorithm>("unlock", two_threads).failing("Causality violation")],
         )
-        .note("Only loom can see it: the model and shuttle are sequentially consistent.")
+        .note(
+            "Only loom detects this bug, because the model and shuttle are sequentially \
+             consistent.",
+        )
 }

@@ -10,25 +10,25 @@ pub(super) const UNLOCKED: u32 = 0;
 pub(super) const LOCKED: u32 = 1;
 pub(super) const CONTENDED: u32 = 2;
 
-/// The functions of `impls/src/lock/raw_mutex.rs`, without the spinning. The shipped code has no
-/// switch for bugs; a mutant overrides one of these.
+/// A copy of the steps of `impls/src/lock/raw_mutex.rs`, without the spinning. A mutant overrides a
+/// step to seed a bug. In each step, `word` is the futex word that holds the lock's state.
 pub trait Variant: Default + Send + Sync + 'static {
-    /// Takes the lock if it is free.
+    /// Takes the lock if it is free, and returns whether it did.
     fn acquire<W: Word>(word: &W) -> bool {
         word.compare_exchange(UNLOCKED, LOCKED, Acquire, Relaxed).is_ok()
     }
 
-    /// Marks that a thread waits, and takes the lock if it is free after all.
+    /// Marks the lock as contended. Returns `true` if it was free, so that the caller now holds it.
     fn mark<W: Word>(word: &W) -> bool {
         word.swap(CONTENDED, Acquire) == UNLOCKED
     }
 
-    /// The same for a thread that has waited.
+    /// Does the same as [`mark`](Self::mark), for a thread that has just woken up.
     fn mark_again<W: Word>(word: &W) -> bool {
         Self::mark(word)
     }
 
-    /// Sleeps while the word is marked. Returns false if a deadline passed.
+    /// Sleeps if the lock is contended. Returns `false` if `timed` is set and the wait timed out.
     fn sleep<W: Word>(word: &W, timed: bool) -> bool {
         word.wait(CONTENDED, timed)
     }
@@ -40,17 +40,17 @@ pub trait Variant: Default + Send + Sync + 'static {
         }
     }
 
-    /// Ends the call of a thread that did not get the lock.
+    /// Runs after a thread has failed to get the lock. The default does nothing.
     fn give_up<W: Word>(_word: &W) {}
 }
 
-/// The functions as they are.
+/// The variant that overrides no function, and so has no bug.
 #[derive(Debug, Default)]
 pub struct Unchanged;
 
 impl Variant for Unchanged {}
 
-/// The mutex with the functions of a variant.
+/// A mutex that runs the steps of the variant `V` on the runtime `R`.
 #[derive(Debug)]
 pub struct Varied<R: Runtime, V> {
     word: R::Word,

@@ -53,7 +53,9 @@ fn barging() -> Bug {
         })
     });
     known("lock/barging", "own")
-        .title("a new request takes free permits while a larger one waits")
+        .title(
+            "a new request takes free permits ahead of a larger waiting request, which can starve",
+        )
         .source("Go, x/sync/semaphore, the comment in notifyWaiters; golang/go issue 56910")
         .killed_by([
             explored(model, "no request starves"),
@@ -77,7 +79,10 @@ fn one_served() -> Bug {
         Some(Ok(next))
     });
     known("lock/one-served", "own")
-        .title("a return of several permits serves only one waiter")
+        .title(
+            "a release of several permits serves only the first waiter, although more waiters \
+             would fit",
+        )
         .source("cutajarj/ConcurrentProgrammingWithGo issue 9")
         .killed_by([
             explored(model, "the first waiter lacks permits"),
@@ -91,10 +96,10 @@ fn one_woken() -> Bug {
         const WOKEN: usize = 1;
     }
     known("lock/one-woken", "own")
-        .title("a return serves several waiters, and wakes only the first")
+        .title("a release grants permits to several waiters, but wakes only the first")
         .source("textbook")
         .killed_by([code::<WakesOne>(large_before_small).failing("lost wake-up")])
-        .note("The model has no wake-ups.")
+        .note("Only the code has a mutant, because the model has no wake-ups.")
 }
 
 fn silent_time_out() -> Bug {
@@ -110,7 +115,9 @@ fn silent_time_out() -> Bug {
             _ => None,
         });
     known("lock/silent-time-out", "own")
-        .title("the first waiter times out, and does not serve those behind it")
+        .title(
+            "the first waiter times out without granting the free permits to the waiters behind it",
+        )
         .source("golang/go issue 37852")
         .killed_by([
             explored(model, "the first waiter lacks permits"),
@@ -132,7 +139,10 @@ fn dropped_grant() -> Bug {
             _ => None,
         });
     known("lock/dropped-grant", "own")
-        .title("a waiter reports a time-out although it has just been granted its permits")
+        .title(
+            "a waiter reports a time-out although it has just been granted its permits, so the \
+             permits leak",
+        )
         .source("Go, x/sync/semaphore, the case that Acquire handles after a cancellation")
         .killed_by([
             explored(model, "no permit is lost or made"),
@@ -143,7 +153,10 @@ fn dropped_grant() -> Bug {
 fn relaxed_grant() -> Bug {
     let scenario = || Scenario::new([&[Acquire(2)], &[Acquire(2)]]);
     known("lock/relaxed-grant", "own")
-        .title("the signal to a served waiter is relaxed")
+        .title(
+            "the signal that grants permits has relaxed ordering, so the waiter can miss the \
+             previous holder's writes",
+        )
         .source("textbook; the ordering in Eventcount::advance()")
         .killed_by([relaxed::<PermitsAlgorithm>("advance", scenario)
             .within(3)

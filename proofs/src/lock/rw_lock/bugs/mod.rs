@@ -18,7 +18,7 @@ pub use variant::{Unchanged, Variant, Varied};
 
 type Mutation = crate::checker::Mutation<RwLock>;
 
-/// The bugs.
+/// Returns the seeded bugs of this target.
 pub fn bugs() -> Vec<Bug> {
     vec![
         readers_first(),
@@ -55,7 +55,7 @@ fn moved(state: &State, thread: u8, pc: Pc) -> State {
     next
 }
 
-/// Lets readers enter while a writer waits.
+/// A mutant that lets new readers take the lock while a writer waits.
 #[derive(Debug, Default)]
 pub struct ReadersFirst;
 
@@ -82,7 +82,7 @@ fn readers_first() -> Bug {
         _ => None,
     });
     known("lock/readers-first", "R1")
-        .title("readers enter while a writer waits")
+        .title("new readers take the lock while a writer waits, so the writer can starve")
         .source("Courtois, Heymans, Parnas 1971, problem 1")
         .killed_by([
             explored(model, "no reader overtakes a writer that waits").from(Preset::Standard),
@@ -93,7 +93,7 @@ fn readers_first() -> Bug {
         ])
 }
 
-/// A lock whose readers read again while they read.
+/// A system under test whose readers take the read lock recursively, which can deadlock.
 #[derive(Debug, Default)]
 pub struct Recursive<R: Runtime>(Varied<R, Unchanged>);
 
@@ -122,14 +122,17 @@ impl<R: Runtime> System<RwLockAlgorithm> for Recursive<R> {
 
 fn recursive_read() -> Bug {
     known("lock/recursive-read", "R3")
-        .title("a reader reads again while a writer waits")
+        .title("a thread takes the read lock recursively while a writer waits, and deadlocks")
         .source("Amanieu/parking_lot 212")
         .killed_by([interleaved::<RwLockAlgorithm, Recursive<Loom>>(reader_and_writer)
             .failing("lost wake-up")])
-        .note("A misuse that the lock documents; the timed calls give up instead.")
+        .note(
+            "The lock's documentation warns of this misuse. Calls with a timeout fail instead of \
+             blocking forever.",
+        )
 }
 
-/// Downgrades by leaving as a writer, and coming back as a reader.
+/// A mutant whose downgrade releases the write lock before it takes the read lock.
 #[derive(Debug, Default)]
 pub struct ReleaseAndRead;
 
@@ -150,7 +153,10 @@ fn release_and_read() -> Bug {
         _ => None,
     });
     known("lock/release-and-read", "R6")
-        .title("a downgrade releases and acquires")
+        .title(
+            "a downgrade releases the write lock before it takes the read lock, so a writer can \
+             enter in between",
+        )
         .source("tokio-rs/tokio pull request 2733")
         .killed_by([
             explored(model, "no writer slips in when a writer becomes a reader"),
@@ -159,7 +165,7 @@ fn release_and_read() -> Bug {
         ])
 }
 
-/// Lets a reader that is alone take the lock as a writer would.
+/// A mutant in which a reader that finds the lock free takes it in write mode.
 #[derive(Debug, Default)]
 pub struct ExclusiveReader;
 
@@ -184,7 +190,7 @@ fn exclusive_reader() -> Bug {
         _ => None,
     });
     known("lock/exclusive-reader", "R11")
-        .title("a reader can take the lock as a writer")
+        .title("a reader that finds the lock free takes it in write mode")
         .source("rust-lang/rust 121949")
         .killed_by([
             explored(model, "the word agrees with the holders of the lock"),
@@ -194,7 +200,7 @@ fn exclusive_reader() -> Bug {
         ])
 }
 
-/// Lets a writer look for writers only.
+/// A mutant in which a writer checks only for other writers, and ignores readers.
 #[derive(Debug, Default)]
 pub struct BlindToReaders;
 
@@ -214,7 +220,7 @@ fn blind_to_readers() -> Bug {
         _ => None,
     });
     known("lock/blind-to-readers", "R12")
-        .title("a writer looks for writers only")
+        .title("a writer checks only for other writers, and takes the lock while readers hold it")
         .source("ReadersWriters.tla, guard of Write")
         .killed_by([
             explored(model, "mutual exclusion"),

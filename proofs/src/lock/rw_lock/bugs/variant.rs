@@ -13,45 +13,45 @@ pub(super) const READERS_WAIT: u32 = 1 << 30;
 pub(super) const WRITERS_WAIT: u32 = READERS_WAIT - WAITING;
 pub(super) const WRITER: u32 = 1 << 31;
 
-/// The functions of `impls/src/lock/raw_rw_lock.rs`, without the spinning. A mutant overrides one
-/// of these.
+/// A copy of the steps of `impls/src/lock/raw_rw_lock.rs`, without the spinning. A mutant overrides
+/// a step to seed a bug.
 pub trait Variant: Default + Send + Sync + 'static {
-    /// The state after a reader has entered; none if it may not enter.
+    /// Returns the lock's `state` with one more reader, or `None` if a reader must wait.
     fn with_reader(state: u32) -> Option<u32> {
         (state & (WRITER | WRITERS_WAIT) == 0).then_some(state + READER)
     }
 
-    /// Returns whether a writer may enter.
+    /// Returns whether a writer may take the lock in `state`.
     fn is_free(state: u32) -> bool {
         state & (WRITER | READERS) == 0
     }
 
-    /// Reads an eventcount before the thread tries to enter.
+    /// Returns the value of the eventcount `events`, before the thread tries to take the lock.
     fn read<W: Word>(events: &W) -> u32 {
         events.fetch_add(0, Acquire)
     }
 
-    /// The number of events to sleep on, given the earlier reading.
+    /// Returns the eventcount value to sleep on. The default is `read`, from before the attempt.
     fn read_again<W: Word>(_events: &W, read: u32) -> u32 {
         read
     }
 
-    /// Lets a reader leave. Returns the state before.
+    /// Decrements the reader count in `state`, and returns the previous state.
     fn leave<W: Word>(state: &W) -> u32 {
         state.fetch_add(READER.wrapping_neg(), Release)
     }
 
-    /// Returns whether a writer that has left wakes readers.
+    /// Returns whether a writer wakes the readers when it unlocks in the state `before`.
     fn wakes_readers(before: u32) -> bool {
         before & (WRITERS_WAIT | READERS_WAIT) == READERS_WAIT
     }
 
-    /// Returns whether a writer that has given up wakes readers.
+    /// Returns whether a writer wakes the readers when it times out in the state `before`.
     fn withdrawal_wakes_readers(before: u32) -> bool {
         before & WRITERS_WAIT == WAITING && before & (WRITER | READERS_WAIT) == READERS_WAIT
     }
 
-    /// Makes a writer a reader.
+    /// Downgrades the caller's write lock to a read lock.
     fn downgrade<R: Runtime>(lock: &Varied<R, Self>) {
         let before = lock.state.fetch_add((WRITER - READER).wrapping_neg(), Release);
         if Self::wakes_readers(before) {
@@ -60,7 +60,7 @@ pub trait Variant: Default + Send + Sync + 'static {
     }
 }
 
-/// The readers-writer lock with the functions of a variant. It protects a count.
+/// A readers-writer lock that runs the steps of the variant `V`, and protects a non-atomic counter.
 #[derive(Debug)]
 pub struct Varied<R: Runtime, V> {
     state: R::Word,
@@ -221,7 +221,7 @@ impl<R: Runtime, V: Variant> System<RwLockAlgorithm> for Varied<R, V> {
     }
 }
 
-/// The functions as they are.
+/// The variant that overrides no function, and so has no bug.
 #[derive(Debug, Default)]
 pub struct Unchanged;
 

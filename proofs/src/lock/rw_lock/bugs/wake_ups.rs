@@ -36,7 +36,7 @@ pub(super) fn wakes_writers_only() -> Bug {
         _ => None,
     });
     known("lock/wakes-writers-only", "R8")
-        .title("a writer that leaves wakes writers only")
+        .title("releasing the write lock wakes waiting writers, but never waiting readers")
         .source("shd101wyy/Yo pull request 280")
         .killed_by([
             explored(model, NO_LOST_WAKE_UP),
@@ -76,7 +76,10 @@ pub(super) fn early_look() -> Bug {
     })
     .with_flags(&["loaded", "wakes_writer"]);
     known("lock/early-look", "R10")
-        .title("a reader looks before it counts itself out")
+        .title(
+            "a reader checks whether it is the last one before it decrements the reader count, so \
+             no reader wakes the writer",
+        )
         .source("asterinas/asterinas 1303")
         .killed_by([
             explored(model, NO_LOST_WAKE_UP).from(Preset::Standard),
@@ -104,7 +107,7 @@ pub(super) fn forgotten_readers() -> Bug {
         _ => None,
     });
     known("lock/forgotten-readers", "L16")
-        .title("a writer that gives up swallows the wake-up of readers")
+        .title("a writer that times out does not wake the readers that waited behind it")
         .source("asyncio-lock in tla-specs")
         .killed_by([
             explored(model, NO_LOST_WAKE_UP).from(Preset::Standard),
@@ -134,7 +137,10 @@ pub(super) fn late_look() -> Bug {
         _ => None,
     });
     known("lock/late-look", "own")
-        .title("a thread looks at the eventcount after it has tried")
+        .title(
+            "a thread reads the eventcount after its failed attempt instead of before, so it \
+             misses a wake-up in between",
+        )
         .source("Reed & Kanodia 1979")
         .killed_by([
             explored(model, NO_LOST_WAKE_UP),

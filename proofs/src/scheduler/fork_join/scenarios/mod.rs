@@ -33,7 +33,8 @@ impl Algorithm for ForkJoinAlgorithm {
     const SOURCE: &'static str = "scheduler/executor/latch.rs";
     const SURVIVORS: &'static [Survivor] = &[(
         "AcqRel of .word.swap in set, scheduler/executor/latch.rs, made Release",
-        "its Acquire is for a worker that sleeps; the weakened scenario has a client that blocks",
+        "only a sleeping worker needs the Acquire, and in this scenario the waiting thread is a \
+         client",
     )];
     const CHOICES: usize = 800;
     const STALLED_CASES: u32 = 1;
@@ -67,7 +68,7 @@ impl Algorithm for ForkJoinAlgorithm {
     fn sampled() -> Vec<Samples<Self>> {
         let what = "0 to 3 workers, 1 or 2 clients, joins, scopes and handles three deep or \
                     140 wide, chains, panics, a shutdown at any time or from a task";
-        let rare = "a theft from a worker that turns to another task, and shutdowns from tasks";
+        let rare = "a steal from a worker that switches to another task, and shutdowns from tasks";
         vec![Samples::new(what, cases()), Samples::new(rare, rare_cases())]
     }
 }

@@ -12,14 +12,14 @@ use crate::threads::{
     Algorithm as _, Event, EventOf, Lockstep, Observer as _, System as _, Tell, What, model_of,
 };
 
-/// Runs this many sampled programs on real threads, and takes the steps of each on the model. The
-/// programs are always the same, but the operating system schedules them. A lost wake-up hangs.
+/// Runs `programs` generated fork-join programs on operating system threads, and checks their steps
+/// against the model. Only the schedule varies between calls. A lost wake-up blocks this call.
 ///
 /// # Errors
-/// The first program with a step that the model does not allow.
+/// Returns a description of the first program with a step that the model does not allow.
 ///
 /// # Panics
-/// If a thread of a program does.
+/// Panics if a thread of a program panics.
 pub fn on_real_threads(programs: u32) -> Result<(), String> {
     let (cases, mut runner) = (cases(), TestRunner::deterministic());
     for _ in 0..programs {

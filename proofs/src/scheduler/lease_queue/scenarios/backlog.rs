@@ -215,7 +215,9 @@ impl Server {
             Some(Reply::Claimed(task))
                 if (&task.id, &task.payload, task.attempt) == (oldest, oldest, 1) => {}
             Some(reply) => {
-                return Err(format!("the next task is {oldest} with that data, not {reply:?}"));
+                return Err(format!(
+                    "expected a claim of task {oldest} with its data, got {reply:?}"
+                ));
             }
             None => return Err(format!("a worker waits although task {oldest} is free")),
         }

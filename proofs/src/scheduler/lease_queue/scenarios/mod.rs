@@ -20,7 +20,7 @@ use crate::cluster::{
 };
 use crate::simulation::{Answers, Local, Micros, Observer, Rng, Turn, lease_timer};
 
-/// A client or the store.
+/// A node of the task queue's cluster: a client or the store.
 pub type QueueNode = Role<Client, Server>;
 
 /// The name of the queue.
@@ -41,7 +41,7 @@ impl Leaseholder for Client {
     }
 }
 
-pub(super) fn cluster<N: Network<Message> + Default + Sync + 'static>(
+pub(super) fn cluster<N: Network<Message> + Sync + 'static>(
     scope: Bounds,
 ) -> Cluster<QueueNode, N> {
     let (store, queue) = (NodeId(scope.nodes), Queue::new(NAME, ATTEMPTS.into()));
@@ -85,8 +85,8 @@ fn begins(client: &Client) -> bool {
     client.calls().waiting().any(|request| matches!(request, Ask::LeaseGrant { .. }))
 }
 
-/// Users who submit tasks and work on them. The effect of a task is a change of a key that nothing
-/// else changes.
+/// A simulated workload in which clients submit and run tasks. Each task writes to a key of its
+/// own, so the check can count how often the task took effect.
 #[derive(Clone, Copy)]
 pub struct SimulatedQueue {
     clients: u32,
@@ -140,7 +140,7 @@ fn attempts_count(answers: &Answers<SimulatedQueue>, most: u64) -> Result<(), St
             return Err(format!("{SAME_ATTEMPT}: {attempt} of task {id}"));
         }
         if !(1..=most).contains(attempt) {
-            return Err(format!("task {id} has an attempt {attempt}"));
+            return Err(format!("task {id} has attempt number {attempt}, outside 1 to {most}"));
         }
     }
     Ok(())
@@ -234,12 +234,14 @@ impl Local for SimulatedQueue {
             }
             let is_done = results > 0 && find("queue/dead").is_none();
             if effects != u64::from(is_done) || results > 1 {
-                return Err(format!("{effects} effects of task {id}, and {results} results"));
+                return Err(format!(
+                    "the store has {effects} effects of task {id}, and {results} results"
+                ));
             }
             if let Some(Status::Done(seen) | Status::Dead(seen)) = status
                 && find("queue/result").is_none_or(|kv| kv.value != *seen)
             {
-                return Err(format!("task {id} has another result than {seen}"));
+                return Err(format!("the stored result of task {id} is not the reported {seen}"));
             }
         }
         Ok(())

@@ -23,7 +23,7 @@ impl Observer<QueueNode> for Workers {
             matches!(client.phase(), Phase::Idle | Phase::Submitting | Phase::Leaving);
         if matches!(scene.event, Some(Event::Fired(Role::Client(Timer::Lease(_))))) && !has_stopped
         {
-            return Err(format!("{} works on although its lease may have expired", scene.id));
+            return Err(format!("{} keeps working although its lease may have expired", scene.id));
         }
         let Some((_, Message::Response { result, .. })) = scene.message() else { return Ok(()) };
         match result.as_ref().map(|response| &response.answer) {

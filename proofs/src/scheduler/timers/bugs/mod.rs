@@ -57,7 +57,7 @@ fn rounded_down() -> Bug {
     });
     let scenario = || Scenario::new([&[after(0, 3), Join(0), ShutDown]]);
     known("scheduler/rounded-down", "own")
-        .title("a deadline is rounded down to a tick, and its task runs early")
+        .title("the timer rounds a deadline down to a tick, so the task runs early")
         .source("textbook: integer division")
         .killed_by([
             explored(model, "no task runs early"),
@@ -76,7 +76,10 @@ fn earlier_timer_unseen() -> Bug {
     };
     let scenario = || Scenario::new([&[after(0, FAR), after(1, 1), Join(1), ShutDown]]);
     known("scheduler/earlier-timer-unseen", "own")
-        .title("an earlier deadline does not wake the thread that sleeps for a later one")
+        .title(
+            "scheduling an earlier timer does not wake the timer thread, which sleeps until a \
+             later deadline",
+        )
         .source("tokio-rs/tokio 854, PR 2217")
         .killed_by([
             explored(model(), OVERSLEEPS),
@@ -94,7 +97,10 @@ fn ring_cleared() -> Bug {
     });
     let scenario = || Scenario::new([&[after(0, 1), Join(0), ShutDown]]);
     known("scheduler/ring-cleared", "own")
-        .title("the timer thread clears its word between its poll and its sleep")
+        .title(
+            "the timer thread clears its wake-up flag after polling the timers, so it misses a new \
+             timer",
+        )
         .source("textbook: the lost wake-up")
         .killed_by([explored(model, OVERSLEEPS), code::<CLEARS_LATE>(scenario, "lost wake-up")])
 }
@@ -113,7 +119,10 @@ fn ineffective_cancel(phase: Phase) -> Mutation {
 fn cancelled_timer_runs() -> Bug {
     let scenario = || Scenario::new([&[after(0, 1), Cancel(0), ShutDown]]);
     known("scheduler/cancelled-timer-runs", "own")
-        .title("a cancel succeeds between the expiry and the run, and the task still runs")
+        .title(
+            "a task still runs if it is successfully cancelled between its timer's expiry and its \
+             start",
+        )
         .source("textbook: check, then act")
         .killed_by([
             explored(ineffective_cancel(Phase::Queued), AFTER_CANCEL),
@@ -124,7 +133,7 @@ fn cancelled_timer_runs() -> Bug {
 fn cancelled_timer_rearmed() -> Bug {
     let scenario = || Scenario::new([&[every(0, 2), Cancel(0), ShutDown]]);
     known("scheduler/cancelled-timer-rearmed", "own")
-        .title("a periodic task that was cancelled during its run is armed again")
+        .title("a periodic task is scheduled again although it was cancelled while it ran")
         .source("textbook: a timer that re-arms itself")
         .killed_by([
             explored(ineffective_cancel(Phase::Running), AFTER_CANCEL),
@@ -140,7 +149,7 @@ fn shutdown_waits_for_timer() -> Bug {
     });
     let scenario = || Scenario::new([&[after(0, FAR), ShutDown]]);
     known("scheduler/shutdown-waits-for-timer", "own")
-        .title("the shutdown does not wake the timer thread")
+        .title("shutdown does not wake the sleeping timer thread, and blocks waiting for it")
         .source("textbook: a flag without a notification")
         .killed_by([
             explored(model, "the shutdown ends"),
@@ -159,7 +168,7 @@ fn burst_of_periods() -> Bug {
     });
     let scenario = || Scenario::new([&[every(0, 2), Elapse, Elapse, Elapse, Elapse, ShutDown]]);
     known("scheduler/burst-of-periods", "own")
-        .title("after a long run, a periodic task makes up every missed period at once")
+        .title("a periodic task that falls behind runs once for every missed period, in a burst")
         .source("textbook: a fixed rate without a rule for missed periods")
         .killed_by([
             explored(model, "missed periods are skipped"),

@@ -25,7 +25,9 @@ pub(super) fn bugs() -> Vec<Bug> {
 
 fn wrapped_deadline() -> Bug {
     known("scheduler/wrapped-deadline", "own")
-        .title("a deadline beyond the highest level wraps around")
+        .title(
+            "a deadline beyond the wheel's highest level wraps around, so the timer expires early",
+        )
         .source("twitter/rpc-perf PR 180; compare tokio-rs/tokio PR 8334")
         .killed_by([Code::mutant(|| wheel(Fault::WrapsAround), RESULT)])
 }
@@ -38,7 +40,10 @@ fn no_cascade() -> Bug {
         (first == timer && deadline / 2 == now / 2).then(|| TimingWheel::stop(state, timer))
     });
     known("scheduler/no-cascade", "own")
-        .title("the timers of a coarse slot expire when the time enters it")
+        .title(
+            "the wheel expires the timers of a coarse slot at once instead of cascading them to a \
+             finer level",
+        )
         .source("textbook: Varghese and Lauck's scheme 7 without its moves between levels")
         .killed_by([
             explored(model, "no timer expires early"),
@@ -55,7 +60,7 @@ fn reversed_cascade() -> Bug {
             .then(|| TimingWheel::stop(state, timer))
     });
     known("scheduler/reversed-cascade", "own")
-        .title("a cascade reverses the timers of one deadline")
+        .title("a cascade reverses the order of timers with the same deadline")
         .source("slots as stacks; described in tokio-rs/tokio PR 8402")
         .killed_by([
             explored(model, "timers expire in order"),
@@ -71,7 +76,10 @@ fn slow_hand() -> Bug {
         (first > state.now).then(|| Ok(State { now: now.max(state.now), ..state.clone() }))
     });
     known("scheduler/slow-hand", "own")
-        .title("after a jump of time, one poll does not reach the timers that are due")
+        .title(
+            "after the time jumps, one poll does not advance the wheel far enough to reach the due \
+             timers",
+        )
         .source("camunda/camunda 767")
         .killed_by([
             explored(model, "time passes no pending timer"),
@@ -81,14 +89,14 @@ fn slow_hand() -> Bug {
 
 fn stale_key() -> Bug {
     known("scheduler/stale-key", "own")
-        .title("the key of a timer that has ended cancels the next timer in its entry")
+        .title("the stale key of a finished timer cancels a new timer that reuses its slab entry")
         .source("textbook: the ABA problem, in a slab without generations")
         .killed_by([Code::mutant(|| wheel(Fault::BareIndex), RESULT)])
 }
 
 fn hidden_overdue_timer() -> Bug {
     known("scheduler/hidden-overdue-timer", "own")
-        .title("the next event leaves out a timer whose deadline has passed")
+        .title("the wheel ignores overdue timers when it computes the time of its next event")
         .source("tokio-rs/tokio PR 8274")
         .killed_by([Code::mutant(|| wheel(Fault::HidesOverdue), NEXT_EVENT)])
 }

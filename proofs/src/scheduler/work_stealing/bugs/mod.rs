@@ -14,7 +14,7 @@ pub use variant::{SmallDeque, Unchanged, Variant};
 
 type Mutation = crate::checker::Mutation<WorkStealing>;
 
-/// The bugs.
+/// Returns the seeded bugs of this target.
 pub fn bugs() -> Vec<Bug> {
     vec![
         take_without_fence(),
@@ -32,12 +32,12 @@ fn code<V: Variant>(scenario: fn() -> Scenario<Call>) -> Mutant {
     interleaved::<DequeAlgorithm, SmallDeque<V>>(scenario).failing("tasks")
 }
 
-/// The scenario in which the second task is taken and stolen at once.
+/// Returns a scenario in which the owner and a thief race for the second of two tasks.
 pub fn two_tasks() -> Scenario<Call> {
     Scenario::new([&[Push, Push, Take], &[Steal, Steal]])
 }
 
-/// The scenario in which a slot is used again.
+/// Returns a scenario in which the owner's third push reuses a slot while a thief steals.
 pub fn three_tasks() -> Scenario<Call> {
     Scenario::new([&[Push, Push, Push], &[Steal]])
 }
@@ -64,7 +64,10 @@ fn take_without_fence() -> Bug {
     })
     .with_numbers("top", |_| 64, 0);
     known("scheduler/take-without-fence", "W1")
-        .title("take reads top before the others see its write of bottom")
+        .title(
+            "take has no fence between its store to bottom and its load of top, so a thief can get \
+             the same task",
+        )
         .source("Lê et al. 2013: the fence in take")
         .killed_by([explored(model, ONCE), code::<TakeWithoutFence>(two_tasks)])
 }
@@ -98,7 +101,9 @@ fn stale_buffer() -> Bug {
     })
     .with_numbers("buffer", |_| 8, 1);
     known("scheduler/stale-buffer", "W2")
-        .title("a thief uses the buffer that it knows after the owner has replaced it")
+        .title(
+            "a thief reads from the old buffer after the owner has replaced it with a larger one",
+        )
         .source("crossbeam-rs/crossbeam PR 726; RUSTSEC-2021-0093")
         .killed_by([explored(model, ONCE).from(Preset::Standard)])
 }
@@ -121,7 +126,10 @@ fn last_without_race() -> Bug {
         })
     });
     known("scheduler/last-without-race", "W3")
-        .title("the owner takes the last task without a compare-and-exchange")
+        .title(
+            "the owner takes the last task without a compare-and-swap, so a thief can get the same \
+             task",
+        )
         .source("Chase & Lev 2005")
         .killed_by([
             explored(model, ONCE),
@@ -159,7 +167,10 @@ fn steal_half() -> Bug {
     })
     .with_numbers("takes_two", |_| 8, 0);
     known("scheduler/steal-half", "W4")
-        .title("a thief takes two tasks with one exchange, and the owner has taken the second")
+        .title(
+            "a thief steals two tasks with one compare-and-swap, although the owner has taken the \
+             second",
+        )
         .source("crossbeam-rs/crossbeam PR 148, review")
         .killed_by([
             explored(model, ONCE),
@@ -195,7 +206,10 @@ fn read_after_race() -> Bug {
     })
     .with_numbers("buffer", |_| 8, 0);
     known("scheduler/read-after-race", "W5")
-        .title("a thief reads the slot after it has raised top, when the slot is in use again")
+        .title(
+            "a thief reads its slot after incrementing top, when the owner may have reused the \
+             slot",
+        )
         .source("crossbeam-rs/crossbeam PR 149, review")
         .killed_by([explored(model, ONCE), code::<ReadAfterRace>(three_tasks)])
 }
@@ -214,7 +228,10 @@ fn reset_on_empty() -> Bug {
         empty.then(|| Ok(State { top: 0, bottom: 0, owner: Owner::Idle, ..state.clone() }))
     });
     known("scheduler/reset-on-empty", "W6")
-        .title("an empty deque begins again at place 0, and nothing tells the rounds apart")
+        .title(
+            "an empty deque resets its indices to 0 without a tag, so a thief's stale \
+             compare-and-swap succeeds",
+        )
         .source("MPLLang/mpl PR 214; Arora, Blumofe & Plaxton 1998: the tag")
         .killed_by([
             explored(model, ONCE),

@@ -8,21 +8,21 @@ use super::super::scenarios::{each_once, taken};
 use super::super::{Call, DequeAlgorithm};
 use crate::threads::{Loom, Runtime, Scenario, System, Tell, Word};
 
-/// The order of the steps of a deque.
+/// The design choices of [`SmallDeque`]. A mutant sets one constant to `false` to seed a bug.
 pub trait Variant: Send + Sync + 'static {
     /// True if `take` has a fence between its write of `bottom` and its read of `top`.
     const FENCE: bool = true;
-    /// True if `steal` reads the slot before it raises `top`.
+    /// Whether `steal` reads the slot before it increments `top`.
     const READS_FIRST: bool = true;
-    /// True if `take` raises `top` for the last task.
+    /// Whether `take` claims the last task with a compare-and-swap on `top`.
     const RACES_FOR_LAST: bool = true;
     /// True if `steal` takes one task, however many it sees.
     const STEALS_ONE: bool = true;
-    /// True if the places go on counting when the deque is empty.
+    /// Whether `top` and `bottom` keep their values when the deque empties, instead of resetting.
     const KEEPS_PLACES: bool = true;
 }
 
-/// The right order.
+/// The variant that overrides no constant, and so has no bug.
 #[derive(Debug)]
 pub struct Unchanged;
 
