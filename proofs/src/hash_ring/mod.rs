@@ -1,4 +1,4 @@
-//! The hash rings.
+//! The checks of consistent hashing, with and without bounded loads.
 
 pub mod hash_ring;
 pub mod bounded_load;

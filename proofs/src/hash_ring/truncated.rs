@@ -3,17 +3,18 @@
 use bisim::hash_ring::{RingHash, WyHash};
 use serde::{Deserialize, Serialize};
 
-/// A hash to `2^bits` slots, so that with few bits everything collides.
+/// A hash function that keeps only the top `bits` bits of [`WyHash`]. Checks use few bits to make
+/// collisions frequent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Truncated {
-    /// The number of bits, from 1 to 64.
+    /// The number of bits to keep, from 1 to 64.
     pub bits: u32,
-    /// The seed of the default hash.
+    /// The seed of the underlying [`WyHash`].
     pub seed: u64,
 }
 
 impl Truncated {
-    /// The first bits of the default hash.
+    /// Creates a hash function with seed 0 that keeps the top `bits` bits, from 1 to 64.
     pub const fn to(bits: u32) -> Self {
         Self { bits, seed: 0 }
     }

@@ -1,4 +1,5 @@
-//! Single-decree Paxos: the chain `consensus <- voting <- paxos`.
+//! The checks of Paxos. Each slot of `multi_paxos` refines `paxos`, which refines `voting`, which
+//! refines `consensus`.
 
 pub mod consensus;
 pub mod voting;

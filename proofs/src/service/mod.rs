@@ -1,4 +1,4 @@
-//! The layer around Raft, Zab and Multi-Paxos: changes of members, and reads.
+//! The checks of membership changes and linearizable reads, on top of Raft, Zab and Multi-Paxos.
 
 pub mod reconfiguration;
 pub mod read_index;

@@ -31,7 +31,7 @@ fn test_then_set() -> Bug {
     })
     .with_flags(&["saw_free"]);
     known("classics/test-then-set", "L1")
-        .title("test and set are two steps")
+        .title("a process tests the lock and sets it in two separate steps")
         .source("Dijkstra 1965; Lock.tla, where l1 is one step")
         .killed_by([explored(model, "mutual exclusion")])
 }

@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `abstract-lock`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "the lock that every other lock refines",
+        title: "an abstract lock: the specification of mutual exclusion",
         papers: &["Dijkstra, CACM 8(9), 1965", "tlaplus/Examples, locks_auxiliary_vars/Lock.tla"],
         files: &["models/src/classics/mutual_exclusion/abstract_lock.rs"],
         bugs: bugs::bugs(),

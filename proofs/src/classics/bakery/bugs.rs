@@ -23,7 +23,7 @@ fn no_choosing() -> Bug {
         _ => None,
     });
     known("classics/no-choosing", "L6")
-        .title("a process does not wait for a number that is being drawn")
+        .title("a process does not wait while another process is still choosing its number")
         .source("Lamport 1974: choosing")
         .killed_by([explored(model, "mutual exclusion")])
 }
@@ -44,7 +44,7 @@ fn no_tie_break() -> Bug {
         Some(Ok(next))
     });
     known("classics/no-tie-break", "L7")
-        .title("numbers are compared without names")
+        .title("processes with equal numbers do not break the tie by process id")
         .source("Lamport 1974: (number[j], j)")
         .killed_by([explored(model, "mutual exclusion")])
 }

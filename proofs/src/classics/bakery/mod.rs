@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `bakery`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "mutual exclusion by numbers, without atomic variables",
+        title: "Lamport's bakery: mutual exclusion by ticket numbers, without atomic variables",
         papers: &["Lamport, CACM 17(8), 1974", "tlaplus/Examples, Bakery-Boulangerie/Bakery.tla"],
         files: &["models/src/classics/mutual_exclusion/bakery.rs"],
         bugs: bugs::bugs(),

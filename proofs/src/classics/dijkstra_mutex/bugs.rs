@@ -15,7 +15,7 @@ fn turn_suffices() -> Bug {
         step_with(mutex, state, action, |next| next.pc[usize::from(process)] = Pc::Cs)
     });
     known("classics/turn-suffices", "own")
-        .title("a process that has the turn enters without checking the flags of the others")
+        .title("a process that has the turn enters without checking the other processes' flags")
         .source("Dijkstra 1965, the loop at Li4")
         .killed_by([explored(model, "mutual exclusion")])
 }

@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `dijkstra-mutex`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "mutual exclusion with shared variables, the first for any number of processes",
+        title: "Dijkstra's mutual exclusion for any number of processes, with shared variables",
         papers: &[
             "Dijkstra, CACM 8(9), 1965",
             "tlaplus/Examples, dijkstra-mutex/DijkstraMutex.tla",

@@ -25,7 +25,7 @@ fn eager_entry() -> Bug {
         step_with(model, &confirmed, action, |next| next.ack[p] = state.ack[p])
     });
     known("classics/eager-entry", "L9")
-        .title("a process enters before all have confirmed")
+        .title("a process enters before all other processes have acknowledged its request")
         .source("Lamport 1978, rule 5")
         .killed_by([explored(model, "Mutex")])
 }
@@ -53,7 +53,7 @@ fn not_fifo() -> Bug {
         actions.extend(pairs.map(|(p, q)| Action::ReceiveAck { p, q }));
     });
     known("classics/not-fifo", "L10")
-        .title("a confirmation overtakes an earlier request")
+        .title("a channel delivers an acknowledgment before an earlier request")
         .source("Lamport 1978: messages are received in the order in which they were sent")
         .killed_by([explored(model, "Mutex")])
 }
@@ -70,7 +70,7 @@ fn tied_requests() -> Bug {
         step_with(model, &untied, action, |next| next.req = state.req.clone())
     });
     known("classics/tied-requests", "L11")
-        .title("two requests of the same time both go first")
+        .title("processes do not break a tie between equal timestamps, so both enter")
         .source("LamportMutex.tla, beats")
         .killed_by([explored(model, "Mutex")])
 }

@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `lamport-mutex`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "mutual exclusion by messages and logical clocks",
+        title: "Lamport's distributed mutual exclusion, with messages and logical clocks",
         papers: &["Lamport, CACM 21(7), 1978", "tlaplus/Examples, lamport_mutex/LamportMutex.tla"],
         files: &["models/src/classics/mutual_exclusion/lamport.rs"],
         bugs: bugs::bugs(),

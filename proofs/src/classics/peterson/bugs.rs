@@ -62,7 +62,7 @@ fn turn_before_flag() -> Bug {
     });
     shares(
         known("classics/turn-before-flag", "L2")
-            .title("the turn is given away before the flag is up"),
+            .title("a process gives the turn away before it sets its flag"),
         model,
     )
 }
@@ -73,7 +73,11 @@ fn turn_to_self() -> Bug {
         let &Action::A2(process) = action else { return None };
         goes_on(state, process, (Pc::A2, Pc::A3), |next| next.turn = process)
     });
-    shares(known("classics/turn-to-self", "L3").title("a process gives the turn to itself"), model)
+    shares(
+        known("classics/turn-to-self", "L3")
+            .title("a process gives the turn to itself instead of the other process"),
+        model,
+    )
 }
 
 /// A4 without its effect.
@@ -82,12 +86,16 @@ fn flag_stays_up() -> Bug {
         let &Action::A4(process) = action else { return None };
         goes_on(state, process, (Pc::A4, Pc::A0), |_| {})
     });
-    starves(known("classics/flag-stays-up", "L4").title("a process never lowers its flag"), model)
+    starves(
+        known("classics/flag-stays-up", "L4")
+            .title("a process does not clear its flag when it leaves the critical section"),
+        model,
+    )
 }
 
 fn store_buffering() -> Bug {
     known("classics/store-buffering", "L5")
-        .title("no fence between writing one flag and reading the other")
+        .title("a process has no fence between writing its flag and reading the other's flag")
         .source("Peterson 1981 on hardware with store buffers")
         .cannot_show("The model is sequentially consistent, and there is no implementation here.")
 }
@@ -101,7 +109,8 @@ fn without_turn() -> Bug {
         _ => None,
     });
     starves(
-        known("classics/without-turn", "own").title("a process waits for the other's flag alone"),
+        known("classics/without-turn", "own")
+            .title("a process waits until the other's flag is clear, and ignores the turn"),
         model,
     )
 }

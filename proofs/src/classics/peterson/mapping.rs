@@ -8,8 +8,8 @@ use bisim_models::common::{Parameter, Params, Preset, Spec};
 use crate::checker::{Mutation, Untyped, UntypedAction, UntypedModel};
 use crate::refinement::{BoundedRefinement, Exception, Refinement, concrete};
 
-/// Peterson refines the abstract lock: to pass A3 is to take the lock, and to lower the flag is
-/// to free it.
+/// The refinement mapping from Peterson's algorithm to the abstract lock. Passing the wait at label
+/// A3 acquires the lock, and clearing the flag releases it.
 pub struct PetersonRefinesLock {
     concrete: UntypedModel,
     peterson: Peterson,
@@ -93,8 +93,8 @@ impl Refinement for PetersonRefinesLock {
     fn exceptions(&self) -> Vec<Exception<Self>> {
         vec![Exception {
             name: "the other process goes first",
-            reason: "both want to enter and it is the other's turn; the abstract lock takes \
-                     either, which is why it starves a process and this one does not",
+            reason: "both processes want to enter, and it is the other's turn; the abstract lock \
+                     admits either, so it can starve a process, unlike Peterson's",
             applies: |_, state, action| other_goes_first(state.get(), action),
         }]
     }

@@ -13,10 +13,10 @@ pub use mapping::PetersonRefinesLock;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `peterson`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "two processes exclude each other with two flags and a turn",
+        title: "mutual exclusion for two processes, with two flags and a turn variable",
         papers: &[
             "Peterson, Myths about the mutual exclusion problem, IPL 12(3), 1981",
             "tlaplus/Examples, locks_auxiliary_vars/Peterson.tla",

@@ -27,7 +27,7 @@ fn writes_beside_readers() -> Bug {
         Some(Ok(next))
     });
     known("classics/writes-beside-readers", "R12")
-        .title("a writer looks for writers only")
+        .title("a writer waits for other writers, but not for active readers")
         .source("ReadersWriters.tla, the guard of Write")
         .killed_by([explored(model, "Safety")])
 }

@@ -1,4 +1,4 @@
-//! Readers and writers that are served in turn.
+//! The readers-writers problem, with requests served in order of arrival.
 
 mod bugs;
 
@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `readers-writers`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "readers and writers, served in turn",
+        title: "readers and writers share a resource, and are served in order of arrival",
         papers: &[
             "Courtois, Heymans & Parnas, CACM 14(10), 1971",
             "tlaplus/Examples, ReadersWriters/ReadersWriters.tla",

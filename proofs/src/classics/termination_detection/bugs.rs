@@ -16,7 +16,7 @@ fn white_sender() -> Bug {
         _ => None,
     });
     known("classics/white-sender", "W13")
-        .title("a node that activates another one behind the token stays white")
+        .title("a node stays white when it activates a node that the token has already passed")
         .source("tlaplus/Examples, ewd840: the second effect of SendMsg")
         .killed_by([explored(model, "TerminationDetection")])
 }

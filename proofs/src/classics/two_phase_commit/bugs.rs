@@ -31,8 +31,8 @@ fn abort_after_prepared() -> Bug {
         actions.extend(prepared.map(|(r, _)| Action::RMChooseToAbort(r as u8)));
     });
     known("classics/abort-after-prepared", "own")
-        .title("a resource manager aborts on its own although it has prepared")
-        .source("Gray & Lamport 2006, §2: prepared, it may no longer decide by itself")
+        .title("a resource manager aborts on its own after it has prepared")
+        .source("Gray & Lamport 2006, §2: a prepared manager may not decide by itself")
         .killed_by([explored(model, "TCConsistent")])
 }
 
@@ -51,7 +51,7 @@ fn commit_before_all_prepared() -> Bug {
         })
     });
     known("classics/commit-before-all-prepared", "own")
-        .title("the transaction manager commits when one Prepared is missing")
+        .title("the transaction manager commits while one resource manager has not prepared")
         .source("Gray & Lamport 2006, §3: Commit needs Prepared from every manager")
         .killed_by([explored(model, "TCConsistent")])
 }

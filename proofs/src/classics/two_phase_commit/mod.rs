@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `two-phase-commit`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "one manager decides whether a transaction commits everywhere",
+        title: "a transaction manager makes all resource managers commit, or all abort",
         papers: &[
             "Gray & Lamport, Consensus on Transaction Commit, ACM TODS 31(1), 2006",
             "tlaplus/Examples, transaction_commit/TwoPhase.tla",

@@ -1,4 +1,4 @@
-//! The hash ring with bounded loads.
+//! The checks of consistent hashing with bounded loads against its model.
 
 mod bugs;
 mod mapping;
@@ -14,10 +14,10 @@ pub use mapping::{Bins, Variant};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `bounded-load`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a hash ring on which no node holds much more than its share",
+        title: "consistent hashing that limits each node's load to a multiple of the average",
         papers: &["Mirrokni, Thorup, Zadimoghaddam, Consistent Hashing with Bounded Loads, 2018"],
         files: &["models/src/hash_ring/bounded_load.rs", "impls/src/hash_ring/bounded.rs"],
         systems: vec![Sequences::<Bins>::boxed(), Sequences::<mapping::WeightedBins>::boxed()],

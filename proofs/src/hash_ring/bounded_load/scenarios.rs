@@ -10,7 +10,7 @@ use crate::sequences::{Bounds, bounds};
 pub(super) const BALLS: u8 = 12;
 
 pub(super) const SAMPLED: &str = "2 to 5 bins of 1 to 3 points, 12 keys or requests, factor 1 to \
-                                  2, on 8 slots or 2^64, up to 60 operations";
+                                  2, 8 or 2^64 hash values, up to 60 operations";
 
 pub(super) fn bin_name(bin: u8) -> String {
     format!("bin {bin}")

@@ -1,4 +1,4 @@
-//! The hash ring.
+//! The checks of the consistent hash ring against its model.
 
 mod bugs;
 mod mapping;
@@ -16,10 +16,10 @@ pub use scenarios::Operation;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target `hash-ring`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "keys are shared out over nodes that come and go",
+        title: "consistent hashing: assigns keys to nodes, and moves few when nodes change",
         papers: &[
             "Karger et al., Consistent Hashing and Random Trees, 1997",
             "DeCandia et al., Dynamo, 2007",

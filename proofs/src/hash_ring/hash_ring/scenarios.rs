@@ -11,34 +11,35 @@ use crate::sequences::{Bounds, bounds};
 /// The largest weight of a node.
 pub(super) const HEAVIEST: u8 = 3;
 
-/// An operation on the ring and on the model.
+/// An operation that a conformance check applies to both a hash ring and its model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Operation {
-    /// Make a node a member with this weight, from 0 to 3.
+    /// Adds a node to the ring, or changes its weight.
     Set {
-        /// The node.
+        /// The number of the node.
         node: u8,
-        /// Its weight.
+        /// The node's new weight, from 0 to 3.
         weight: u8,
     },
-    /// Remove a node.
+    /// Removes a node from the ring.
     Remove {
-        /// The node.
+        /// The number of the node.
         node: u8,
     },
-    /// Look up the owner of a key.
+    /// Looks up the node that owns a key.
     LookUp {
-        /// The key's bytes as a number.
+        /// The key, which is hashed as two little-endian bytes.
         key: u16,
     },
-    /// Look up the nodes that follow a key.
+    /// Looks up a key's preference list: the distinct nodes that follow it on the ring.
     Preference {
-        /// The key's bytes as a number.
+        /// The key, which is hashed as two little-endian bytes.
         key: u16,
     },
-    /// Replace the ring by one that another process has built of the same members.
+    /// Rebuilds the ring from its members, as another process would, and checks that both rings
+    /// agree. The run continues with the new ring.
     Elsewhere,
-    /// Look up many keys, and count them by owner.
+    /// Looks up many keys, and checks that each node owns about its share of them.
     Measure,
 }
 

@@ -85,7 +85,7 @@ impl Tie for HashRing {
     fn compare(&self, state: &State, shadow: &Shadow<'_>) -> Checked {
         let points = points(self, state);
         if !points.iter().filter(|point| state.ring.contains(point)).eq(&state.ring) {
-            return Err("the ring has a point out of its fixed place or order".into());
+            return Err("a point of the ring has the wrong hash value or is out of order".into());
         }
         shadow.agrees("ring", |[point]| state.ring.contains(&points[point]))?;
         shadow.agrees("weight_of", |[node]| state.weights[node].unwrap_or(0))

@@ -14,7 +14,7 @@ fn chooses_again() -> Bug {
         Some(Ok(State { chosen: state.chosen.with(val.into()) }))
     });
     known("paxos/chooses-again", "own")
-        .title("a value is chosen although another one is")
+        .title("a second value is chosen after one has already been chosen")
         .source("Consensus.tla, the guard of Next")
         .killed_by([explored(model, "at most one value is chosen")])
 }

@@ -1,4 +1,4 @@
-//! Consensus: a value is chosen, at most once.
+//! The specification of consensus: at most one value is chosen.
 
 mod bugs;
 
@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `consensus`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "a value is chosen, at most once",
+        title: "the specification of consensus: at most one value is chosen",
         papers: &["tlaplus/Examples, PaxosHowToWinATuringAward/Consensus.tla"],
         files: &["models/src/paxos/consensus.rs"],
         bugs: bugs::bugs(),

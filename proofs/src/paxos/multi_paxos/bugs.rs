@@ -25,9 +25,11 @@ pub(super) fn bugs() -> Vec<Bug> {
         new_slots_without_phase_1(),
         closes_gap_up(),
         known("paxos/local-read", "X15")
-            .title("a leader without a lease answers a read by itself")
+            .title("a leader without a lease serves a read from its local state")
             .source("MultiPaxos-SMR; Raft T16")
-            .cannot_show("the core gives a read a slot; see service/deposed-leader-reads"),
+            .cannot_show(
+                "Multi-Paxos orders each read in a slot; see service/deposed-leader-reads.",
+            ),
         small_quorum(),
         lost_disk(),
         super::recovery::never_retransmits(),
@@ -56,7 +58,7 @@ fn new_slots_without_phase_1() -> Bug {
         }
     });
     known("paxos/new-slots-without-phase-1", "X13")
-        .title("a leader takes slots for free that an earlier leader has used")
+        .title("a new leader treats slots as free although an earlier leader has used them")
         .source("Lamport 2001, section 3")
         .killed_by([
             explored_at(model, "agreement", &[("values", 2)]),
@@ -75,7 +77,7 @@ fn closes_gap_up() -> Bug {
         })
     }
     known("paxos/closes-gap-up", "X14")
-        .title("commands move up into the slots that are missing before them")
+        .title("an acceptor stores proposals that follow a gap in the slots of that gap")
         .source("MultiPaxos-SMR; Lamport 2001, section 3")
         .killed_by([
             simulated::<SimulatedMultiPaxos>(code(), OTHER_DECISION),
@@ -102,13 +104,13 @@ fn small_quorum() -> Bug {
         std::iter::once(event).chain(promise).collect()
     });
     known("paxos/small-quorum", "X16")
-        .title("a quorum of one phase is too small to meet every quorum of the other")
+        .title("a phase 1 quorum is too small to intersect every phase 2 quorum")
         .source("Lamport, Fast Paxos, 2006; Howard, Malkhi, Spiegelman 2016")
         .killed_by([
             explored_at(model, "agreement", &[("values", 2)]),
             Nodes::<FaultyMultiPaxos>::sampled(code, Failure::Disabled),
         ])
-        .note("There are no fast ballots; the rule for their quorums is the same.")
+        .note("Fast Paxos is not implemented, but its quorums must intersect too.")
 }
 
 fn lost_disk() -> Bug {
@@ -116,7 +118,7 @@ fn lost_disk() -> Bug {
         NodeMutation::<N>::on_recovery(|durable| *durable = Durable::default())
     }
     known("paxos/lost-disk", "X17")
-        .title("a node whose disk was lost comes back under its name")
+        .title("a node that has lost its disk rejoins under its old id")
         .source("palantir/atlasdb 1504")
         .killed_by([
             simulated::<SimulatedMultiPaxos>(code(), OTHER_DECISION),

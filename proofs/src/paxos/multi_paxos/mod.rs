@@ -1,4 +1,5 @@
-//! Multi-Paxos: the model, of which each slot refines Paxos.
+//! The checks of Multi-Paxos: the implementation refines the model, and each slot of the model
+//! refines single-decree Paxos.
 
 mod bugs;
 mod mapping;
@@ -26,12 +27,12 @@ pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_words(&words::WORDS)
     .with_scopes::<MultiPaxos>();
 
-/// The target.
+/// Returns the target `multi-paxos`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     let [in_flight, again] = leader_changes();
     let [in_accept, in_promise] = scenarios::prepared::stale_snapshots();
     one_step::add(Target {
-        title: "one decision after the other, by a leader that stays",
+        title: "a replicated log: a stable leader runs Paxos for each slot",
         papers: &[
             "Lamport, Paxos Made Simple, 2001, section 3",
             "van Renesse, Altinbuken, Paxos Made Moderately Complex, 2015",

@@ -19,8 +19,8 @@ pub(super) struct Acceptors;
 scope! {
     /// A cluster of nodes.
     Size {
-        nodes: count("nodes", (1, 7), [3; 3]),
-        tight: flag("a batch holds one command", false),
+        nodes: count("the number of nodes", (1, 7), [3; 3]),
+        tight: flag("each message carries at most one command", false),
     }
 }
 
@@ -64,10 +64,10 @@ pub(super) fn never_retransmits() -> Bug {
         }
     });
     known("paxos/never-retransmits", "own")
-        .title("a leader does not repeat proposals that an acceptor's answer shows to be lost")
+        .title("a leader does not resend proposals that an acceptor's reply shows to be lost")
         .source("Lamport 2001, which leaves flow control open")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress: heartbeats and their answers keep the leader in office.")
+        .note("Only liveness fails: heartbeats succeed, so no other node replaces the leader.")
 }
 
 pub(super) fn leaves_acceptor_behind() -> Bug {
@@ -77,10 +77,10 @@ pub(super) fn leaves_acceptor_behind() -> Bug {
         }
     });
     known("paxos/leaves-acceptor-behind", "own")
-        .title("a leader does not send the slots that an acceptor lacks for its first vote")
+        .title("a leader does not send an acceptor the earlier slots that it needs to vote")
         .source("Lamport 2001, which leaves flow control open")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress.")
+        .note("Only liveness fails.")
 }
 
 pub(super) fn campaigns_once() -> Bug {
@@ -94,5 +94,5 @@ pub(super) fn campaigns_once() -> Bug {
         .title("a candidate does not restart its election timer")
         .source("Lamport 2001, section 2.4")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress: candidates whose requests are lost wait for each other.")
+        .note("Only liveness fails: candidates whose requests are lost wait forever.")
 }

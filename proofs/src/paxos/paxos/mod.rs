@@ -1,5 +1,5 @@
-//! Single-decree Paxos: the model, which refines voting, and the shipped nodes, which refine the
-//! model.
+//! The checks of single-decree Paxos: the implementation refines the model, and the model refines
+//! the voting algorithm.
 
 pub mod bugs;
 mod mapping;
@@ -23,10 +23,10 @@ pub use scenarios::{
 pub(crate) const ENTRY: Entry =
     Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS);
 
-/// The target.
+/// Returns the target `paxos`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     one_step::add(Target {
-        title: "single-decree Paxos: consensus by messages",
+        title: "single-decree Paxos: nodes agree on one value by exchanging messages",
         papers: &[
             "Lamport, Paxos Made Simple, 2001",
             "tlaplus/Examples, PaxosHowToWinATuringAward/Paxos.tla",

@@ -10,7 +10,8 @@ use crate::checker::{Mutation, Untyped, UntypedAction, UntypedModel};
 use crate::evidence::ConformOptions;
 use crate::refinement::{BoundedRefinement, Exception, Refinement, concrete};
 
-/// Voting refines consensus: a vote that completes a quorum chooses its value.
+/// The refinement mapping from the voting model to the consensus model. A vote that completes a
+/// quorum chooses its value.
 pub struct VotingRefinesConsensus {
     concrete: UntypedModel,
     voting: Voting,
@@ -117,16 +118,16 @@ impl Refinement for VotingRefinesConsensus {
     fn exceptions(&self) -> Vec<Exception<Self>> {
         let mut classes = vec![Exception {
             name: "the ballots are used up",
-            reason: "no ballot is left in which a quorum may vote for the value; the published \
-                     model has ballots without end, a run has some",
+            reason: "no ballot is left in which a quorum may vote for the value; the check bounds \
+                     the ballots, unlike the published model",
             applies: |this: &Self, state, action| this.ballots_are_used_up(state.get(), action),
         }];
         // With two ballots, a value that two acceptors voted for is chosen or in one ballot each.
         if self.voting.constants.max_ballot >= 2 {
             classes.push(Exception {
                 name: "another value is locked in",
-                reason: "every quorum's last vote is for another value, which is how the choice \
-                         of a value begins before it is chosen",
+                reason: "the latest vote in every quorum is for another value, so only that value \
+                         can still be chosen",
                 applies: |this: &Self, state, action| {
                     this.other_value_is_locked(state.get(), action)
                 },

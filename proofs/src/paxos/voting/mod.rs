@@ -1,4 +1,4 @@
-//! Voting, which refines consensus.
+//! Lamport's voting algorithm, the step between the specification of consensus and Paxos.
 
 mod bugs;
 mod mapping;
@@ -13,7 +13,7 @@ pub use mapping::VotingRefinesConsensus;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `voting`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
         title: "acceptors vote for values in numbered ballots",

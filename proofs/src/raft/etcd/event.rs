@@ -14,7 +14,8 @@ impl<'de> Deserialize<'de> for Id {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(deserializer)?;
         let id = value.as_u64().or_else(|| value.as_str()?.parse().ok());
-        id.map(Self).ok_or_else(|| D::Error::custom(format!("{value} is no id of a node")))
+        id.map(Self)
+            .ok_or_else(|| D::Error::custom(format!("{value} is not a node id: expected a number")))
     }
 }
 

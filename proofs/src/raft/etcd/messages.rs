@@ -118,7 +118,7 @@ impl Run {
     fn append_entries(&mut self, i: ServerId, j: ServerId, msg: &Msg) -> Outgoing {
         if msg.index < self.base {
             return Err(Stop::Undecided(
-                "the leader sends entries from before the start".to_owned(),
+                "the leader sends entries that precede the start of the trace".to_owned(),
             ));
         }
         let entries = msg.entries.try_into().unwrap_or(Index::MAX);
@@ -212,12 +212,15 @@ impl Run {
             (*is_elsewhere, fields.len(), std::cmp::Reverse(*line))
         });
         let nearest =
-            nearest.map_or("no message of this type is".to_owned(), |(_, fields, line)| {
+            nearest.map_or("no message of this type was sent".to_owned(), |(_, fields, line)| {
                 let fields = fields.into_iter().map(|field| {
                     let [logged, sent] = [field.before, field.after].map(|v| brief(&v.into()));
                     format!("{} is {logged} here, and {sent} there", field.path)
                 });
-                format!("line {line} sends the nearest: {}", fields.collect::<Vec<_>>().join("; "))
+                format!(
+                    "the closest match, sent in line {line}, differs: {}",
+                    fields.collect::<Vec<_>>().join("; ")
+                )
             });
         Stop::Unsent(msg.from, format!("the message is not in flight; {nearest}"))
     }

@@ -1,10 +1,11 @@
 //! Validates traces of etcd-io/raft against the model of Raft.
 //!
-//! Each event takes its steps of the model. The state and the message that it reports must then be
-//! the model's. [`bisim_checker::log`] lists the differences between the two that this allows.
+//! Each event of the trace is translated into steps of the model. The state and the message that
+//! the event reports must then equal the model's. [`bisim_checker::log`] lists the differences that
+//! are tolerated.
 //!
-//! The reader drives the typed model, because the translation of an event depends on the model's
-//! state.
+//! The translation of an event depends on the model's state, so this module steps the model
+//! directly.
 
 mod disk;
 mod event;
@@ -22,19 +23,20 @@ use crate::report::{TraceStep, brief, changes, numbered_lines};
 use event::{Event, Id, Name, events};
 use run::{MERGE, Run, Stop};
 
-/// The verdict on a trace.
+/// The result of validating a trace of etcd-io/raft against the Raft model.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Validated {
     /// The number of events in the trace.
     pub events: usize,
-    /// The names of the members.
+    /// The display name of each node, such as `node 1`, in the order of their ids.
     pub lanes: Vec<String>,
-    /// The refusal, if any, and the last events before it; at a violation, those of its node.
+    /// The first event that the model could not follow, if any, and the last events before it.
+    /// After a violation, these are only the events of the offending node.
     pub followed: Followed,
 }
 
-/// Returns whether a text is a trace of etcd-io/raft, and not a log of the model's actions.
+/// Returns whether `text` is a trace of etcd-io/raft, rather than a log of the model's actions.
 pub fn is_trace(text: &str) -> bool {
     let mut records = numbered_lines(text).map_while(|(_, line)| line.parse::<Value>().ok());
     let decided = records.find_map(|record| {
@@ -46,10 +48,12 @@ pub fn is_trace(text: &str) -> bool {
     decided.unwrap_or(false)
 }
 
-/// Follows a trace up to its first change of members, and keeps so many of the last events.
+/// Validates the trace in `text` against the Raft model, up to its first membership change. The
+/// result holds at most the last `kept` events. Setting `interrupt` stops the validation.
 ///
 /// # Errors
-/// When a line is no event, or the trace is not that of a whole cluster from its first election on.
+/// Returns a message if a line is not a valid event, or if the trace does not cover all nodes from
+/// the cluster's first election on.
 pub fn validate(text: &str, kept: usize, interrupt: &AtomicBool) -> Result<Validated, String> {
     let goes_on = || if interrupt.load(Ordering::Relaxed) { Err("interrupted") } else { Ok(()) };
     let events = events(text).map(|event| goes_on().map_err(str::to_owned).and(event));
@@ -84,7 +88,7 @@ fn refusal(events: &[Event], at: usize, stop: Stop) -> Result<Refusal, String> {
             }
             match events.iter().find(|other| other.name == Name::Send && other.msg == event.msg) {
                 Some(sent) if sent.line < line => {
-                    let lost = "the sender has lost its state of that time in a crash";
+                    let lost = "the sender has lost its state from that time in a crash";
                     (format!("line {} sends the message, but {lost}", sent.line), false)
                 }
                 Some(sent) if sent.time.is_some() && sent.time <= event.time => {

@@ -88,11 +88,16 @@ impl Run {
     /// Starts a run with the members and the log of the first candidate.
     pub(super) fn new(first: &Event) -> Result<Self, String> {
         if first.name != Name::BecomeCandidate {
-            return Err(format!("no election precedes this event: from their start, {MERGE}"));
+            return Err(format!(
+                "no election precedes this event: record from the start, and {MERGE}"
+            ));
         }
         let (ids, most) = (first.conf[0].clone(), Constants::SERVERS);
         if !(1..=most).contains(&ids.len()) {
-            return Err(format!("there are {} voters: the model has 1 to {most}", ids.len()));
+            return Err(format!(
+                "there are {} voters, but the model supports 1 to {most}",
+                ids.len()
+            ));
         }
         let params = Params::preset(Raft::PARAMETERS, Preset::Standard)
             .with("servers", ids.len() as u32)
@@ -144,8 +149,8 @@ impl Run {
         let term = Term::try_from(event.state.term.saturating_sub(campaigns.into()));
         let vote = self.server(event.state.vote).ok().filter(|_| !campaigns);
         let durable = &mut self.state.server_mut(i).durable;
-        durable.current_term =
-            term.map_err(|_| Stop::Undecided(format!("the model's last term is {}", Term::MAX)))?;
+        durable.current_term = term
+            .map_err(|_| Stop::Undecided(format!("the model's highest term is {}", Term::MAX)))?;
         durable.voted_for = vote;
         self.node(i).status = Some(Status::Follower);
         self.write(i, event.line);
@@ -256,7 +261,10 @@ impl Run {
 
     pub(super) fn server(&self, id: Id) -> Result<ServerId, Stop> {
         self.ids.binary_search(&id).map(|i| i as ServerId).map_err(|_| {
-            Stop::Undecided(format!("node {} is no voter, and the model has fixed members", id.0))
+            Stop::Undecided(format!(
+                "node {} is not a voter, and the model has fixed members",
+                id.0
+            ))
         })
     }
 

@@ -1,4 +1,4 @@
-//! Raft: the model `raft`, and the shipped nodes that refine it.
+//! The checks of Raft: the model `raft`, and the implementation that refines it.
 
 pub mod bugs;
 mod mapping;
@@ -25,11 +25,11 @@ pub use scenarios::{
 pub(crate) const ENTRY: Entry =
     Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS).with_scopes::<Raft>();
 
-/// The target.
+/// Returns the target `raft`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     let [in_flight, figure_8, stale_entry] = leader_changes();
     one_step::add(Target {
-        title: "a replicated log by one leader at a time",
+        title: "a replicated log, with at most one elected leader in each term",
         papers: &[
             "Ongaro & Ousterhout, In Search of an Understandable Consensus Algorithm, 2014",
             "ongardie/raft.tla",

@@ -105,7 +105,7 @@ pub(super) fn steps_down_without_timer() -> Bug {
         .title("a leader that steps down does not start its election timer")
         .source("Ongaro & Ousterhout 2014, Figure 2, rules for followers")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress: the node may have the only log that can win.")
+        .note("Only liveness fails: this server may be the only one that can win an election.")
 }
 
 pub(super) fn never_retransmits() -> Bug {
@@ -120,10 +120,10 @@ pub(super) fn never_retransmits() -> Bug {
         vec![event]
     });
     known("raft/never-retransmits", "own")
-        .title("a leader ignores answers without news, and so never repeats lost entries")
+        .title("a leader ignores replies that show no progress, so it never resends lost entries")
         .source("Ongaro & Ousterhout 2014, section 5.3: the leader retries indefinitely")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress.")
+        .note("Only liveness fails.")
 }
 
 pub(super) fn ignores_old_pre_vote() -> Bug {
@@ -136,8 +136,8 @@ pub(super) fn ignores_old_pre_vote() -> Bug {
         _ => vec![event],
     });
     known("raft/ignores-old-pre-vote", "own")
-        .title("a server ignores a pre-vote for a term that it has reached")
+        .title("a server does not reply to a pre-vote request for a term that it has reached")
         .source("etcd-io/etcd 8501")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress: one server has the later term, and the other the later log.")
+        .note("Only liveness fails: one server has the higher term, and another the newer log.")
 }

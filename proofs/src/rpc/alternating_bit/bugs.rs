@@ -19,7 +19,9 @@ pub(super) fn bugs() -> Vec<Bug> {
     });
     vec![
         known("rpc/late-acknowledgment", "P5")
-            .title("a late copy of the last acknowledgment counts for the next message")
+            .title(
+                "the sender takes a duplicate of the last acknowledgment for that of a new message",
+            )
             .source("Bartlett, Scantlebury, Wilkinson 1969: the reason for the bit")
             .killed_by([explored(late, "CRcvAck")]),
         known("rpc/same-bit", "P10")

@@ -9,10 +9,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `alternating-bit`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "one bit tells a new message from a copy of the last one",
+        title: "reliable delivery over lossy channels, with a one-bit sequence number",
         papers: &[
             "Bartlett, Scantlebury, Wilkinson, A note on reliable full-duplex transmission, 1969",
             "tlaplus/Examples, SpecifyingSystems/TLC/MCAlternatingBit.tla (Lamport)",

@@ -61,7 +61,7 @@ fn no_table() -> Bug {
         }
     });
     known("rpc/no-table", "P1")
-        .title("the server executes a copy of a call again")
+        .title("the server executes a duplicated call a second time")
         .source("Birrell, Nelson 1984, section 3.2; ComposioHQ/composio 3654")
         .killed_by([explored(model, ONCE), Rpcs::explored(code, Failure::Disabled)])
 }
@@ -75,7 +75,7 @@ fn table_lost() -> Bug {
     });
     let code = Code::on_recovery(|disks| disks.1.answers = Answers::default());
     known("rpc/table-lost", "P2")
-        .title("a server that promises exactly-once forgets in a crash what it has executed")
+        .title("an exactly-once server loses its table of executed calls in a crash")
         .source(RIFL)
         .killed_by([explored(model, ONCE), Rpcs::explored(code, Failure::Disabled)])
 }
@@ -92,7 +92,7 @@ fn name_used_again() -> Bug {
         Role::Server(_) => Node::apply(disks, record),
     });
     known("rpc/name-used-again", "P3")
-        .title("a client that restarts gives its calls the names of earlier ones")
+        .title("a restarted client reuses the ids of its earlier calls")
         .source(BIRRELL)
         .killed_by([
             explored(model, "a call has a new name"),
@@ -118,7 +118,7 @@ fn answer_by_connection() -> Bug {
     });
     let ends = explored(model, "an answer ends its own call");
     known("rpc/answer-by-connection", "P4")
-        .title("a client takes the next answer that arrives for that to its oldest call")
+        .title("a client matches a reply to its oldest pending call, and ignores the reply's id")
         .source(BIRRELL)
         .killed_by([ends, Rpcs::explored(code, Failure::Disabled)])
 }
@@ -141,7 +141,7 @@ fn timeout_is_failure() -> Bug {
         }
     });
     known("rpc/timeout-is-failure", "P6")
-        .title("a client that has waited in vain reports that the call has failed")
+        .title("a client reports that a call has failed when the call has only timed out")
         .source("nebulastream/nebulastream 1817")
         .killed_by([
             explored(model, "only a crash of the server leaves a call without an answer"),
@@ -157,7 +157,7 @@ fn forgotten_too_early() -> Bug {
         }
     });
     known("rpc/forgotten-too-early", "P7")
-        .title("the server forgets an answer that the client has not acknowledged")
+        .title("the server discards a saved reply before the client has acknowledged it")
         .source(RIFL)
         .killed_by([explored(model, ONCE), Rpcs::explored(code, Failure::WrongEnd)])
 }
@@ -167,7 +167,7 @@ fn answer_before_effect() -> Bug {
     let model = executing(|state, _, next| next.effects = state.effects);
     let silent = Rpcs::sampled(code, Failure::SilentChange);
     known("rpc/answer-before-effect", "P8")
-        .title("the server answers before the effect is durable, and crashes")
+        .title("the server replies before the call's effect is on disk, so a crash can undo it")
         .source(RIFL)
         .killed_by([explored(model, "no answer without its effect"), silent])
 }
@@ -182,7 +182,7 @@ fn effect_without_record() -> Bug {
     });
     let model = executing(|state, _, next| next.completed = state.completed.clone());
     known("rpc/effect-without-record", "P9")
-        .title("the server crashes between the effect of a call and the record of it")
+        .title("the server stores a call's effect without the record that it executed the call")
         .source("apache/doris pull request 749")
         .killed_by([explored(model, ONCE), Rpcs::explored(code, Failure::WrongEnd)])
 }
@@ -194,7 +194,7 @@ fn never_acknowledged() -> Bug {
         }
     });
     known("rpc/never-acknowledged", "own")
-        .title("a client's acknowledgment never advances, and the server keeps every answer")
+        .title("a client never acknowledges replies, so the server keeps all of them")
         .source(RIFL)
         .killed_by([simulated::<SimulatedCallers>(code, "keeps too many answers")])
 }

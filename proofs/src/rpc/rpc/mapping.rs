@@ -19,7 +19,7 @@ use crate::refinement::{Exception, Mismatch};
 /// A client or the server.
 pub(super) type Node = Role<Client<Counter>, Server<Counter>>;
 
-/// The clients with their server.
+/// The refinement mapping from a cluster of RPC clients and their server to the model `rpc`.
 pub struct RpcNodes;
 
 impl NodeMapping for RpcNodes {
@@ -32,7 +32,7 @@ impl NodeMapping for RpcNodes {
     /// The first server promises exactly-once.
     const EXPLORED: &'static [RpcScope] =
         &[RpcScope::small(2), RpcScope::small(1), RpcScope::small(0)];
-    const SAMPLED: &'static str = "1 to 3 clients and a server, with each promise";
+    const SAMPLED: &'static str = "1 to 3 clients and a server, with each call semantics";
     const DONE: &'static str = "a call ended";
     const SERVER: Option<&'static str> = Some("server");
 
@@ -140,8 +140,8 @@ impl NodeMapping for RpcNodes {
         let notices = Semantics::ALL[scope.semantics as usize] == Semantics::AtMostOnce;
         let crash = Exception {
             name: "the server has crashed",
-            reason: "a server whose disk holds all that it knows uses up a crash of the bounds, \
-                     and the model does not notice",
+            reason: "a crash of a server whose whole state is on disk counts toward the bound on \
+                     crashes, but does not change the model's state",
             applies: |_, state: &StateOf<Self>, action| {
                 matches!(action, Action::CrashClient(_)) && state.crashes_left == 0
             },

@@ -1,5 +1,5 @@
-//! Remote procedure calls: clients and a server that crash, and a network that loses, doubles and
-//! reorders messages.
+//! The checks of remote procedure calls. The clients and the server can crash, and the network
+//! loses, duplicates and reorders messages.
 
 mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ pub use scenarios::{RpcScope, SimulatedRpc};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
-/// The target.
+/// Returns the target `rpc`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "calls that have their effect at least once, at most once, or exactly once",
+        title: "remote procedure calls that execute at least once, at most once or exactly once",
         papers: &[
             "Birrell, Nelson, Implementing Remote Procedure Calls, 1984",
             "Lee et al., Implementing Linearizability at Large Scale and Low Latency, 2015",

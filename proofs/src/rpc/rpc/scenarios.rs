@@ -22,13 +22,13 @@ pub(super) const PROMISES: [Semantics; 3] =
 const SEMANTICS: &[&str] = &["at-least-once", "at-most-once", "exactly-once"];
 
 scope! {
-    /// The bounds of a cluster.
+    /// The bounds of a check of RPC clients and their server.
     RpcScope {
-        semantics: choice("the promise of the server", SEMANTICS, [2; 3]),
-        clients: count("clients", (1, 4), [1; 3]),
-        calls: count("calls of each client between its crashes", (1, 60), [2; 3]),
-        crashes: count("crashes in all", (0, 100), [1; 3]),
-        faulty: flag("writes take time, and messages are forgotten", false),
+        semantics: choice("the call semantics that the server guarantees", SEMANTICS, [2; 3]),
+        clients: count("the number of clients", (1, 4), [1; 3]),
+        calls: count("the most calls of a client between two crashes", (1, 60), [2; 3]),
+        crashes: count("the most crashes in a run", (0, 100), [1; 3]),
+        faulty: flag("writes take time, and the network loses messages", false),
     }
 }
 
@@ -53,7 +53,8 @@ impl StateMachine for Tally {
     }
 }
 
-/// Callers of a server, whose promise is chosen by chance.
+/// A simulation of RPC clients and one server. Each run chooses the call semantics at random: at
+/// least once, at most once or exactly once.
 #[derive(Clone, Copy)]
 pub struct SimulatedRpc {
     semantics: Semantics,
@@ -69,7 +70,7 @@ impl Local for SimulatedRpc {
     }
 
     fn describe(&self) -> String {
-        format!("the promise {:?}", self.semantics)
+        format!("semantics {:?}", self.semantics)
     }
 
     fn node(&self, id: NodeId, _life: u64) -> Self::Node {
@@ -85,7 +86,9 @@ impl Local for SimulatedRpc {
     }
 
     fn judge(&self, answers: &Answers<Self>, nodes: &[&Self::Node]) -> Result<(), String> {
-        let Some(Role::Server(server)) = nodes.last() else { return Err("no server runs".into()) };
+        let Some(Role::Server(server)) = nodes.last() else {
+            return Err("the server is not running".into());
+        };
         let Tally(executed) = &server.state().machine;
         for answer in answers {
             match answer {
@@ -93,12 +96,12 @@ impl Local for SimulatedRpc {
                     if output == call =>
                 {
                     if !executed.contains_key(call) {
-                        return Err(format!("call {call} returned, and was not executed"));
+                        return Err(format!("call {call} returned, but was not executed"));
                     }
                 }
                 (_, Role::Client(Reply::Unknown { .. }))
                     if self.semantics == Semantics::AtMostOnce => {}
-                (call, reply) => return Err(format!("{reply:?} is no answer to {call:?}")),
+                (call, reply) => return Err(format!("{reply:?} is not a valid reply to {call:?}")),
             }
         }
         let once = self.semantics != Semantics::AtLeastOnce;

@@ -29,9 +29,11 @@ pub(super) fn bugs() -> Vec<Bug> {
         confirms_across_stop(),
         learner_confirms(),
         known("service/lease-read", "T19")
-            .title("a leader reads by its lease after a pause of its process")
+            .title("a leader serves a read under a lease that expired while its process was paused")
             .source("etcd-io/etcd 20418; Ongaro, dissertation, 6.4.1")
-            .cannot_show("no read relies on a clock: each waits for a round that began after it"),
+            .cannot_show(
+                "No read relies on a clock: each waits for a majority to confirm the leader.",
+            ),
     ]
 }
 
@@ -85,14 +87,14 @@ fn deposed_leader_reads() -> Bug {
         })
     });
     known("service/deposed-leader-reads", "T16")
-        .title("a leader answers a read without asking a majority")
+        .title("a leader serves a read without confirming its leadership with a majority")
         .source("etcd-io/etcd 741; deventlab/d-engine 381")
         .killed_by([
             explored(model, FRESH),
             sampled(reads_locally::<true>(), Property(STALE)),
             read_at_deposed_leader(),
         ])
-        .note("Another leader has been elected and has decided a command, unknown to the first.")
+        .note("The read is stale if a newer leader has committed a command in the meantime.")
 }
 
 fn new_leader_reads() -> Bug {
@@ -103,7 +105,7 @@ fn new_leader_reads() -> Bug {
         step_with(model, &believed, action, |next| next.nodes[n].is_ready = state.nodes[n].is_ready)
     });
     known("service/new-leader-reads", "T17")
-        .title("a read index is taken before a commit in the leader's term")
+        .title("a new leader takes a read index before it has committed an entry of its term")
         .source("etcd-io/etcd 7331")
         .killed_by([explored(model, FRESH), sampled(reads_locally::<false>(), Property(STALE))])
 }
@@ -124,7 +126,7 @@ fn old_confirmations() -> Bug {
         vec![event, again]
     });
     known("service/old-confirmations", "T18")
-        .title("answers to an earlier round confirm a read index")
+        .title("a leader counts replies from an earlier round to confirm a read index")
         .source("etcd-io/etcd 20418")
         .killed_by([explored(model, FRESH), sampled(code, Disabled)])
 }
@@ -142,7 +144,7 @@ fn joins_a_round() -> Bug {
         });
     });
     known("service/joins-a-round", "own")
-        .title("a read takes the index of a round that began before it")
+        .title("a read uses the index of a confirmation round that began before the read")
         .source(ONGARO)
         .killed_by([explored(model, FRESH), sampled(code, Disabled)])
 }
@@ -160,7 +162,7 @@ fn answers_before_applying() -> Bug {
         });
     });
     known("service/answers-before-applying", "own")
-        .title("a follower answers before it has applied the entries up to the read index")
+        .title("a follower serves a read before it has applied the log up to the read index")
         .source(ONGARO)
         .killed_by([explored(model, FRESH), sampled(code, Disabled)])
 }
@@ -174,7 +176,7 @@ fn confirms_any_term() -> Bug {
         });
     });
     known("service/confirms-any-term", "own")
-        .title("a voter confirms a deposed leader, although it has promised a later term")
+        .title("a voter confirms a deposed leader's read, although it has promised a later term")
         .source(ONGARO)
         .killed_by([explored(model, FRESH), sampled(code, Disabled)])
 }
@@ -189,7 +191,7 @@ fn confirms_across_stop() -> Bug {
         });
     });
     known("service/confirms-across-stop", "own")
-        .title("a fresh core, which has promised nothing, confirms another configuration's leader")
+        .title("a voter that has moved to a new configuration confirms the old leader's read")
         .source(ONGARO)
         .killed_by([explored_at(model, FRESH, &[("max_stops", 1)]), sampled(code, Disabled)])
 }
@@ -198,7 +200,7 @@ fn learner_confirms() -> Bug {
     let model = confirming(|model, state, n, leader| !model.voters(state, leader).contains(n));
     let code = Code { events: as_a_voter, effects: asks_learners, ..Code::NONE };
     known("service/learner-confirms", "T33")
-        .title("a server without a vote counts in a majority")
+        .title("a leader counts a non-voting member toward the majority that confirms a read")
         .source("etcd-io/etcd 21178")
         .killed_by([
             explored_at(model, FRESH, &[("nodes", 4), ("max_stops", 0)]),

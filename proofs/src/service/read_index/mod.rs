@@ -14,10 +14,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target `read-index`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "linearizable reads without a log entry, over any consensus",
+        title: "linearizable reads without a log entry, on Raft, Zab or Multi-Paxos",
         papers: &["Ongaro, Consensus: Bridging Theory and Practice, 2014, section 6.4"],
         files: &["models/src/service/read_index/mod.rs", "impls/src/service/member/reads.rs"],
         systems: vec![Schedules::<Members<ReadIndex>>::boxed()],

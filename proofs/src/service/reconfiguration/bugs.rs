@@ -23,9 +23,9 @@ const SMART: &str = "Lorch et al., The SMART way to migrate replicated stateful 
 const AGREEMENT: &str = "nodes agree on every index";
 const CHAIN: &str = "configurations chain into one log";
 const HANDOVER: &str = "a configuration in use needs no earlier member";
-const FIXED: &str = "a core never changes its members, and the next one starts only from a \
-                     decided stop";
-const NOT_JOINT: &str = "there is no joint configuration: the old voters alone decide the stop";
+const FIXED: &str = "Each configuration has a consensus instance with fixed members, which starts \
+                     only after the previous one has committed its stop entry.";
+const NOT_JOINT: &str = "There is no joint consensus: the old voters alone commit a change.";
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![
@@ -36,31 +36,34 @@ pub(super) fn bugs() -> Vec<Bug> {
         announces_early(),
         super::recovery::only_leader_donates(),
         known("service/stop-before-catching-up", "own")
-            .title("a change takes effect while its new voters are down or far behind")
+            .title("a membership change takes effect while the new voters are down or far behind")
             .source("Ongaro, dissertation, 4.2.1")
             .killed_by([stop_before_catching_up()])
-            .note("The model is safe with any members. The cluster stops serving."),
+            .note("Safety holds with any members, but the cluster becomes unavailable."),
         known("service/disruptive-server", "own")
-            .title("a voter grants a pre-vote while it hears a leader")
+            .title("a voter grants a pre-vote although it still hears from a leader")
             .source("Ongaro, dissertation, 4.2.3 and 9.6")
             .killed_by([pre_vote_beside_leader()])
-            .note("The model has no pre-votes. One cut link causes election after election."),
+            .note("The model has no pre-votes. One broken link causes repeated elections."),
         known("service/change-before-own-commit", "T20")
-            .title("a server is added or removed before a commit in the leader's term")
+            .title("a leader changes the membership before it has committed an entry of its term")
             .source("raft-dev 2015; atomix/copycat 23; Vanlightly/raft-tlaplus: IncludeThesisBug")
             .cannot_show(FIXED),
         known("service/campaign-with-old-members", "T21")
-            .title("a server campaigns with the old members, because it has not applied a change")
+            .title(
+                "a server campaigns in the old configuration, because it has not applied a change",
+            )
             .source("etcd-io/raft PR 469; etcd-io/etcd 7625")
             .cannot_show(
-                "it can only lead the old core, whose entries after the stop have no effect",
+                "Such a server can lead only the old configuration, whose entries after the stop \
+                 entry have no effect.",
             ),
         known("service/joint-new-majority", "T23")
-            .title("in joint consensus a majority of the new members is enough")
+            .title("joint consensus requires a majority of only the new members")
             .source("Ongaro, dissertation, 4.3")
             .cannot_show(NOT_JOINT),
         known("service/joint-changes-mix", "T24")
-            .title("joint changes that run at the same time mix")
+            .title("two concurrent joint-consensus changes mix their configurations")
             .source("databendlabs/openraft, documentation before April 2025")
             .cannot_show(NOT_JOINT),
     ]
@@ -120,7 +123,7 @@ fn applies_after_stop() -> Bug {
         effects.extend(reply.map(|reply| Effect::Reply { reply, after: None }));
     });
     known("service/applies-after-stop", "own")
-        .title("a command is applied after the stop command")
+        .title("a member applies a command that follows the stop entry of its configuration")
         .source(STOP)
         .killed_by([
             explored(passing_the_stop(|entry| entry.stop().is_none()), AGREEMENT),
@@ -128,12 +131,12 @@ fn applies_after_stop() -> Bug {
             sampled(answers, Property(ORDER)),
             command_after_stop(),
         ])
-        .note("The next configuration starts without the command, and gives its index to another.")
+        .note("The next configuration lacks the command, and uses its index for another one.")
 }
 
 fn second_stop() -> Bug {
     known("service/second-stop", "T22")
-        .title("a change begins while another one is not committed, and both take effect")
+        .title("a membership change begins before the last one is committed, and both take effect")
         .source("Ongaro, dissertation, 4.1")
         .killed_by([
             explored(passing_the_stop(|entry| entry.stop().is_some()), AGREEMENT),
@@ -155,7 +158,7 @@ fn hears_stopped_core() -> Bug {
         });
     });
     known("service/cores-mix", "own")
-        .title("a core takes the messages of another configuration's core")
+        .title("a member passes a message of another configuration to its consensus instance")
         .source(STOP)
         .killed_by([explored(model, CHAIN), sampled(code, Property(SEPARATE))])
 }
@@ -176,7 +179,7 @@ fn votes_before_storing() -> Bug {
     let model = counting_memory(|action| matches!(action, Action::Decide(..)));
     let code = Code::sends_too_early(|it| each!(it, it => matches!(it.body, Body::Core(2.., _))));
     known("service/votes-before-storing", "own")
-        .title("a voter of the next configuration votes before it has stored the starting state")
+        .title("a voter of a new configuration votes before it has stored the starting state")
         .source(SMART)
         .killed_by([explored(model, HANDOVER), sampled(code, Disabled)])
 }
@@ -189,7 +192,7 @@ fn announces_early() -> Bug {
         });
     });
     known("service/announces-early", "own")
-        .title("the old members may be switched off before a new majority has stored the state")
+        .title("old members may shut down before a majority of the new ones has stored the state")
         .source(SMART)
         .killed_by([explored(model, HANDOVER), sampled(code, Disabled)])
 }

@@ -1,4 +1,4 @@
-//! Changes of members: a stop entry ends one configuration and begins the next.
+//! Membership changes: a stop entry in the log ends one configuration and names the next.
 
 mod bugs;
 mod mapping;
@@ -15,10 +15,10 @@ use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 
-/// The target.
+/// Returns the target `reconfiguration`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     Target {
-        title: "changes of members by a stop command, over any consensus",
+        title: "membership changes by a stop entry in the log, on Raft, Zab or Multi-Paxos",
         papers: &[
             "Lamport, Malkhi, Zhou, Reconfiguring a State Machine, 2010",
             "Lorch et al., The SMART way to migrate replicated stateful services, 2006",

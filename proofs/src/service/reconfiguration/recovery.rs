@@ -142,8 +142,8 @@ pub(super) fn only_leader_donates() -> Bug {
         _ => vec![event],
     });
     known("service/only-leader-donates", "own")
-        .title("only a leader sends its state to a member that is behind")
+        .title("only the leader sends its state to a lagging member, although any member should")
         .source("this service, in which any member is a donor")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress: an election may need the member that is behind.")
+        .note("Only liveness fails: an election may need the vote of the lagging member.")
 }

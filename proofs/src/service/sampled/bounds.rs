@@ -21,9 +21,9 @@ scope! {
     /// A cluster of members.
     Bounds {
         core: choice("the consensus algorithm", &["raft", "zab", "multi-paxos"], [0; 3]),
-        nodes: count("nodes", (2, 5), [3; 3]),
-        founders: count("voters of the first configuration", (1, 5), [3; 3]),
-        changes: count("changes of members", (0, 4), [1; 3]),
+        nodes: count("the number of nodes", (2, 5), [3; 3]),
+        founders: count("the number of voters in the first configuration", (1, 5), [3; 3]),
+        changes: count("the most membership changes", (0, 4), [1; 3]),
         tight: flag("a message holds one entry, and a snapshot is due after two", true),
     }
 

@@ -43,8 +43,8 @@ pub(super) fn check(turn: &Turn<'_>) -> Result<(), Mismatch> {
     if copy.applied() > member.applied() {
         return Ok(());
     }
-    require(member.list().starts_with(copy.list()), "would have applied other commands")?;
-    require(core(&copy) == core(member), "would have another promise or log in its core")?;
+    require(member.list().starts_with(copy.list()), "would have applied different commands")?;
+    require(core(&copy) == core(member), "would have a different promise or consensus log")?;
     if !each!(record, it => it.serial).is_multiple_of(SAMPLE) {
         return Ok(());
     }
@@ -59,9 +59,9 @@ pub(super) fn check(turn: &Turn<'_>) -> Result<(), Mismatch> {
         }};
     }
     let is_same = restart_with!(overtaken, configuration.number) == (copy.applied(), core(&copy));
-    require(is_same, "would replay an old core's record, or entries that it has applied")?;
+    require(is_same, "would replay an old configuration's record, or applied entries")?;
     let is_same = restart_with!(installed_across, true) == restart_with!(installed_across, false);
-    require(is_same, "would take the old core that is stored with a snapshot for the new one")
+    require(is_same, "would restore an old configuration's consensus state from a snapshot")
 }
 
 /// Returns the fingerprint of the durable state of a member's core, with its configuration.

@@ -56,7 +56,9 @@ impl Users {
         let behind = turn.before.node.as_ref().filter(|node| each!(node, it => it.has_work()));
         turn.replies.iter().try_for_each(|reply| {
             let fits = self.fits(node, behind, reply)?;
-            Mismatch::unless(fits, REPLY, || format!("node {} answers {reply:?}", turn.id))
+            Mismatch::unless(fits, REPLY, || {
+                format!("node {} sends the unexpected reply {reply:?}", turn.id)
+            })
         })
     }
 

@@ -1,4 +1,4 @@
-//! Zab: the model `zab`, and the shipped nodes that refine it.
+//! The checks of Zab: the model `zab`, and the implementation that refines it.
 
 mod bugs;
 mod mapping;
@@ -23,14 +23,14 @@ pub use scenarios::prepared::leader_changes;
 pub(crate) const ENTRY: Entry =
     Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS).with_scopes::<Zab>();
 
-/// The target.
+/// Returns the target `zab`: its model, checks and seeded bugs.
 pub fn target() -> Target {
     let mut nodes = Nodes::<ZabNodes>::target("zab");
     leader_changes().into_iter().for_each(|search| nodes.systems.push(Box::new(search)));
     nodes.systems.push(Schedules::<Compacting<ZabNodes>>::boxed());
     nodes.systems.push(recovery::Check::boxed());
     one_step::add(Target {
-        title: "a leader broadcasts transactions in one order",
+        title: "ZooKeeper's atomic broadcast: a leader orders all transactions",
         papers: &[
             "Junqueira, Reed, Serafini, Zab: High-performance broadcast, 2011",
             "apache/zookeeper, zookeeper-specifications/protocol-spec/Zab.tla",

@@ -59,7 +59,7 @@ pub(super) fn looks_without_timer() -> Bug {
         .title("a server that loses its leader or its quorum does not start its election timer")
         .source("Junqueira, Reed, Serafini 2011, which leaves the election open")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress.")
+        .note("Only liveness fails.")
 }
 
 pub(super) fn keeps_follower_waiting() -> Bug {
@@ -72,8 +72,8 @@ pub(super) fn keeps_follower_waiting() -> Bug {
         _ => vec![event],
     });
     known("zab/keeps-follower-waiting", "own")
-        .title("a server that no longer leads ignores a new follower, and does not turn it away")
+        .title("a former leader ignores a connecting follower instead of disconnecting it")
         .source("Junqueira, Reed, Serafini 2011, which leaves the election open")
         .killed_by([Check::mutant(code)])
-        .note("It harms only progress: a follower has no timer while its link stands.")
+        .note("Only liveness fails: a follower has no timer while it is connected.")
 }

@@ -56,7 +56,7 @@ fn total_not_reduced() -> Bug {
     })
     .with_numbers("counted_twice", |_| 64, 0);
     known("hash_ring/total-not-reduced", "K7")
-        .title("the balls of a removed bin stay in the total")
+        .title("removing a node counts its keys twice in the total load, which inflates capacities")
         .source("lafikl/consistent 7")
         .killed_by([
             explored(model, CAPACITY),
@@ -71,7 +71,7 @@ fn forwarded_unchecked() -> Bug {
         })
     });
     known("hash_ring/forwarded-unchecked", "K8")
-        .title("the overflow of a bin goes to the next one, even if that is full")
+        .title("a full node forwards a key to the next node, even if that node is full too")
         .source("Mirrokni et al. 2018; envoyproxy/envoy 12529")
         .killed_by([
             // With c = 1 every bin of the standard preset holds one ball, and any second one is too
@@ -91,7 +91,7 @@ fn removal_leaves_hole() -> Bug {
         })
     });
     known("hash_ring/removal-leaves-hole", "K9")
-        .title("when a ball goes, the balls that had to pass its bin stay where they are")
+        .title("removing a key does not move back the keys that overflowed from its node")
         .source("Mirrokni et al. 2018")
         .killed_by([
             explored(model, "a ball passes no bin with room"),
@@ -111,7 +111,7 @@ fn first_come_first_placed() -> Bug {
         })
     });
     known("hash_ring/first-come-first-placed", "own")
-        .title("a placed ball stays where it is when an earlier one on the circle comes")
+        .title("a new key never displaces a placed one, so placement depends on insertion order")
         .source("Mirrokni et al. 2018, history independence")
         .killed_by([
             explored(model, "a ball passes a bin only for balls before it"),
@@ -130,7 +130,7 @@ fn new_request_uncounted() -> Bug {
         })
     });
     known("hash_ring/new-request-uncounted", "own")
-        .title("capacities are those of the requests in flight, without the new one")
+        .title("the ring computes capacities without counting the request that it is placing")
         .source("HAProxy, hash-balance-factor: the average includes the request")
         .killed_by([
             explored_at(model, ROOM, &[("requests", 1)]),
@@ -140,21 +140,21 @@ fn new_request_uncounted() -> Bug {
 
 fn equal_capacities() -> Bug {
     known("hash_ring/equal-capacities", "own")
-        .title("all bins get the same share, whatever their weights")
+        .title("the ring gives all nodes the same capacity, regardless of their weights")
         .source("textbook")
         .killed_by([Sequences::<WeightedBins>::mutant(|_, new| new.min(1), BOUND)])
 }
 
 fn keeps_old_weight() -> Bug {
     known("hash_ring/keeps-old-weight", "own")
-        .title("a member keeps its capacity when it is given another weight")
+        .title("a node keeps its old capacity when its weight changes")
         .source("textbook")
         .killed_by([Sequences::<WeightedBins>::mutant(|old, new| old.unwrap_or(new), PLACED)])
 }
 
 fn drained_bin_serves() -> Bug {
     known("hash_ring/drained-bin-serves", "own")
-        .title("a member of weight 0 is treated as one of weight 1")
+        .title("the ring treats a node of weight 0 as a node of weight 1")
         .source("textbook")
         .killed_by([Sequences::<WeightedBins>::mutant(|_, new| new.max(1), PLACED)])
 }

@@ -36,7 +36,8 @@ struct Requests {
     served: [Option<u8>; BALLS as usize],
 }
 
-/// The bins and their model.
+/// A bounded-load hash ring under test, paired with its model. As in the paper, nodes are called
+/// bins, and keys or requests are called balls.
 pub struct Bins {
     system: System,
     /// The most bins.
@@ -184,7 +185,7 @@ impl Bins {
             // Requests do not move, so that a bin may be over its capacity until some have ended.
             let is_bounded = !self.requests || filled == Some(bin);
             if self.checks(BOUND) && is_bounded && load > capacity {
-                let why = format!("bin {bin} holds {load} balls, and may hold {capacity}");
+                let why = format!("bin {bin} holds {load} balls, but its capacity is {capacity}");
                 return Err(Failed { check: BOUND, why });
             }
         }
@@ -196,7 +197,7 @@ impl Bins {
                 Some((ball, (here, there))) => {
                     format!("ball {ball} is {}, and in the model {}", place(*here), place(*there))
                 }
-                None => "a bin's load or capacity is another in the model".to_owned(),
+                None => "a bin's load or capacity differs from the model's".to_owned(),
             };
             return Err(Failed { check: PLACED, why });
         }
@@ -240,7 +241,7 @@ impl Sequential for Bins {
         let next = self.model.step(&self.state, &action);
         if self.checks(PLACED) && changes != next.is_ok() {
             let reported = if changes { "a change" } else { "no change" };
-            let why = format!("{action:?} is {reported}, unlike in the model");
+            let why = format!("the code reports {reported} for {action:?}, unlike the model");
             return Err(Failed { check: PLACED, why });
         }
         if let Ok(next) = next {

@@ -8,14 +8,18 @@ use bisim_models::hash_ring::bounded_load::Action;
 use crate::hash_ring::Truncated;
 use crate::hash_ring::bounded_load::scenarios::{ball_name, bin_name};
 
-/// The bugs of the code.
+/// A bug that can be seeded into the bounded-load hash ring under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "they are described where they are used")]
 pub enum Variant {
+    /// Removing a node counts its keys twice in the total load, which inflates the capacities.
     TotalNotReduced,
+    /// A full node forwards a key to the next node, even if that node is full too.
     ForwardedUnchecked,
+    /// Removing a key does not move back the keys that overflowed from its node.
     RemovalLeavesHole,
+    /// A new key never displaces a placed one, so placement depends on the order of insertion.
     FirstComeFirstPlaced,
+    /// Capacities are computed without counting the request that is being placed.
     NewRequestUncounted,
 }
 

@@ -93,7 +93,7 @@ impl WeightedBins {
         let moves =
             stayed.map(|&ball| (Some(ball), of(&before.placed, ball), of(&state.placed, ball)));
         let moves: Vec<_> = moves.filter(|(_, from, to)| from != to).collect();
-        same("they are", moved.collect(), moves)?;
+        same("the moved keys are", moved.collect(), moves)?;
         let listed: Vec<_> = keys.keys().map(|(key, node)| (number(key), bin(node))).collect();
         let placed = balls.iter().map(|&ball| (Some(ball), of(&state.placed, ball)));
         same("the keys are", listed, placed.collect())

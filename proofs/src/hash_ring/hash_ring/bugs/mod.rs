@@ -33,12 +33,12 @@ pub(super) fn bugs() -> Vec<Bug> {
 
 /// The row of the catalogue that waits for a ring without a list of members.
 pub(super) const DEFERRED: &[Deferred] =
-    &[deferred("K14", "joins, failures and returns in the wrong order break the ring")
+    &[deferred("K14", "a certain order of joins, failures and rejoins breaks a Chord ring")
         .source("Zave, Using Lightweight Modeling To Understand Chord, 2012")
         .needs(
             "Chord",
-            "here every node knows all members; a ring that nodes find by asking each other is \
-             another protocol",
+            "here every node knows all members, whereas Chord's nodes discover the ring by \
+             querying each other",
         )];
 
 const FUNCTION: &str = "the ring is a function of its members";
@@ -81,7 +81,7 @@ fn table(choose: fn(u64, u64) -> u64) -> Mutation {
 fn key_modulo_nodes() -> Bug {
     let model = table(|key, nodes| key % nodes);
     known("hash_ring/key-modulo-nodes", "K1")
-        .title("the node of a key is its hash modulo their number")
+        .title("a lookup picks the node by the key's hash modulo the number of nodes")
         .source("Karger et al. 1997, section 1")
         .killed_by([
             // With two nodes every move is to the new one or from the old one.
@@ -115,7 +115,7 @@ fn collision_overwrites() -> Bug {
         Some(next)
     });
     known("hash_ring/collision-overwrites", "K2")
-        .title("a point takes the slot of another one, and leaves it empty when it goes")
+        .title("a point overwrites another with the same hash, and removing it loses both")
         .source("pragmaticalabs/pragmatica 1324; apache/pekko 3279; graphite-project/carbon 196")
         .killed_by([
             explored(model.clone(), FUNCTION),
@@ -138,7 +138,7 @@ fn last_come_first() -> Bug {
         Some(next)
     });
     known("hash_ring/last-come-first", "K3")
-        .title("points in one slot are in the order in which they came")
+        .title("the ring orders points with the same hash by the time of their insertion")
         .source("uber-node/ringpop-node 317")
         .killed_by([explored(model, FUNCTION), code(Variant::LastComeFirst, ELSEWHERE)])
 }
@@ -162,7 +162,7 @@ fn does_not_go_round() -> Bug {
     });
     let search: Search = |points, hash| Some(points.iter().find(|point| point.0 >= hash)?.1);
     known("hash_ring/does-not-go-round", "K4")
-        .title("a key behind the last point has no owner")
+        .title("a lookup does not wrap around, so a key after the last point has no owner")
         .source("textbook")
         .killed_by([
             explored(model, "every key has an owner"),
@@ -176,7 +176,7 @@ fn strictly_after() -> Bug {
     let search: Search =
         |points, hash| Some(points.iter().find(|point| point.0 > hash).or(points.first())?.1);
     known("hash_ring/strictly-after", "K5")
-        .title("a key at a point belongs to the next one")
+        .title("a lookup assigns a key whose hash equals a point to the following point")
         .source("textbook")
         .killed_by([
             explored(model, "a look-up finds the first point at or after the key"),
@@ -192,7 +192,7 @@ fn other_points_after_removal() -> Bug {
         Some(next)
     });
     known("hash_ring/other-points-after-removal", "K6")
-        .title("after a removal the ring is built with another number of points")
+        .title("removing a node rebuilds the ring with a different number of points per node")
         .source("textbook")
         .killed_by([
             explored(model, REMOVAL).from(Preset::Standard),
@@ -207,7 +207,7 @@ fn jump_with_removal() -> Bug {
         bucket.expect("there are nodes").into()
     });
     known("hash_ring/jump-with-removal", "K10")
-        .title("jump hash, with any node removed and the rest numbered anew")
+        .title("the caller of jump hash removes a node other than the last, and renumbers the rest")
         .source("Lamping and Veach 2014, section 3")
         .killed_by([
             explored(model, REMOVAL).from(Preset::Standard),
@@ -234,7 +234,7 @@ fn replicas_repeat_nodes() -> Bug {
         actions.extend(model.keys().map(|key| repeated(state, key)));
     });
     known("hash_ring/replicas-repeat-nodes", "K11")
-        .title("replicas go to the next points")
+        .title("a preference list takes the next points, so it can name the same node twice")
         .source("DeCandia et al., Dynamo, 2007, section 4.3")
         .killed_by([
             explored(model, "a preference list names each member once"),
@@ -242,11 +242,13 @@ fn replicas_repeat_nodes() -> Bug {
         ])
 }
 
-const NO_HASH: &str = "The model's slots are given: it has no hash that could be wrong.";
+const NO_HASH: &str = "The model takes hash values as inputs, so only the code can have this bug.";
 
 fn biased_cast() -> Bug {
     known("hash_ring/biased-cast", "K12")
-        .title("the hash is folded into three quarters of the circle")
+        .title(
+            "a lookup reduces the key's hash to three quarters of the ring, which skews the load",
+        )
         .source("textbook")
         .killed_by([code(Variant::BiasedCast, SHARES)])
         .note(NO_HASH)
@@ -264,7 +266,9 @@ fn weights_share_numbers() -> Bug {
         Some(next)
     });
     known("hash_ring/weights-share-numbers", "K13")
-        .title("points are numbered over all members, so that a weight shifts the others'")
+        .title(
+            "the ring numbers points across all nodes, so one node's weight moves others' points",
+        )
         .source("textbook")
         .killed_by([
             explored(model, "another weight moves keys only to or from its node"),
@@ -274,7 +278,7 @@ fn weights_share_numbers() -> Bug {
 
 fn seed_of_the_process() -> Bug {
     known("hash_ring/seed-of-the-process", "K15")
-        .title("each process hashes with a seed of its own")
+        .title("each process hashes with its own seed, so processes disagree on a key's owner")
         .source("textbook")
         .killed_by([code(Variant::SeedOfTheProcess, ELSEWHERE)])
         .note(NO_HASH)

@@ -16,7 +16,7 @@ fn jump_past_the_end() -> Bug {
         Some(jump_hash(key, buckets.saturating_add(1))?.min(last))
     };
     known("hash_ring/jump-past-the-end", "own")
-        .title("jump hash runs for one bucket too many, and its result is clamped")
+        .title("jump hash computes with one bucket too many, and clamps the result")
         .source("textbook off-by-one error")
         .killed_by([Sequences::<Jump>::mutant(code, ALLOWED)])
 }
@@ -24,7 +24,7 @@ fn jump_past_the_end() -> Bug {
 fn jump_in_signed_buckets() -> Bug {
     let code = |key, buckets: u32| jump_hash(key, buckets.min(i32::MAX.cast_unsigned()));
     known("hash_ring/jump-in-signed-buckets", "own")
-        .title("jump hash counts its buckets in 31 bits")
+        .title("jump hash limits the number of buckets to the largest signed 32-bit integer")
         .source("textbook integer overflow")
         .killed_by([Sequences::<Jump>::mutant(code, ALLOWED)])
 }
@@ -48,7 +48,7 @@ fn unweighted_scores() -> Bug {
     let code: Owner =
         |nodes, key| among(nodes, key, |_, member| (member.name.clone(), member.weight.min(1)));
     known("hash_ring/unweighted-scores", "own")
-        .title("in rendezvous hashing the highest draw wins, whatever the weights")
+        .title("rendezvous hashing picks the highest score without applying the nodes' weights")
         .source("Schindelhauer and Schomaker 2005")
         .killed_by([Sequences::<Scores>::mutant(code, ALLOWED)])
 }
@@ -57,7 +57,7 @@ fn scores_by_position() -> Bug {
     let code: Owner =
         |nodes, key| among(nodes, key, |at, member| (format!("node {at}"), member.weight));
     known("hash_ring/scores-by-position", "own")
-        .title("a node draws with its position in the list, so that a removal moves other keys")
+        .title("rendezvous hashing scores a node by its list index, so a removal moves other keys")
         .source("textbook")
         .killed_by([Sequences::<Scores>::mutant(code, ALLOWED)])
 }

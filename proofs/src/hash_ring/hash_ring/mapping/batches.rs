@@ -137,7 +137,7 @@ impl Sequential for Batches {
 
     const SYSTEM_NAME: &'static str = "batches";
     const SAMPLED: &'static str =
-        "4 nodes of weight 0 to 2 with 1 to 100 points for each unit, up to 60 batches of changes";
+        "4 nodes of weight 0 to 2, 1 to 100 points per unit of weight, up to 60 batches of changes";
     const CHECKS: &'static [&'static str] = &[ALLOWED, POINTS, REPORTS];
 
     fn has_action(class: &str) -> bool {
@@ -190,7 +190,7 @@ impl Sequential for Batches {
         }
         let points = self.ring.points().map(|(slot, name, replica)| (slot, number(name), replica));
         let model = self.state.ring.iter().map(|p| (p.slot, Some(p.node), u32::from(p.replica)));
-        same((POINTS, "they are"), points.collect::<Vec<_>>(), model.collect())?;
+        same((POINTS, "the points are"), points.collect::<Vec<_>>(), model.collect())?;
         self.reports(&before)?;
         // The owner changes between a point and the slot after it.
         let slots = self.state.ring.iter().step_by(self.state.ring.len() / 4 + 1);

@@ -42,7 +42,8 @@ pub(super) const MOVES: &str = "no key moves needlessly";
 /// Each node has the share of the keys that it has of the circle.
 pub(super) const SHARES: &str = "keys are shared out as the circle is";
 
-/// The ring and its model.
+/// A hash ring under test, paired with its model. Each operation runs on both, and the results are
+/// compared.
 pub struct Ring {
     system: Box<dyn Adapter>,
     hash: Truncated,
@@ -154,9 +155,9 @@ impl Ring {
             if *from != to && *side != changed {
                 let (from, to) = (owner_name(from), owner_name(&to));
                 let change = match (was, is) {
-                    (Some(was), Some(is)) => format!("goes from weight {was} to {is}"),
-                    (Some(was), None) => format!("goes, of weight {was}"),
-                    (None, _) => format!("comes with weight {}", is.unwrap_or(0)),
+                    (Some(was), Some(is)) => format!("changes weight from {was} to {is}"),
+                    (Some(was), None) => format!("of weight {was} is removed"),
+                    (None, _) => format!("is added with weight {}", is.unwrap_or(0)),
                 };
                 let why = format!("node {node} {change}, and key {key} moves from {from} to {to}");
                 return Err(Failed { check: MOVES, why });
@@ -186,7 +187,7 @@ impl Ring {
                 let (here, there) = (self.system.owner(&bytes), other.owner(&bytes));
                 if here != there {
                     let why = format!(
-                        "key {key}: {} here, {} there",
+                        "key {key} belongs to {} in this process, and to {} in the other",
                         owner_name(&here),
                         owner_name(&there)
                     );
@@ -215,7 +216,9 @@ impl Ring {
             let expected = f64::from(MEASURED) * share;
             let deviation = (expected * (1.0 - share)).sqrt();
             if (f64::from(*count) - expected).abs() > 6.0 * deviation + 1e-6 {
-                let why = format!("node {node} has {count} of {MEASURED} keys, not {expected:.0}");
+                let why = format!(
+                    "node {node} owns {count} of {MEASURED} keys; expected about {expected:.0}"
+                );
                 return Err(Failed { check: SHARES, why });
             }
         }
@@ -259,8 +262,8 @@ impl Sequential for Ring {
     type Operation = Operation;
     type Bug = Variant;
 
-    const SAMPLED: &'static str = "2 to 5 nodes of weight 0 to 3 with 1 to 4 points for each unit, \
-                                   on 8 slots, 2^10 or 2^64, up to 60 operations";
+    const SAMPLED: &'static str = "2 to 5 nodes of weight 0 to 3, 1 to 4 points per unit of \
+                                   weight, 8, 2^10 or 2^64 hash values, up to 60 operations";
     const CHECKS: &'static [&'static str] = &[ALLOWED, POINTS, ELSEWHERE, MOVES, SHARES];
 
     fn bounds() -> impl Strategy<Value = Bounds> {

@@ -116,7 +116,7 @@ impl Sequential for Scores {
     /// The change returns the weight before it. Both look-ups follow each change.
     fn take(&mut self, set: &Set) -> Result<Vec<usize>, Failed> {
         if let Some(at) = self.skipped {
-            let why = format!("the hash skips byte {at} of {}", self.key.len());
+            let why = format!("the hash ignores byte {at} of a key of {} bytes", self.key.len());
             return Err(Failed { check: EVERY_BYTE, why });
         }
         let (node, weight) = (set.node % NODES, set.weight.map(|weight| weight.min(HEAVIEST)));

@@ -58,7 +58,7 @@ impl Sequential for Small {
     type Bug = ();
 
     const SYSTEM_NAME: &'static str = "small ring";
-    const SAMPLED: &'static str = "the ring to copy, with the nodes and slots of the tuned ring";
+    const SAMPLED: &'static str = "the one-file ring, within the same bounds as the library's ring";
     const CHECKS: &'static [&'static str] = &[ALLOWED];
 
     fn has_action(class: &str) -> bool {

@@ -7,20 +7,30 @@ use bisim::hash_ring::{HashRing, RingHash, jump_hash, places};
 use crate::hash_ring::Truncated;
 use crate::hash_ring::hash_ring::scenarios::{Adapter, Members};
 
-/// The bugs of the code.
+/// A bug that can be seeded into the hash ring under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[expect(missing_docs, reason = "they are described where they are used")]
 pub enum Variant {
+    /// A lookup picks the node by the key's hash modulo the number of nodes.
     Modulo,
+    /// A point overwrites another with the same hash, and removing it loses both.
     Overwrites,
+    /// Points with the same hash are ordered by the time of their insertion.
     LastComeFirst,
+    /// A lookup does not wrap around, so a key after the last point has no owner.
     DoesNotGoRound,
+    /// A key whose hash equals a point goes to the following point.
     StrictlyAfter,
+    /// Removing a node rebuilds the ring with a different number of points per node.
     OtherPointsAfterRemoval,
+    /// Jump hash replaces the ring, and removing a node renumbers the remaining ones.
     JumpWithRemoval,
+    /// A preference list takes the next points, so it can name the same node twice.
     ReplicasRepeatNodes,
+    /// A lookup reduces the key's hash to three quarters of the ring, which skews the load.
     BiasedCast,
+    /// Points are numbered across all nodes, so one node's weight moves the others' points.
     SharedNumbers,
+    /// Each process hashes with its own seed, so processes disagree on a key's owner.
     SeedOfTheProcess,
 }
 

@@ -29,10 +29,11 @@ use crate::shared::consensus::snapshots::{SnapshotMapping, Snapshots};
 
 pub use paxos::SlotRefinesPaxos;
 
-/// The nodes of a Multi-Paxos cluster on a network `N`.
+/// The refinement mapping from a cluster of Multi-Paxos nodes to the model `multi-paxos`. `N` is
+/// the type of the network between the nodes.
 pub struct MultiPaxosNodes<N = SentSet<Message<u64>>>(PhantomData<N>);
 
-/// The same on a network that loses and doubles messages.
+/// [`MultiPaxosNodes`] on a network that loses and duplicates messages.
 pub type FaultyMultiPaxos = MultiPaxosNodes<Bag<Message<u64>>>;
 
 /// The highest ballot within the bounds.

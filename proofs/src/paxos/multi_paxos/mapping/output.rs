@@ -23,7 +23,7 @@ pub(super) fn observe<N>(
     let earlier = before.sites[index].node.as_ref();
     let known = earlier.map_or(0, Node::decided);
     Mismatch::unless(known <= node.decided(), "a decision is final", || {
-        format!("the decided slots of {id} fell from {known} to {}", node.decided())
+        format!("the number of decided slots of {id} fell from {known} to {}", node.decided())
     })?;
     let logs = [earlier, Some(node)].map(|node| Some(whole(node?.memory()?.1)));
     let promised = node.memory().map(|(ballot, _)| ballot).unwrap_or_default();
@@ -37,7 +37,7 @@ pub(super) fn observe<N>(
         })?;
         let is_promised = is_old || chosen() <= Some(promised);
         Mismatch::unless(is_promised, "a node promises the ballot of a decision", || {
-            format!("{id} decides slot {slot}, which only a ballot above its promise has chosen")
+            format!("{id} decides slot {slot}, which was chosen only in a ballot above its promise")
         })?;
     }
     let mut peers = (0..).map(NodeId).zip(&after.sites);

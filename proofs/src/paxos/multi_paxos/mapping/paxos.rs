@@ -8,7 +8,8 @@ use crate::checker::{Mutation, Untyped, UntypedAction, UntypedModel};
 use crate::evidence::ConformOptions;
 use crate::refinement::{BoundedRefinement, Exception, Refinement, concrete};
 
-/// A slot of Multi-Paxos refines Paxos: phase 1 is that of every slot, and phase 2 that of one.
+/// The refinement mapping from one slot of the Multi-Paxos model to single-decree Paxos. All slots
+/// share phase 1, and each slot has its own phase 2.
 pub struct SlotRefinesPaxos {
     concrete: UntypedModel,
     multi: MultiPaxos,
@@ -20,7 +21,12 @@ const OF_MODEL: usize = MultiPaxos::PARAMETERS.len();
 
 /// The parameters of the model, and the slot that is compared.
 const PARAMETERS: [Parameter; OF_MODEL + 1] = {
-    let slot = Parameter::count("slot", "the slot that is compared, from 0", (0, 3), [0; 3]);
+    let slot = Parameter::count(
+        "slot",
+        "the slot that is compared with Paxos, counted from 0",
+        (0, 3),
+        [0; 3],
+    );
     let (mut all, mut place) = ([slot; OF_MODEL + 1], 0);
     while place < OF_MODEL {
         all[place] = MultiPaxos::PARAMETERS[place];

@@ -45,7 +45,9 @@ pub(super) fn step(
             claims.extend(facts::of_message(me, message, log.entries()));
         }
         if let Some(claim) = claims.iter().find(|claim| !claim.is_true(&model, &run.state)) {
-            return Err(format!("the node claims what the model does not have: {claim:?}"));
+            return Err(format!(
+                "the node's state or messages imply {claim:?}, which is false in the model"
+            ));
         }
     }
     run.fired()

@@ -123,7 +123,7 @@ impl OneStep for AnyState {
     type Context = Context;
 
     const NAME: &'static str = "multi-paxos";
-    const SAMPLED: &'static str = "2 to 5 nodes, 5 ballots and 4 slots above a base";
+    const SAMPLED: &'static str = "2 to 5 nodes, a window of 5 ballots and 4 slots";
     const ENUMERATED: &'static str = "2 or 3 nodes, 2 ballots, 2 slots";
 
     fn draw(choices: &mut Choices) -> Option<Case<Self>> {

@@ -15,7 +15,8 @@ pub(in crate::paxos::multi_paxos) fn exceptions<N: Network<Message<u64>> + Sync>
     vec![
         Exception {
             name: "a node begins its own ballots, in order",
-            reason: "the ballot is not the next one of a running follower or candidate",
+            reason: "a node starts only its own next ballot, and only as a running follower or \
+                     candidate",
             applies: |_, state, action| match *action {
                 Action::Phase1a { bal } => !is_next_ballot(state, bal.into()),
                 _ => false,

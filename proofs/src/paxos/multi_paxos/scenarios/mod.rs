@@ -34,7 +34,7 @@ fn has_small_batches(id: NodeId) -> bool {
     id.0 % 2 == 1
 }
 
-/// A cluster of Multi-Paxos nodes that replicate a key-value store.
+/// A simulated cluster of Multi-Paxos nodes that replicate a key-value store.
 pub type SimulatedMultiPaxos = Replicas<Node<LoggedOf<Store>>>;
 
 impl Algorithm for Node<LoggedOf<Store>> {

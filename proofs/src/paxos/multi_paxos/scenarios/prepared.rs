@@ -12,7 +12,8 @@ use crate::shared::consensus::snapshots::{Compact, Compacting};
 
 const SCOPE: Bounds = Bounds { nodes: 3, max: 4, calls: 0, timeouts: 4, crashes: 1, faulty: true };
 
-/// Returns the searches through a change of leader.
+/// Returns two searches of a three-node cluster, each of which starts from a scripted state and
+/// explores a leader change.
 pub fn leader_changes() -> [Prepared<Nodes<FaultyMultiPaxos>>; 2] {
     let [a, b, _] = THREE_NODES;
     let timeout = |node| ClusterAction::Fire { node, timer: Timer::Election };
@@ -58,7 +59,7 @@ pub(crate) fn stale_snapshots() -> [Prepared<Compacting<FaultyMultiPaxos>>; 2] {
             .take(timeout(b))
             .settle(&[a, b])
             .take(ClusterAction::Crash { node: a }),
-        campaigning("3 nodes, an old leader's snapshot overtakes that of a promise")
+        campaigning("3 nodes, an old leader's snapshot overtakes the snapshot in a promise")
             .settle(&[a, b])
             .take(propose(1))
             .settle(&[a, b])

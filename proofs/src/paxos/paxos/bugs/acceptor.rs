@@ -33,7 +33,7 @@ pub(super) fn forgets_promise() -> Bug {
         durable.promised = durable.accepted.as_ref().map(|vote| vote.ballot);
     });
     known("paxos/forgets-promise", "X4")
-        .title("an acceptor forgets its promise at a restart")
+        .title("an acceptor forgets its promise when it restarts")
         .source("efficient/epaxos 28")
         .killed_by([
             disagrees(&model),
@@ -55,7 +55,7 @@ pub(super) fn forgets_vote() -> Bug {
     });
     let code = Code::on_recovery(|durable| durable.accepted = None);
     known("paxos/forgets-vote", "X5")
-        .title("an acceptor forgets its vote at a restart")
+        .title("an acceptor forgets its vote when it restarts")
         .source("palantir/atlasdb 1504")
         .killed_by([
             disagrees(&model),
@@ -103,7 +103,7 @@ pub(super) fn accept_ignores_promise() -> Bug {
         _ => vec![event],
     });
     known("paxos/accept-ignores-promise", "X8")
-        .title("an acceptor votes below its promise")
+        .title("an acceptor accepts a proposal whose ballot is lower than its promise")
         .source(PAXOS_MADE_SIMPLE)
         .killed_by([
             disagrees(&model),
@@ -123,14 +123,14 @@ pub(super) fn rejects_newer_accept() -> Bug {
         _ => vec![event],
     });
     known("paxos/rejects-newer-accept", "X9")
-        .title("an acceptor rejects ballots it did not promise")
+        .title("an acceptor rejects a proposal whose ballot is higher than its promise")
         .source("luohaha/MyPaxos 19")
         .killed_by([
             explored(model.clone(), "an acceptor votes without a promise"),
             model_edges(&model, Missing),
             edges(code, SMALL, Missing),
         ])
-        .note("Safe, but an acceptor that missed the 1a cannot help to choose.")
+        .note("This is safe, but an acceptor that missed the 1a message cannot vote.")
 }
 
 /// A vote leaves the promise as it was, in memory and on disk.
@@ -156,12 +156,12 @@ pub(super) fn vote_is_no_promise() -> Bug {
         ..Code::NONE
     };
     known("paxos/vote-is-no-promise", "X10")
-        .title("a vote is no promise")
+        .title("an acceptor does not raise its promise when it votes in a higher ballot")
         .source("van Renesse, Altinbuken, 2015")
         .killed_by([
             disagrees(&model).from(Preset::Standard),
             model_edges(&model, WrongEnd),
             edges(code, SMALL, WrongEnd),
         ])
-        .note("With ballots 0..1 agreement survives; the refinement does not.")
+        .note("With ballots 0..1, agreement still holds, but the refinement check fails.")
 }

@@ -16,7 +16,7 @@ pub(super) fn mixes_ballots() -> Bug {
     });
     let check = Property("a learned value was chosen");
     known("paxos/mixes-ballots", "X12")
-        .title("a learner counts votes of different ballots together")
+        .title("a learner counts votes from different ballots toward one quorum")
         .source("Lamport, Paxos Made Simple, 2001, section 2.3")
         .killed_by([edges(code, SMALL, check), schedules(code, check)])
         .note("The model has no learner.")
@@ -40,7 +40,7 @@ pub(super) fn counts_vote_twice() -> Bug {
     });
     let check = Property("a learned value was chosen");
     known("paxos/counts-vote-twice", "own")
-        .title("a learner counts a vote again that an acceptor repeats")
+        .title("a learner counts a duplicated vote twice")
         .source("Lamport, Paxos Made Simple, 2001, section 2.3")
         .killed_by([edges(code, SMALL, check), schedules(code, check)])
         .note("The model has no learner.")
@@ -61,16 +61,16 @@ pub(super) fn refusal_is_too_low() -> Bug {
     });
     let check = Property("a refusal names a higher ballot");
     known("paxos/refusal-is-too-low", "own")
-        .title("a refusal does not say how far behind the proposer is")
+        .title("an acceptor's refusal names the refused ballot instead of the promised one")
         .source("Lamport, Paxos Made Simple, 2001, section 2.2")
         .killed_by([edges(code, PROGRESS, check), schedules(code, check)])
-        .note("Safe, but a proposer that is 10,000 ballots behind needs thousands of retries.")
+        .note("This is safe, but a proposer 10,000 ballots behind needs thousands of retries.")
 }
 
 pub(super) fn sends_before_write() -> Bug {
     let code = Code::sends_too_early(|_| true);
     known("paxos/sends-before-write", "own")
-        .title("a promise or a vote leaves before it is durable")
+        .title("an acceptor sends a promise or a vote before it is on disk")
         .source("efficient/epaxos 28")
         .killed_by([edges(code, SMALL, SilentChange), schedules(code, SilentChange)])
         .note("The model's acceptors write and send in one step.")
@@ -79,7 +79,7 @@ pub(super) fn sends_before_write() -> Bug {
 pub(super) fn never_writes() -> Bug {
     let code = Code::never_writes();
     known("paxos/never-writes", "own")
-        .title("nothing is ever made durable")
+        .title("a node never writes its state to disk")
         .source("efficient/epaxos 28")
         .killed_by([edges(code, SMALL, WrongEnd), schedules(code, WrongEnd)])
         .note("The model's acceptors are durable by definition.")

@@ -1,4 +1,4 @@
-//! The known bugs of Paxos: each in the model, in the shipped nodes, or in both.
+//! The known bugs of Paxos, each seeded into the model, the implementation or both.
 
 mod acceptor;
 mod driver;
@@ -14,7 +14,7 @@ use crate::cluster::{NodeMutation, Schedules, Scope as _};
 use crate::evidence::{Bug, Mutant, explored};
 use crate::refinement::{Edges, Failure};
 
-/// The bugs.
+/// Returns the known bugs of single-decree Paxos, with their mutants.
 pub fn bugs() -> Vec<Bug> {
     vec![
         proposer::adopts_any_value(),

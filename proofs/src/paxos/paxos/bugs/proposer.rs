@@ -82,7 +82,7 @@ pub(super) fn adopts_any_value() -> Bug {
         });
     });
     known("paxos/adopts-any-value", "X1")
-        .title("the leader adopts any reported value")
+        .title("a proposer adopts any reported value instead of the one with the highest ballot")
         .source(PAXOS_MADE_SIMPLE)
         .killed_by([
             disagrees(&model).from(Preset::Standard),
@@ -91,7 +91,7 @@ pub(super) fn adopts_any_value() -> Bug {
             // them.
             schedules(code, DisabledStep),
         ])
-        .note("With ballots 0..1 all reported votes are of ballot 0, hence for one value.")
+        .note("The bug needs three ballots: with two, all reported votes are for one value.")
 }
 
 /// A quorum of promises is enough, and the reports in it are ignored.
@@ -103,7 +103,7 @@ pub(super) fn ignores_reported_values() -> Bug {
         propose_instead(node, event, effects, steps, |_, wanted| wanted);
     });
     known("paxos/ignores-reported-values", "X2")
-        .title("the leader ignores reported values")
+        .title("a proposer proposes its own value although the promises report earlier votes")
         .source(PAXOS_MADE_SIMPLE)
         .killed_by([
             disagrees(&model),
@@ -130,7 +130,7 @@ pub(super) fn takes_ballot_0_for_none() -> Bug {
         });
     });
     known("paxos/takes-ballot-0-for-none", "X3")
-        .title("a vote in ballot 0 is taken for no vote")
+        .title("a proposer treats a reported vote in ballot 0 as no vote")
         .source("Paxos.tla has -1 for no vote")
         .killed_by([
             disagrees(&model),
@@ -152,7 +152,7 @@ pub(super) fn reuses_ballot() -> Bug {
     });
     let code = Code::on_recovery(|durable| durable.tried = None);
     known("paxos/reuses-ballot", "X6")
-        .title("two proposers use the same ballot")
+        .title("a proposer uses a ballot again, and can propose a second value in it")
         .source("Tencent/phxpaxos 145")
         .killed_by([
             disagrees(&model),
@@ -173,7 +173,7 @@ pub(super) fn half_is_a_quorum() -> Bug {
     });
     let code = Code::on_event(first_promise_counts_twice);
     known("paxos/half-is-a-quorum", "X7")
-        .title("half of the acceptors are a quorum")
+        .title("a proposer treats promises from half of the acceptors as a quorum")
         .source(PAXOS_MADE_SIMPLE)
         .killed_by([
             disagrees(&model),
@@ -207,8 +207,8 @@ pub(super) fn counts_promise_twice() -> Bug {
         _ => vec![event],
     });
     known("paxos/counts-promise-twice", "X11")
-        .title("a promise that arrives twice is counted twice")
+        .title("a proposer counts a duplicated promise twice")
         .source("textbook; Lamport, Paxos Made Simple, 2001, section 2.2 asks for a majority")
         .killed_by([edges(code, SMALL, DisabledStep), schedules(code, DisabledStep)])
-        .note("The model's promises are a set, so that only an implementation can count wrongly.")
+        .note("The model keeps promises in a set, so only the implementation can miscount.")
 }

@@ -24,7 +24,8 @@ use crate::refinement::{Exception, LabelledEnd, Mismatch, Refinement};
 
 pub use voting::PaxosRefinesVoting;
 
-/// The claim that a cluster of shipped nodes refines the model `paxos`.
+/// The refinement mapping from a cluster of Paxos nodes to the model `paxos`. `N` is the type of
+/// the network between the nodes.
 pub struct Implementation<N: Remembers<Message<Proposal>>> {
     scope: PaxosScope,
     cluster: PaxosCluster<N>,
@@ -70,7 +71,7 @@ impl<N: Remembers<Message<Proposal>>> Implementation<N> {
         self.cluster.nodes().first().map_or(&[], |node| node.members().acceptors())
     }
 
-    /// The model's acceptor that a node is.
+    /// Returns the model's acceptor for `node`, or `None` if the node is not an acceptor.
     pub fn acceptor(&self, node: NodeId) -> Option<Acceptor> {
         u8::try_from(self.acceptors().binary_search(&node).ok()?).ok()
     }
@@ -95,7 +96,7 @@ impl<N: Remembers<Message<Proposal>>> Implementation<N> {
         })
     }
 
-    /// The action that a recorded step names.
+    /// Returns the model's action for a step that a node recorded, or `None` if it has none.
     pub fn action(&self, step: &Step<Proposal>) -> Option<Action> {
         Some(match step {
             Step::Phase1a { ballot } => Action::Phase1a { bal: number(*ballot) },

@@ -10,7 +10,8 @@ use crate::checker::{Mutation, Untyped, UntypedAction, UntypedModel};
 use crate::evidence::ConformOptions;
 use crate::refinement::{BoundedRefinement, Exception, Refinement, concrete};
 
-/// Paxos refines voting: a promise raises `maxBal`, and `2b` is the vote.
+/// The refinement mapping from the Paxos model to the voting model. A promise raises the acceptor's
+/// `maxBal`, and a `2b` message is a vote.
 pub struct PaxosRefinesVoting {
     concrete: UntypedModel,
     paxos: Paxos,
@@ -105,16 +106,16 @@ impl Refinement for PaxosRefinesVoting {
         let mut classes = vec![
             Exception {
                 name: "the leader proposed another value",
-                reason: "a leader proposes once; in voting, the first vote of a ballot settles \
-                         its value",
+                reason: "a Paxos leader proposes one value per ballot; in the voting model, the \
+                         ballot's first vote fixes the value",
                 applies: |this: &Self, state, action| {
                     this.leader_proposed_another(state.get(), action)
                 },
             },
             Exception {
                 name: "no quorum promised the ballot",
-                reason: "a leader knows of promises by 1b messages only, and an acceptor that \
-                         went on to a larger ballot sends none",
+                reason: "a leader learns of promises only from 1b messages, and an acceptor that \
+                         has moved to a higher ballot sends none",
                 applies: |this: &Self, state, action| {
                     this.quorum_did_not_promise(state.get(), action)
                 },
@@ -124,8 +125,8 @@ impl Refinement for PaxosRefinesVoting {
         if self.paxos.constants.max_ballot >= 2 {
             classes.push(Exception {
                 name: "the promises report another value",
-                reason: "a leader hears of the promises that were sent, where voting may count \
-                         an acceptor that skipped the ballot",
+                reason: "a leader sees only the promises that were sent, but the voting model may \
+                         count an acceptor that skipped the ballot",
                 applies: |this: &Self, state, action| {
                     this.promises_report_another(state.get(), action)
                 },

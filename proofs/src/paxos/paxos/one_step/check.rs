@@ -57,7 +57,9 @@ pub(super) fn step(
         require(sent.contains(message), || format!("the node does not send {message:?}"))?;
     }
     for message in remembered(node).into_iter().filter_map(image).chain(sent) {
-        require(end.msgs.contains(&message), || format!("the model has no {message:?}"))?;
+        require(end.msgs.contains(&message), || {
+            format!("{message:?} was never sent in the model")
+        })?;
     }
     for (bal, _) in end.proposals() {
         let is_reused = may_propose(context, node, bal.into());

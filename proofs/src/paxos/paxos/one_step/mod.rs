@@ -20,7 +20,7 @@ static SPECIFIED: Specified = Specified::new(super::tie::theorem);
 
 /// The bugs of the code that one step cannot show.
 const CANNOT_SHOW: &[(&str, &str)] = &[
-    ("paxos/rejects-newer-accept", "the acceptor ignores the proposal, which equals its loss"),
+    ("paxos/rejects-newer-accept", "ignoring a proposal looks like message loss"),
     ("paxos/refusal-is-too-low", "the model has no refusals, because safety needs none"),
 ];
 
@@ -94,7 +94,7 @@ impl OneStep for AnyState {
     type Context = Context;
 
     const NAME: &'static str = "paxos";
-    const SAMPLED: &'static str = "2 to 7 acceptors, 6 ballots above a base";
+    const SAMPLED: &'static str = "2 to 7 acceptors, a window of 6 ballots";
     const ENUMERATED: &'static str = "2 or 3 acceptors, 3 ballots";
 
     fn draw(choices: &mut Choices) -> Option<Case<Self>> {

@@ -17,20 +17,20 @@ impl<N: Remembers<Message<Proposal>>> Implementation<N> {
         let mut classes = vec![
             Exception {
                 name: "the acceptor writes something else first",
-                reason: "an acceptor makes its promises and votes durable in the order in which \
-                         it gave them",
+                reason: "an acceptor writes its promises and votes to disk in the order in which \
+                         it made them",
                 applies: Self::writes_something_else,
             },
             Exception {
                 name: "the proposer has a value of its own",
-                reason: "if no vote is reported the model allows any value, and a proposer \
-                         proposes its client's",
+                reason: "if no promise reports a vote, the model allows any value, but a proposer \
+                         proposes its client's value",
                 applies: Self::has_its_own_value,
             },
             Exception {
                 name: "the proposer has counted other promises",
-                reason: "it proposes as soon as a majority has promised, where the model may \
-                         wait for another majority",
+                reason: "a proposer proposes as soon as a majority has promised, but the model may \
+                         wait for a different majority",
                 applies: Self::counted_other_promises,
             },
         ];
@@ -45,8 +45,8 @@ impl<N: Remembers<Message<Proposal>>> Implementation<N> {
         if scope.max_ballot >= scope.proposers || scope.crashes > 0 {
             classes.push(Exception {
                 name: "the proposer has given the ballot up",
-                reason: "it has gone on to a higher ballot, or forgotten this one in a crash; the \
-                         leaders of the model never do",
+                reason: "the proposer has moved to a higher ballot, or lost this one in a crash; \
+                         the model's leaders never abandon a ballot",
                 applies: Self::gave_the_ballot_up,
             });
         }

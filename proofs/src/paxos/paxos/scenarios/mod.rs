@@ -12,19 +12,20 @@ use crate::sampling::Scheduled;
 
 pub use scope::{PaxosCluster, PaxosScope, PaxosState, Proposal, chosen};
 
-/// The network of the exhaustive evidence: that of the published model.
+/// The network of the exhaustive checks. As in `Paxos.tla`, it is the set of all messages ever
+/// sent, and can deliver each any number of times.
 pub type Published = SentSet<Message<Proposal>>;
 
-/// The network of the sampled evidence.
+/// The network of the checks on random schedules. It loses, duplicates and reorders messages.
 pub type Faulty = RememberedBag<Message<Proposal>>;
 
-/// The bounds at which the implementation is refined and covered: one crash with ballots 0..1,
-/// where each of the two proposers has one ballot; none with ballots 0..2; and none with the
-/// messages that only progress needs.
+/// The bounds within which the implementation is checked exhaustively against the model: two
+/// ballots with one crash, three ballots without a crash, and two ballots with the messages that
+/// only liveness needs.
 pub const REFINED: [PaxosScope; 3] =
     [SMALL.with_crashes(1), SMALL.with_max_ballot(2), PaxosScope { progress: true, ..SMALL }];
 
-/// Bounds that take seconds, not minutes.
+/// Small bounds, with two proposers and three acceptors, that a search exhausts in seconds.
 pub const SMALL: PaxosScope = PaxosScope {
     proposers: 2,
     acceptors: 3,
@@ -37,7 +38,7 @@ pub const SMALL: PaxosScope = PaxosScope {
 };
 
 impl Scheduled for Implementation<Faulty> {
-    const SAMPLED: &'static str = "3 to 7 nodes of all roles";
+    const SAMPLED: &'static str = "3 to 7 nodes, each with all three roles";
     const DONE: &'static str = "a value was learned";
     const KINDS: &'static [(&'static str, u32)] = &kinds(false);
 

@@ -11,26 +11,26 @@ use stateright::Property;
 use crate::cluster::{Cluster, ClusterState, Remembers, scope};
 use crate::report::counted;
 
-/// The values that clients propose: small numbers, as the model has them.
+/// A value that a client proposes: a small number, as in the model.
 pub type Proposal = u8;
-/// A cluster of shipped nodes.
+/// A cluster of Paxos nodes under test, connected by a network of type `N`.
 pub type PaxosCluster<N> = Cluster<Node<Proposal>, N>;
-/// Its state.
+/// The state of a [`PaxosCluster`]: its nodes, their disks and the network.
 pub type PaxosState<N> = ClusterState<Node<Proposal>, N>;
 
 scope! {
-    /// The bounds of a cluster.
+    /// The bounds of a check of a Paxos cluster.
     PaxosScope {
         // Ballot `b` is of proposer `b mod proposers`.
-        proposers: count("nodes that propose", (1, 16), [2; 3]),
-        acceptors: count("nodes that accept", (1, 16), [3; 3]),
-        learners: count("nodes that learn", (1, 16), [1; 3]),
-        all_roles: flag("each node has all three roles", false),
+        proposers: count("the number of proposers", (1, 16), [2; 3]),
+        acceptors: count("the number of acceptors", (1, 16), [3; 3]),
+        learners: count("the number of learners", (1, 16), [1; 3]),
+        all_roles: flag("each node is a proposer, an acceptor and a learner", false),
         max_ballot: count("the highest ballot that is tried", (0, 254), [1, 1, 2]),
-        crashes: count("crashes in all", (0, 1_000), [0, 1, 0]),
+        crashes: count("the most crashes in a run", (0, 1_000), [0, 1, 0]),
         // The client of a proposer proposes the value of the rank of the proposer, modulo this.
-        values: count("values that clients propose", (1, 16), [2; 3]),
-        progress: flag("messages arrive that only progress needs", false),
+        values: count("the number of distinct values that clients propose", (1, 16), [2; 3]),
+        progress: flag("deliver refusals and learners' queries, which only liveness needs", false),
     }
 
     fn is_possible(&self) -> bool {
@@ -43,19 +43,19 @@ scope! {
 }
 
 impl PaxosScope {
-    /// The same with another number of crashes.
+    /// Returns these bounds with at most `crashes` crashes in a run.
     #[must_use]
     pub const fn with_crashes(self, crashes: u32) -> Self {
         Self { crashes, ..self }
     }
 
-    /// The same with another highest ballot.
+    /// Returns these bounds with `max_ballot` as the highest ballot that a proposer tries.
     #[must_use]
     pub const fn with_max_ballot(self, max_ballot: u32) -> Self {
         Self { max_ballot, ..self }
     }
 
-    /// The nodes of each role.
+    /// Returns the ids of the proposers, acceptors and learners.
     pub fn members(&self) -> Members {
         if self.all_roles {
             return Members::all_roles(self.acceptors);
@@ -67,7 +67,7 @@ impl PaxosScope {
         Members::new(proposers, acceptors, learners)
     }
 
-    /// The number of nodes.
+    /// Returns the total number of nodes in the cluster.
     pub fn nodes(&self) -> u32 {
         match self.all_roles {
             true => self.acceptors,
@@ -82,7 +82,7 @@ impl PaxosScope {
         ids.map(|(&id, value)| (id, Propose(value))).collect()
     }
 
-    /// The cluster.
+    /// Creates a cluster of Paxos nodes within these bounds.
     pub fn cluster<N: Remembers<Message<Proposal>>>(&self) -> PaxosCluster<N> {
         let members = Arc::new(self.members());
         let node = |id| Node::new(NodeId(id), Arc::clone(&members));
@@ -114,7 +114,7 @@ impl fmt::Display for PaxosScope {
             1 => write!(f, ", one crash and restart")?,
             more => write!(f, ", {more} crashes and restarts")?,
         }
-        f.write_str(if self.progress { ", refusals and questions" } else { "" })
+        f.write_str(if self.progress { ", with refusals and learners' queries" } else { "" })
     }
 }
 
@@ -184,7 +184,8 @@ fn something_learned<N: Remembers<Message<Proposal>>>(
     !state.replies.is_empty()
 }
 
-/// The chosen values: each has votes of a majority of the acceptors in one ballot.
+/// Returns the values that are chosen in `state`. A value is chosen if a majority of the acceptors
+/// has voted for it in one ballot.
 pub fn chosen<N: Remembers<Message<Proposal>>>(
     cluster: &PaxosCluster<N>,
     state: &PaxosState<N>,

@@ -55,10 +55,10 @@ pub(super) fn purged_is_a_conflict() -> Bug {
         with_log(server, log, event)
     });
     known("raft/purged-is-a-conflict", "T14")
-        .title("an entry before the new ones that was purged is taken for a conflict")
+        .title("a follower treats a prevLogIndex that it has already compacted as a conflict")
         .source("databendlabs/openraft 511")
         .killed_by([edges(code, SNAPSHOTS, WrongEnd), schedules(code, WrongEnd)])
-        .note("The model's logs keep all entries.")
+        .note("The model never discards log entries, so only the code can have this bug.")
 }
 
 pub(super) fn old_snapshot_truncates() -> Bug {
@@ -79,7 +79,7 @@ pub(super) fn old_snapshot_truncates() -> Bug {
         with_log(server, log, event)
     });
     known("raft/old-snapshot-truncates", "T25")
-        .title("a snapshot that is older than the log truncates it")
+        .title("a follower truncates its log when it receives a snapshot of a prefix of it")
         .source("camunda/camunda 6092")
         .killed_by([model(&bug, "MatchIndexIsTrue", COMPACTED), schedules(code, WrongEnd)])
 }
@@ -101,7 +101,7 @@ pub(super) fn installs_below_applied() -> Bug {
         }
     });
     known("raft/installs-below-applied", "T26")
-        .title("a snapshot is installed below the applied index")
+        .title("a follower installs a snapshot that ends before its last applied entry")
         .source("eBay/NuRaft PR 407; RedisLabs/raft 49")
         .killed_by([
             model(&bug, "commitIndex never decreases", COMPACTED),
@@ -121,10 +121,10 @@ pub(super) fn snapshot_without_log() -> Bug {
         }
     });
     known("raft/snapshot-without-log", "T27")
-        .title("a crash between snapshot and truncation leaves a log that does not fit")
+        .title("a crash between saving a snapshot and truncating the log leaves them mismatched")
         .source("camunda/camunda PR 4900")
         .killed_by([edges(code, FAR_BEHIND, WrongEnd), schedules(code, WrongEnd)])
-        .note("Here both are one record. The bug writes a part of it.")
+        .note("The implementation writes both in one record. The mutant writes only a part.")
 }
 
 /// A follower whose log is long enough for the snapshot keeps its own entries.
@@ -142,7 +142,7 @@ pub(super) fn snapshot_over_conflict() -> Bug {
         with_log(server, log, event)
     });
     known("raft/snapshot-over-conflict", "T34")
-        .title("a snapshot marks entries as applied that do not match the leader's log")
+        .title("a follower applies its own conflicting entries instead of the leader's snapshot")
         .source("scylladb/scylladb 9965")
         .killed_by([schedules(code, WrongEnd)])
 }

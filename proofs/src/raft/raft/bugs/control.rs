@@ -26,9 +26,9 @@ impl Seeded for Controlled {
         let control =
             fate.file.as_ref().map(|file| Schedules::<Implementation>::boxed().replay(file));
         match control {
-            Some(Ok(shipped)) if shipped.verdict == Verdict::Violated => {
-                Fate::survived("the control: the shipped nodes fail on the same trace".to_owned())
-            }
+            Some(Ok(shipped)) if shipped.verdict == Verdict::Violated => Fate::survived(
+                "the control run: the unmodified code fails on the same trace".to_owned(),
+            ),
             _ => fate,
         }
     }

@@ -18,7 +18,7 @@ pub(super) fn answers_before_write() -> Bug {
     let code =
         Code::sends_too_early(|message| matches!(message, Message::AppendEntriesResponse(_)));
     known("raft/answers-before-write", "T28")
-        .title("a follower answers before the entries are durable")
+        .title("a follower acknowledges entries before they are on its disk")
         .source("Vanlightly/raft-tlaplus, RaftFsync: FollowerFsyncBeforeReply = FALSE")
         .killed_by([edges(code, SMALL, SilentChange), schedules(code, SilentChange)])
         .note(ONE_STEP)
@@ -39,7 +39,7 @@ pub(super) fn counts_before_write() -> Bug {
         vec![event, Event::Durable(all)]
     });
     known("raft/counts-before-write", "T29")
-        .title("a leader counts itself for entries that are not on its disk yet")
+        .title("a leader counts itself toward a majority for entries that are not on its disk")
         .source("Vanlightly/raft-tlaplus, RaftFsync: LeaderFsyncBeforeIncludeInQuorum = FALSE")
         .killed_by([
             super::model(&model, "LeaderCompleteness", UNSYNCED),
@@ -51,7 +51,7 @@ pub(super) fn counts_before_write() -> Bug {
 pub(super) fn never_writes() -> Bug {
     let code = Code::never_writes();
     known("raft/never-writes", "own")
-        .title("nothing is ever made durable")
+        .title("a server never writes its term, vote or log to disk")
         .source(FIGURE_2_PAPER)
         .killed_by([edges(code, SMALL, WrongEnd), schedules(code, WrongEnd)])
         .note("The model's servers are durable by definition.")
@@ -71,7 +71,7 @@ pub(super) fn no_session() -> Bug {
         vec![Event::Request(Request::Propose(command))]
     });
     known("raft/no-session", "T35")
-        .title("a command that a client sends again has its effect twice")
+        .title("a server applies a command twice when the client retries it")
         .source("Ongaro 2014, 6.3")
         // On schedules, few of many commands are sent again while the first copy is in the log.
         .killed_by([edges(code, RETRIES, Property("a command has its effect once"))])

@@ -39,7 +39,7 @@ pub(super) fn cleared_vote() -> Bug {
         }
     });
     known("raft/cleared-vote", "T3")
-        .title("a candidate that steps down in its term forgets its vote")
+        .title("a candidate clears votedFor when it steps down within the same term")
         .source("microsoft/CCF PR 8094")
         .killed_by([model(&bug, "OneVoteInATerm", ELECTION), schedules(code, WrongEnd)])
 }
@@ -66,7 +66,7 @@ pub(super) fn stale_vote() -> Bug {
         }
     });
     known("raft/stale-vote", "T5")
-        .title("a vote of an earlier term is counted")
+        .title("a candidate counts a vote from an earlier term")
         .source("andreev-io/little-raft 44")
         .killed_by([model(&bug, "ElectionSafety", ELECTIONS), schedules(code, DisabledStep)])
 }
@@ -109,7 +109,7 @@ pub(super) fn counted_twice() -> Bug {
     .with_numbers("votes", |_| 8, 0);
     let code = Code::on_event(second_vote_of_another);
     known("raft/counted-twice", "T6")
-        .title("votes are counted as they arrive, not by their voters")
+        .title("a candidate counts a duplicated vote twice")
         .source("xnnyygn/xraft 27")
         .killed_by([
             model(&bug, "ElectionSafety", ELECTION),
@@ -143,7 +143,7 @@ pub(super) fn half_is_a_quorum() -> Bug {
     });
     let code = Code::on_event(one_vote_more);
     known("raft/half-is-a-quorum", "T10")
-        .title("half of the servers elect a leader")
+        .title("a candidate becomes leader with the votes of only half of the servers")
         .source("Ongaro & Ousterhout 2014, 5.2")
         .killed_by([model(&bug, "ElectionSafety", ELECTION), edges(code, SMALL, DisabledStep)])
 }
@@ -181,7 +181,7 @@ pub(super) fn stays_leader() -> Bug {
         }
     });
     known("raft/stays-leader", "T32")
-        .title("a leader that learns of a larger term stays leader")
+        .title("a leader does not step down when it sees a higher term")
         .source("Ongaro & Ousterhout 2014, 5.1")
         .killed_by([model(&bug, "ElectionSafety", ELECTIONS), edges(code, BACKTRACKING, Missing)])
 }
@@ -199,7 +199,7 @@ pub(super) fn pre_vote_is_a_vote() -> Bug {
         }
     });
     known("raft/pre-vote-is-a-vote", "T4")
-        .title("the promise of a vote is taken for the vote")
+        .title("a candidate counts a granted pre-vote as a real vote")
         .source("canonical/raft 196")
         .killed_by([edges(code, POLLS, DisabledStep), schedules(code, DisabledStep)])
         .note(NO_PRE_VOTES)
@@ -218,7 +218,7 @@ pub(super) fn skips_pre_vote() -> Bug {
     };
     let check = Property(TERMS_BEGIN_BY_PROMISES);
     known("raft/skips-pre-vote", "own")
-        .title("a server begins a term without asking whether it could win")
+        .title("a server starts an election without a pre-vote, although pre-vote is enabled")
         .source("Ongaro 2014, 9.6")
         .killed_by([edges(code, ONE_POLL, check), schedules(code, check)])
         .note(NO_PRE_VOTES)

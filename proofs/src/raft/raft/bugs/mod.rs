@@ -1,9 +1,9 @@
-//! The known bugs of Raft: each in the model, in the shipped nodes, or in both.
+//! The known bugs of Raft, each seeded into the model, the implementation or both.
 //!
-//! Most show with few servers and few terms, but not all: the presets start at `Init`, and an
-//! exhaustive search from there does not reach Figure 8 of the paper. The bugs of elections over
-//! logs that differ start in that figure instead, by the parameter `start`. Random walks show
-//! every bug of the model from `Init`: `bisim check raft --scope all --mutants`.
+//! Most bugs appear with few servers and terms. An exhaustive search from the initial state does
+//! not reach Figure 8 of the Raft paper, so the checks of bugs that need diverging logs start in
+//! that figure, through the parameter `start`. Random walks find every bug of the model from the
+//! initial state: `bisim check raft --scope all --mutants`.
 
 mod compaction;
 mod control;
@@ -25,7 +25,7 @@ use crate::cluster::{NodeMutation, Schedules, Scope as _};
 use crate::evidence::{Bug, Mutant, explored_at};
 use crate::refinement::{Edges, Failure};
 
-/// The bugs.
+/// Returns the known bugs of Raft, with their mutants.
 pub fn bugs() -> Vec<Bug> {
     vec![
         voter::forgotten_vote(),

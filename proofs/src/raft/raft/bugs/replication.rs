@@ -30,7 +30,7 @@ pub(super) fn commits_old_term() -> Bug {
     });
     let code = Code::on_sending(announces_by_counting);
     known("raft/commits-old-term", "T9")
-        .title("entries of earlier terms are committed by counting (Figure 8)")
+        .title("a leader commits entries from earlier terms by counting replicas (Figure 8)")
         .source("logcabin/logcabin 44; canonical/raft 220; microsoft/CCF PR 4485")
         .killed_by([
             model(&bug, "LeaderCompleteness", FIGURE_8_C),
@@ -109,7 +109,7 @@ pub(super) fn truncates_match() -> Bug {
     });
     let code = Code::on_event(cut_before_new_entries);
     known("raft/truncates-match", "T11")
-        .title("an old request cuts off entries that do not conflict with it")
+        .title("a follower truncates entries that do not conflict with a delayed AppendEntries")
         .source("hashicorp/raft PR 113")
         .killed_by([
             model(&bug, "MatchIndexIsTrue", ENTRIES),
@@ -153,12 +153,12 @@ pub(super) fn stale_tail() -> Bug {
         durable.log.append(&tail);
     });
     known("raft/stale-tail", "T12")
-        .title("a conflicting entry is overwritten, and the entries behind it stay")
+        .title("a follower overwrites a conflicting entry, but keeps the entries after it")
         .source("mofa-org/mofa 1150")
         // In the code, a log that is wrong behind the leader's entries needs three servers and
         // three terms.
         .killed_by([model(&bug, "LogMatching", FIGURE_8_C_LOGS), schedules(code, WrongEnd)])
-        .note("The log that the tail came from is gone, and only history remembers it.")
+        .note("The check needs `history`, because no server still has the entries' source log.")
 }
 
 /// A mark of requests that no leader has sent.
@@ -193,10 +193,10 @@ pub(super) fn unclamped_commit() -> Bug {
         ..Code::NONE
     };
     known("raft/unclamped-commit", "T13")
-        .title("commitIndex follows the leader's beyond the last new entry")
+        .title("a follower advances commitIndex to leaderCommit, beyond the last new entry")
         .source("atomix/copycat 265; scylladb/scylladb 9965; rabbitmq/ra PR 508")
         .killed_by([model(&bug, "StateMachineSafety", HEARTBEATS), schedules(code, WrongEnd)])
-        .note("A request that carries the committed entries hides it: the bug needs heartbeats.")
+        .note("The bug needs heartbeats: a request with the committed entries hides it.")
 }
 
 /// Adds a request that commits everything up to the leader's commit index.
@@ -241,7 +241,7 @@ pub(super) fn own_length() -> Bug {
         }
     });
     known("raft/own-length", "T15")
-        .title("a follower answers success with the length of its own log")
+        .title("a follower acknowledges its whole log, not only the entries that match")
         .source("Howard et al., Smart Casual Verification of CCF, 2024, arXiv 2406.17455")
         .killed_by([
             model(&bug, "MatchIndexIsTrue", HEARTBEATS),
@@ -269,7 +269,7 @@ pub(super) fn goes_backwards() -> Bug {
         }
     });
     known("raft/goes-backwards", "T30")
-        .title("matchIndex and commitIndex go backwards on old messages")
+        .title("a server lowers matchIndex or commitIndex when a delayed message arrives")
         .source("ongardie/raft.tla 18, 19")
         .killed_by([
             model(&bug, "commitIndex never decreases", HARDENED),
@@ -295,7 +295,7 @@ pub(super) fn leader_truncates() -> Bug {
         if log == *server.log() { vec![event] } else { with_log(server, log, event) }
     });
     known("raft/leader-truncates", "T36")
-        .title("a new leader cuts its log back to the entries that it knows to be committed")
+        .title("a new leader truncates its log to its commitIndex")
         .source("textbook; Ongaro & Ousterhout 2014, 5.3: leaders only append")
         .killed_by([model(&bug, "LeaderAppendOnly", RE_ELECTED), schedules(code, WrongEnd)])
 }

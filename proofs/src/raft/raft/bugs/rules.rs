@@ -23,7 +23,7 @@ pub(super) fn silent_leader() -> Bug {
         .title("a leader sends no heartbeats")
         .source("Ongaro & Ousterhout 2014, 5.2")
         .killed_by([edges(code, SMALL, Missing)])
-        .note("The model has no timers: it allows a heartbeat at any time, and never asks for one.")
+        .note("The model has no timers: it allows a heartbeat at any time, but requires none.")
 }
 
 /// Leaves out the messages of a kind to the last of the other members, with their steps.
@@ -55,10 +55,10 @@ pub(super) fn silent_to_one() -> Bug {
         silent_to_last(node, effects, steps, message, step);
     });
     known("raft/silent-to-one", "own")
-        .title("a leader sends nothing to its last follower")
+        .title("a leader never sends AppendEntries to one of its followers")
         .source("Ongaro & Ousterhout 2014, 5.2")
         .killed_by([edges(code, OF_THREE, Missing)])
-        .note("The model allows a heartbeat to any server at any time, and never asks for one.")
+        .note("The model allows a heartbeat to any server at any time, but requires none.")
 }
 
 pub(super) fn asks_all_but_one() -> Bug {
@@ -68,7 +68,7 @@ pub(super) fn asks_all_but_one() -> Bug {
         silent_to_last(node, effects, steps, message, step);
     });
     known("raft/asks-all-but-one", "own")
-        .title("a candidate does not ask the last of the others for its vote")
+        .title("a candidate never sends RequestVote to one of the other servers")
         .source("Ongaro & Ousterhout 2014, 5.2")
         .killed_by([edges(code, OF_THREE, Missing)])
         .note("The model's candidate may ask any server, and need not ask all.")
@@ -91,7 +91,7 @@ pub(super) fn accepts_the_past() -> Bug {
         }
     });
     known("raft/accepts-the-past", "own")
-        .title("a leader of an earlier term hears that its entries are stored")
+        .title("a follower acknowledges AppendEntries from a leader of an earlier term")
         .source("Ongaro & Ousterhout 2014, Figure 2, AppendEntries 1")
         .killed_by([edges(code, TWO_ELECTIONS, WrongEnd), schedules(code, WrongEnd)])
 }
@@ -109,7 +109,7 @@ pub(super) fn ignores_the_gap() -> Bug {
         }
     });
     known("raft/ignores-the-gap", "own")
-        .title("entries are appended although the one before them is missing")
+        .title("a follower appends entries although its log does not match at prevLogIndex")
         .source("Ongaro & Ousterhout 2014, Figure 2, AppendEntries 2")
         .killed_by([edges(code, REJECTIONS, Disabled), schedules(code, Disabled)])
 }
@@ -124,7 +124,7 @@ pub(super) fn never_goes_back() -> Bug {
         _ => vec![event],
     });
     known("raft/never-goes-back", "own")
-        .title("a leader sends the rejected entries again and again")
+        .title("a leader does not decrement nextIndex when a follower rejects AppendEntries")
         .source("Ongaro & Ousterhout 2014, Figure 2, Leaders: decrement nextIndex and retry")
         .killed_by([edges(code, REJECTIONS, Missing)])
 }

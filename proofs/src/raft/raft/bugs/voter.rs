@@ -28,7 +28,7 @@ pub(super) fn forgotten_vote() -> Bug {
     let bug = restarted(|next, i| next.server_mut(i).durable.voted_for = None);
     let code = Code::on_recovery(|durable| durable.hard.voted_for = None);
     known("raft/forgotten-vote", "T1")
-        .title("the vote is forgotten at a restart")
+        .title("a server forgets votedFor when it restarts")
         .source("datatechnology/cornerstone 65; vesoft-inc/nebula 2405, 3415")
         .killed_by([
             model(&bug, "OneVoteInATerm", ELECTION),
@@ -42,7 +42,7 @@ pub(super) fn forgotten_term() -> Bug {
     let bug = restarted(|next, i| next.server_mut(i).durable.current_term = 1);
     let code = Code::on_recovery(|durable| durable.hard = HardState::default());
     known("raft/forgotten-term", "T2")
-        .title("the term is forgotten at a restart")
+        .title("a server forgets currentTerm when it restarts")
         .source(FIGURE_2_PAPER)
         .killed_by([
             model(&bug, "OneVoteInATerm", ELECTION),
@@ -84,7 +84,7 @@ pub(super) fn no_log_check() -> Bug {
     let bug = Mutation::new(|raft, state, action| with_log_check(raft, state, action, |_, _| true));
     let code = Code::on_arrival(|node, _, message| passes_log_check(node, message, |_| true));
     known("raft/no-log-check", "T7")
-        .title("a vote is given without a look at the logs")
+        .title("a server grants its vote without checking that the candidate's log is up to date")
         .source("Ongaro & Ousterhout 2014, 5.4.1")
         .killed_by([model(&bug, "LeaderCompleteness", FIGURE_8_E), schedules(code, Disabled)])
 }
@@ -107,10 +107,10 @@ pub(super) fn longest_log() -> Bug {
     });
     let code = Code::on_arrival(|node, _, message| passes_log_check(node, message, |long| long));
     known("raft/longest-log", "T8")
-        .title("the longer log counts as the more up-to-date one, even if its last term is older")
+        .title("a voter treats the longer log as more up to date, even if its last term is lower")
         .source("Ongaro & Ousterhout 2014, 5.4.1")
         .killed_by([model(&bug, "LeaderCompleteness", FIGURE_8_E), schedules(code, Disabled)])
-        .note("Needs three servers and term 4: two leaders with an entry each, and a third.")
+        .note("The bug needs three servers and term 4: two leaders append, then a third runs.")
 }
 
 pub(super) fn two_terms() -> Bug {
@@ -141,7 +141,7 @@ pub(super) fn two_terms() -> Bug {
         ..Code::NONE
     };
     known("raft/two-terms", "T31")
-        .title("a request is judged in its own term while the voter stays in another")
+        .title("a server grants a vote in a higher term without updating its own term")
         .source("vesoft-inc/nebula 685, 2405")
         .killed_by([model(&bug, "OneVoteInATerm", ELECTION), edges(code, SMALL, WrongEnd)])
 }
@@ -170,7 +170,7 @@ pub(super) fn votes_in_the_past() -> Bug {
         }
     });
     known("raft/votes-in-the-past", "own")
-        .title("a candidate of an earlier term gets a vote in that term")
+        .title("a server grants its vote to a candidate of an earlier term")
         .source("Ongaro & Ousterhout 2014, Figure 2, RequestVote 1")
         .killed_by([edges(code, TWO_ELECTIONS, WrongEnd), schedules(code, WrongEnd)])
 }

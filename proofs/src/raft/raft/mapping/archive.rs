@@ -7,9 +7,8 @@ use serde::{Deserialize, Serialize};
 use super::Add;
 use crate::cluster::{Envelope, Note};
 
-/// An entry that a leader has sent, with its place and the term of the entry before it. These two
-/// terms and places tell which entries are before it: "if two entries in different logs have the
-/// same index and term, then the logs are identical in all preceding entries" (Raft, 5.3).
+/// A log entry that a leader has sent, with its index and the term of the preceding entry. By the
+/// Log Matching property (Raft paper, section 5.3), these identify all preceding entries.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct SentEntry {
     index: LogIndex,

@@ -10,7 +10,8 @@ use crate::cluster::Envelope;
 use crate::raft::raft::scenarios::RaftState;
 
 impl Implementation {
-    /// The message of the model that a message stands for, if it stands for one.
+    /// Returns the model's message for the implementation's message in `envelope`, or `None` if the
+    /// model has no counterpart, as for a pre-vote.
     pub fn message(
         &self,
         state: &RaftState,

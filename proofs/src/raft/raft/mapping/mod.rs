@@ -37,7 +37,7 @@ pub use archive::SentEntry;
 use archive::entries_up_to;
 use memory::{index, number, server, term, volatile};
 
-/// The claim that a cluster of shipped nodes refines the model `raft`.
+/// The refinement mapping from a cluster of Raft nodes to the model `raft`.
 pub struct Implementation {
     scope: RaftScope,
     cluster: RaftCluster,
@@ -90,13 +90,13 @@ impl NodeRefinement for Implementation {
 }
 
 impl Implementation {
-    /// The cluster.
+    /// Returns the cluster of Raft nodes under test.
     pub fn cluster(&self) -> &RaftCluster {
         &self.cluster
     }
 
-    /// The model's value of a command. Clients have only so many commands: a number beyond those,
-    /// which a bug may make up, stands for the same command as a smaller one.
+    /// Returns the value that represents `command` in the model. A sequence number beyond the
+    /// bounds, which only a mutant produces, maps to the same value as a smaller one.
     pub fn value(&self, command: &Add) -> ValueId {
         let first = u16::from(self.scope.no_op);
         match command {
@@ -146,7 +146,7 @@ impl Implementation {
         self.message(state, &Envelope { from, to, message })
     }
 
-    /// The action that a recorded step names.
+    /// Returns the model's action for a step that a node recorded, or `None` if it has none.
     pub fn action(&self, state: &RaftState, step: &Step<Add>) -> Option<Action> {
         Some(match step {
             Step::Timeout { server: i } => Action::Timeout { i: server(*i) },

@@ -19,16 +19,16 @@ const LIMITS: Limits = Limits { nodes: [3, 7], terms: [2, 4], length: [2, 5], sp
 
 static SPECIFIED: Specified = Specified::new(super::tie::theorem);
 
-const SILENCE: &str = "it only leaves out messages, and the model never demands one";
+const SILENCE: &str = "the bug only omits messages, and the model never requires one";
 
 /// The bugs of the code that one step cannot show.
 const CANNOT_SHOW: &[(&str, &str)] = &[
-    ("raft/stays-leader", "the leader ignores the response, which equals its loss"),
-    ("raft/never-goes-back", "the leader ignores the rejection, which equals its loss"),
+    ("raft/stays-leader", "ignoring a response looks like message loss"),
+    ("raft/never-goes-back", "ignoring a rejection looks like message loss"),
     ("raft/silent-leader", SILENCE),
     ("raft/asks-all-but-one", SILENCE),
     ("raft/skips-pre-vote", "the model may start an election at any time"),
-    ("raft/no-session", "the core's steps are right; sessions belong to the replica"),
+    ("raft/no-session", "the bug is in the replica's client sessions, not in Raft's steps"),
 ];
 
 /// Adds the check and its mutants.
@@ -50,7 +50,7 @@ impl OneStep for AnyState {
     type Context = Context;
 
     const NAME: &'static str = "raft";
-    const SAMPLED: &'static str = "2 to 7 nodes, 4 terms and 5 entries above a base";
+    const SAMPLED: &'static str = "2 to 7 nodes, a window of 4 terms and 5 entries";
     const ENUMERATED: &'static str = "2 or 3 nodes, 2 terms, 2 entries";
 
     fn draw(choices: &mut Choices) -> Option<Case<Self>> {

@@ -28,8 +28,8 @@ impl Implementation {
         if scope.nodes > 2 {
             classes.push(class(
                 "a heartbeat goes to another follower first",
-                "a leader sends to all followers at one event, in the order of their ids: its next \
-                 heartbeat takes this step, too",
+                "a leader sends to all followers in one event, in the order of their ids, so its \
+                 next heartbeat includes this step",
                 Self::another_follower_first,
             ));
         }
@@ -43,39 +43,38 @@ impl Implementation {
         if scope.no_op {
             classes.push(class(
                 "a leader makes its no-op when its term begins",
-                "the model may request any value at any time",
+                "the model may append any value, including a no-op, at any time",
                 Self::is_a_no_op,
             ));
         }
         if scope.clients > 0 {
             classes.push(class(
                 "the command is known",
-                "a leader has proposed it already, or answers from the client's session: it \
-                 appends no second entry",
+                "a leader appends no second entry for a command that it has proposed, or whose \
+                 reply is in the client's session",
                 Self::is_known,
             ));
         }
         if scope.window > 1 || scope.fast_backtracking {
             classes.push(class(
                 "nextIndex follows requests and answers",
-                "no answer under way calls for this value, or the leader takes the step right \
-                 after it receives that answer",
+                "no response in flight leads to this nextIndex, or the leader sets it as soon as \
+                 it receives that response",
                 Self::sets_next_index_when_due,
             ));
         }
         if scope.snapshots > 0 {
             classes.push(class(
                 "snapshots are taken and sent when they are due",
-                "the model may take and send one of any committed entries at any time; a server \
-                 takes them at certain places, and sends them to a follower that lacks entries \
-                 which it has discarded",
+                "the model may snapshot any committed prefix at any time; a server takes snapshots \
+                 at certain indexes, and sends one only to a follower that needs discarded entries",
                 Self::is_no_snapshot_due,
             ));
         }
         if scope.pre_vote {
             classes.push(class(
                 "a term begins when a majority would vote",
-                "with pre-vote, a server that cannot win does not time out",
+                "with pre-vote, a server that cannot win does not start an election",
                 Self::lacks_promises,
             ));
         }
@@ -87,37 +86,38 @@ impl Implementation {
         vec![
             class(
                 "the server writes something else first",
-                "a server does everything in the order of its writes",
+                "a server takes its steps in the order of its disk writes",
                 |this, state, action| {
                     this.is_busy(state, action) || this.writes_later(state, action)
                 },
             ),
             class(
                 "the message has arrived",
-                "its receiver is writing down the steps that follow from it, and the network \
-                 cannot lose or copy it any more",
+                "the receiver is already writing the message's effects to disk, so the network can \
+                 no longer lose or duplicate it",
                 Self::has_arrived,
             ),
             class(
                 "no crash is left",
-                "a bound of the search: the model may restart a server at any time",
+                "the search bounds the number of crashes, but the model may restart a server at \
+                 any time",
                 Self::no_crash_is_left,
             ),
             class(
                 "the write is beyond the bounds",
-                "a bound of the search: the server would begin to write down the step, in a state \
-                 that is not explored",
+                "the disk write for this step would start in a state outside the bounds of the \
+                 search",
                 Self::is_beyond_the_bounds,
             ),
             class(
                 "a candidate asks for votes once",
-                "it asked this server when its term began, and asks again in its next term",
+                "a candidate sends RequestVote to each server once, when its term begins",
                 Self::has_asked,
             ),
             class(
                 "the response is old",
-                "a server ignores a response of an old term or role, or one that it has counted; \
-                 the model receives it",
+                "a server ignores a duplicated response, or one for an earlier term or role; the \
+                 model receives it",
                 Self::is_ignored,
             ),
         ]

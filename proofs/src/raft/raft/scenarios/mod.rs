@@ -23,7 +23,7 @@ pub use property::servers;
 pub use scope::{Add, RaftCluster, RaftNetwork, RaftNode, RaftScope, RaftState};
 pub use simulation::{Figure3, SimulatedRaft};
 
-/// Two nodes in one election, which takes seconds, not minutes.
+/// Small bounds, with two nodes and one election, that a search exhausts in seconds.
 pub const SMALL: RaftScope = RaftScope {
     nodes: 2,
     max_term: 2,
@@ -80,7 +80,7 @@ pub(in crate::raft::raft) const SNAPSHOTS: RaftScope = RaftScope { snapshots: 1,
 pub(in crate::raft::raft) const FAR_BEHIND: RaftScope =
     RaftScope { snapshots: 1, crashes: 0, ..FIGURE_2 };
 
-/// The bounds at which the implementation is refined and covered.
+/// The bounds within which the implementation is checked exhaustively against the model.
 pub const REFINED: [RaftScope; 8] =
     [SMALL, FIGURE_2, POLLS, POLLS_AND_CRASH, BACKTRACKING, PIPELINING, SNAPSHOTS, FAR_BEHIND];
 

@@ -13,7 +13,8 @@ use crate::shared::consensus::THREE_NODES;
 
 const SCOPE: RaftScope = RaftScope { clients: 2, commands: 1, ..LONG };
 
-/// Returns the searches through a change of leader.
+/// Returns three searches of a three-node cluster, each of which starts from a scripted state and
+/// explores a leader change.
 pub fn leader_changes() -> [Prepared<Implementation>; 3] {
     let [a, b, c] = THREE_NODES;
     let timeout = |node| ClusterAction::Fire { node, timer: Timer::Election };

@@ -38,7 +38,7 @@ pub(super) fn properties(scope: RaftScope) -> Vec<Property<RaftCluster>> {
     properties
 }
 
-/// The servers that run.
+/// Returns the id and the Raft state of each server that is running in `state`.
 pub fn servers(state: &RaftState) -> impl Iterator<Item = (NodeId, &Server<Add>)> {
     let nodes = state.sites.iter().filter_map(|site| site.node.as_ref());
     nodes.filter_map(|node| Some((node.core().id(), node.core().server()?)))

@@ -16,38 +16,39 @@ use crate::cluster::{Cluster, ClusterAction, ClusterState, Move, NotedBag, scope
 use crate::raft::raft::mapping::SentEntry;
 use crate::report::counted;
 
-/// A command in the log: it adds a number to the counter.
+/// The payload of a log entry in the Raft checks, where a command adds a number to a counter.
 pub type Add = Logged<u64, u64>;
-/// The node that is checked: it replicates a counter, which shows an effect that comes twice.
+/// The Raft node under test. It replicates a counter, which reveals a command that is applied
+/// twice.
 pub type RaftNode = Replica<Node<Add>, Counter>;
-/// Its network.
+/// The network of a [`RaftCluster`]. It also records each log entry that a leader has sent.
 pub type RaftNetwork = NotedBag<Message<Add>, SentEntry>;
-/// A cluster of shipped nodes.
+/// A cluster of Raft nodes under test, with their disks and network.
 pub type RaftCluster = Cluster<RaftNode, RaftNetwork>;
-/// Its state.
+/// The state of a [`RaftCluster`]: its nodes, their disks and the network.
 pub type RaftState = ClusterState<RaftNode, RaftNetwork>;
 
 scope! {
-    /// The bounds of a cluster, and the configuration of its nodes.
+    /// The bounds of a check of a Raft cluster, and the configuration of its nodes.
     RaftScope {
-        nodes: count("nodes", (1, 8), [2; 3]),
+        nodes: count("the number of nodes", (1, 8), [2; 3]),
         max_term: count("the largest term, counted from 1", (1, 10_000), [2; 3]),
-        max_log: count("the longest log", (0, 10_000), [2; 3]),
-        room: count("messages under way, or arrived during a write", (0, 10_000), [2; 3]),
-        writes: count("unfinished writes of a node", (0, 10_000), [2; 3]),
-        crashes: count("crashes in all", (0, 10_000), [1; 3]),
+        max_log: count("the most entries in a log", (0, 10_000), [2; 3]),
+        room: count("the most messages in flight or waiting for a write", (0, 10_000), [2; 3]),
+        writes: count("the most unfinished disk writes of a node", (0, 10_000), [2; 3]),
+        crashes: count("the most crashes in a run", (0, 10_000), [1; 3]),
         // Election timers that fire, and pre-votes that the network repeats. A poll that fails is
         // no step of the model, and could be repeated for ever.
-        polls: count("polls in all, with pre-vote", (0, 10_000), [0; 3]),
-        clients: count("clients", (0, 16), [1; 3]),
-        commands: count("commands of each client", (0, 16), [1; 3]),
-        snapshots: count("commands between two snapshots", (0, 10_000), [0; 3]),
-        max_entries: count("entries of a message", (1, 100), [2; 3]),
-        window: count("messages that a leader sends ahead", (1, 100), [1; 3]),
+        polls: count("the most pre-vote rounds in a run", (0, 10_000), [0; 3]),
+        clients: count("the number of clients", (0, 16), [1; 3]),
+        commands: count("the number of commands that each client sends", (0, 16), [1; 3]),
+        snapshots: count("the commands between two snapshots; 0 for none", (0, 10_000), [0; 3]),
+        max_entries: count("the most entries in a message", (1, 100), [2; 3]),
+        window: count("the most unacknowledged messages to a follower", (1, 100), [1; 3]),
         no_op: flag("a leader begins its term with an empty entry", true),
         fast_backtracking: flag("a rejection says where the log differs", false),
         eager_commit: flag("a leader announces its commits at once", false),
-        pre_vote: flag("a server asks first whether it could win", false),
+        pre_vote: flag("a server runs a pre-vote before an election", false),
         check_quorum: flag("a leader steps down without a majority", false),
     }
 
@@ -57,7 +58,7 @@ scope! {
 }
 
 impl RaftScope {
-    /// The configuration of the nodes.
+    /// Returns the Raft configuration that every node of the cluster uses.
     pub fn config(&self) -> Config {
         let small = |number: u32| usize::try_from(number).expect("32 bits fit");
         Config {
@@ -74,7 +75,7 @@ impl RaftScope {
         }
     }
 
-    /// All commands of all clients: each adds 1.
+    /// Returns every command that the clients can send. Each command adds 1 to the counter.
     pub fn all_commands(&self) -> impl Iterator<Item = Command<u64>> + use<> {
         let (clients, commands) = (self.clients.into(), self.commands.into());
         let of = move |client| {
@@ -103,7 +104,7 @@ impl RaftScope {
         requests.into_iter().flat_map(to_all).collect()
     }
 
-    /// The cluster.
+    /// Creates a cluster of Raft nodes within these bounds.
     pub fn cluster(&self) -> RaftCluster {
         let (scope, config) = (*self, Arc::new(self.config()));
         let core = |id| Node::new(NodeId(id), Arc::clone(&config));
@@ -169,7 +170,7 @@ impl fmt::Display for RaftScope {
         let messages = counted(*room as usize, "message");
         let writes = counted(*writes as usize, "unfinished write");
         write!(f, "{nodes} nodes, terms 1..{max_term}, logs up to {max_log}, ")?;
-        write!(f, "{messages} under way, {writes} a node")?;
+        write!(f, "{messages} in flight, {writes} per node")?;
         match self.crashes {
             0 => write!(f, ", no crash")?,
             1 => write!(f, ", one crash and restart")?,

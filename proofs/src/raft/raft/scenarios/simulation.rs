@@ -22,7 +22,8 @@ type StoreNode = Replica<Node<LoggedOf<Store>>, Store>;
 type Server = shipped::Server<LoggedOf<Store>>;
 type Entry = shipped::Entry<LoggedOf<Store>>;
 
-/// A cluster of Raft servers that replicate a key-value store, with features by chance.
+/// A simulated cluster of Raft servers that replicate a key-value store. Each run chooses at random
+/// which optional features, such as pre-vote, the servers enable.
 pub struct SimulatedRaft {
     /// The configuration of each node.
     configs: Vec<Arc<Config>>,
@@ -114,9 +115,9 @@ fn describe(config: &Config) -> String {
     format!("max_entries {max_entries}, max_bytes {max_bytes}, window {window}{on}")
 }
 
-/// The properties of Figure 3, over all nodes and all time, as far as they can be seen in passing:
-/// a leader's last entry stands for those before it, and so does the last entry of any log, which
-/// is all that Log Matching needs if it has held so far.
+/// An observer that checks the safety properties of Figure 3 of the Raft paper during a simulation.
+/// It checks incrementally: the last entry of a log stands for all preceding ones, which suffices
+/// if Log Matching has held so far.
 #[derive(Default)]
 pub struct Figure3 {
     /// The leader of each term.
@@ -200,7 +201,9 @@ impl Invariants<StoreNode> for Figure3 {
         let Some((first, at, machine)) = machines.next() else { return Ok(()) };
         for (other, index, one) in machines {
             if (index, one) != (at, machine) {
-                return Err(format!("{first} at {at} and {other} at {index} do not agree"));
+                return Err(format!(
+                    "the state machines of {first} at {at} and {other} at {index} do not agree"
+                ));
             }
         }
         Ok(())
@@ -237,7 +240,8 @@ impl Figure3 {
                 Some((other, _)) => {
                     return Err(format!(
                         "Log Matching: {id} has {entry:?} at {index}, after an entry of {before}; \
-                         elsewhere {other:?} is there, or what is before it is of another term"
+                         another log had {other:?} there, and the entry or the preceding term \
+                         differs"
                     ));
                 }
                 None => drop(self.entries.insert((index, entry.term), here)),
@@ -252,7 +256,7 @@ impl Figure3 {
         let seen = &mut self.seen[id.0 as usize];
         let commit = server.commit_index();
         if commit < seen.commit_index {
-            return Err(format!("{id}: commit index {commit} went back"));
+            return Err(format!("{id}: the commit index went back to {commit}"));
         }
         let first = seen.commit_index.next();
         seen.commit_index = commit;

@@ -114,7 +114,7 @@ impl Local for SimulatedCallers {
     }
 
     fn describe(&self) -> String {
-        let callers = if self.give_up { ", callers who give up" } else { "" };
+        let callers = if self.give_up { ", clients may abandon calls" } else { "" };
         format!("{}{callers}", self.rpc.describe())
     }
 
@@ -132,7 +132,9 @@ impl Local for SimulatedCallers {
 
     /// Giving up ends that call alone, breaks no promise, and bounds the server's memory.
     fn judge(&self, answers: &Answers<Self>, nodes: &[&Self::Node]) -> Result<(), String> {
-        let Some(Role::Server(server)) = nodes.last() else { return Err("no server runs".into()) };
+        let Some(Role::Server(server)) = nodes.last() else {
+            return Err("the server is not running".into());
+        };
         let mut calls = Vec::new();
         for (request, reply) in answers {
             match *request {
@@ -141,7 +143,7 @@ impl Local for SimulatedCallers {
                 }
                 Role::Client(Request::GiveUp(id))
                     if *reply == Role::Client(Reply::Unknown { id }) => {}
-                _ => return Err(format!("{reply:?} is no answer to {request:?}")),
+                _ => return Err(format!("{reply:?} is not a valid reply to {request:?}")),
             }
         }
         self.rpc.judge(&calls, &[&Role::Server(server.clone())])?;

@@ -40,7 +40,7 @@ pub(super) fn epoch_before_history() -> Bug {
         })
     }
     known("zab/epoch-before-history", "Z5")
-        .title("a follower writes the new epoch before the history that belongs to it")
+        .title("a follower writes the new epoch to disk before the history of that epoch")
         .source("ZOOKEEPER-4643")
         .killed_by([simulated::<SimulatedZab>(code(), OTHER_DECISION), mutant::<AnyState>(code())])
 }
@@ -57,7 +57,7 @@ pub(super) fn snapshot_not_written() -> Bug {
         })
     }
     known("zab/snapshot-not-written", "Z11")
-        .title("a follower accepts the new epoch before the snapshot is on its disk")
+        .title("a follower writes the new epoch to disk before the leader's snapshot")
         .source("ZOOKEEPER-3104, 3642")
         .killed_by([simulated::<SimulatedZab>(code(), OTHER_DECISION), mutant::<AnyState>(code())])
 }
@@ -74,8 +74,8 @@ pub(super) fn longest_history() -> Bug {
         })
     }
     known("zab/longest-history", "Z14")
-        .title("the longest history wins, not the latest")
+        .title("the election prefers the longest history to the one with the latest epoch")
         .source(PAPER)
         .killed_by([simulated::<SimulatedZab>(code(), "no progress"), mutant::<AnyState>(code())])
-        .note("The shipped follower keeps what it has delivered, so that the cluster stands still.")
+        .note("A follower never drops delivered transactions, so the cluster stalls instead.")
 }

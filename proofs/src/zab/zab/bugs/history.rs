@@ -41,10 +41,10 @@ pub(super) fn history_with_gap() -> Bug {
         }
     });
     known("zab/history-with-gap", "Z9")
-        .title("a leader leaves out a transaction that the follower lacks")
+        .title("a leader omits a transaction when it sends a follower the missing history")
         .source("ZOOKEEPER-2418, 4925, 4352")
         .killed_by([Zabs::sampled(code, Failure::SilentChange)])
-        .note("The shipped follower notices the gap, and does not take the history over.")
+        .note("The follower detects the gap and rejects the history.")
 }
 
 pub(super) fn truncates_too_much() -> Bug {
@@ -54,7 +54,7 @@ pub(super) fn truncates_too_much() -> Bug {
         }
     });
     known("zab/truncates-too-much", "Z10")
-        .title("a follower is told to forget committed transactions")
+        .title("a leader tells a follower to truncate committed transactions")
         .source("ZOOKEEPER-3526")
         .killed_by([Zabs::sampled(code, Failure::WrongEnd)])
 }

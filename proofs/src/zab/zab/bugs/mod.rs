@@ -48,14 +48,16 @@ pub(super) fn bugs() -> Vec<Bug> {
         disk::acknowledges_before_the_disk(),
         disk::epoch_before_history(),
         known("zab/reordered-acks", "Z6")
-            .title("the acknowledgments of a proposal and of NEWLEADER overtake each other")
+            .title(
+                "a follower's acknowledgments of a proposal and of NEWLEADER arrive out of order",
+            )
             .source("ZOOKEEPER-4685")
-            .cannot_show("one link carries both, and keeps their order"),
+            .cannot_show("Both travel on the same FIFO link."),
         history::keeps_uncommitted_tail(),
         known("zab/diff-from-disk", "Z8")
-            .title("a follower gets uncommitted transactions of the leader's log on disk")
+            .title("a leader sends uncommitted transactions from its on-disk log in a DIFF")
             .source("ZOOKEEPER-2846")
-            .cannot_show("the log is the history itself: there is no second one in memory"),
+            .cannot_show("A server has one history, and no separate copy in memory."),
         history::history_with_gap(),
         history::truncates_too_much(),
         disk::snapshot_not_written(),
@@ -69,9 +71,9 @@ pub(super) fn bugs() -> Vec<Bug> {
         super::recovery::looks_without_timer(),
         super::recovery::keeps_follower_waiting(),
         known("zab/interrupted-truncation", "Z17")
-            .title("a crash during TRUNC leaves the memory ahead of the log")
+            .title("a crash during TRUNC leaves a follower's in-memory state ahead of its log")
             .source("ZOOKEEPER-5094")
-            .cannot_show("one record truncates the log and adds what comes instead"),
+            .cannot_show("One atomic write truncates the log and appends the new entries."),
     ]
 }
 
@@ -95,7 +97,7 @@ fn proposes_too_late() -> Bug {
         });
     });
     known("zab/proposes-too-late", "Z1")
-        .title("a leader sends proposals to those followers alone that have taken over its history")
+        .title("a leader sends proposals only to followers that have acknowledged NEWLEADER")
         .source(ISSUES)
         .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::WrongEnd)])
 }
@@ -117,10 +119,10 @@ fn commits_before_proposing() -> Bug {
         })
     });
     known("zab/commits-before-proposing", "own")
-        .title("a late follower's ACKLD commits a request that the leader has not proposed yet")
-        .source("this model with `links`, which had it")
+        .title("a leader commits a request on a late follower's ACKLD before it has proposed it")
+        .source("an earlier version of this model, with `links`")
         .killed_by([walked(model, ILLEGAL, "links")])
-        .note("Needs three servers, two transactions and 24 steps: too deep for a plain search.")
+        .note("The bug needs three servers, two transactions and 24 steps, so walks find it.")
 }
 
 fn proposal_twice() -> Bug {
@@ -150,7 +152,7 @@ fn proposal_twice() -> Bug {
         std::iter::once(event).chain(again).collect()
     });
     known("zab/proposal-twice", "Z2")
-        .title("a follower adds a transaction again that it has got with the history")
+        .title("a follower appends a proposal that it has already received with NEWLEADER")
         .source(ISSUES)
         .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::Disabled)])
 }
@@ -174,7 +176,7 @@ fn commits_what_was_acknowledged() -> Bug {
         }
     });
     known("zab/commits-what-was-acknowledged", "Z3")
-        .title("COMMITLD names the last transaction that the follower has acknowledged")
+        .title("a leader's COMMITLD names the last acknowledged zxid, not the last committed one")
         .source(ISSUES)
         .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::WrongEnd)])
 }
@@ -198,7 +200,7 @@ fn proposal_in_between() -> Bug {
         }
     });
     known("zab/proposal-in-between", "Z12")
-        .title("a follower misses what is proposed between its history and its first proposal")
+        .title("a leader omits its uncommitted proposals from the history for a late follower")
         .source("ZOOKEEPER-4785")
         .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::WrongEnd)])
 }
@@ -212,7 +214,7 @@ fn compares_zxid_alone() -> Bug {
         }
     });
     known("zab/compares-zxid-alone", "Z13")
-        .title("the election compares the last transactions, and not the epochs")
+        .title("the election compares only the servers' last zxids, and not their current epochs")
         .source("ZOOKEEPER-1818, 1732")
         .killed_by([Zabs::sampled(code, Failure::WrongEnd)])
 }
@@ -230,7 +232,7 @@ fn forgets_accepted_epoch() -> Bug {
         disk.hard.accepted = disk.hard.current;
     });
     known("zab/forgets-accepted-epoch", "Z15")
-        .title("a server forgets in a crash which epoch it has accepted")
+        .title("a server forgets its accepted epoch when it restarts")
         .source(PAPER)
         .killed_by([
             explored_at(model, "Leadership2", constants!(3, 2, 0, 2, 2)),
@@ -248,8 +250,8 @@ fn counts_epoch_twice() -> Bug {
         }
     });
     known("zab/counts-epoch-twice", "own")
-        .title("a follower helps two leaders to a quorum for the same epoch")
-        .source("this code, which had it; Junqueira, Reed, Serafini 2011, step f.1.2")
+        .title("a follower counts toward the quorums of two leaders for the same epoch")
+        .source("an earlier version of this code; Junqueira, Reed, Serafini 2011, step f.1.2")
         .killed_by([Zabs::sampled(code, Failure::WrongEnd)])
 }
 
@@ -267,11 +269,11 @@ fn old_leader_is_heard() -> Bug {
         }
     });
     known("zab/old-leader-is-heard", "Z16")
-        .title("messages of an earlier leader still arrive")
+        .title("a follower still receives messages from an earlier leader after a timeout")
         .source(PAPER)
         .killed_by([
             explored_at(model, ILLEGAL, TWO_LEADERS),
             Zabs::sampled(code, Failure::WrongEnd),
         ])
-        .note("A link that breaks loses what is under way: the algorithm relies on it.")
+        .note("Zab relies on a broken link losing all messages that are in flight on it.")
 }

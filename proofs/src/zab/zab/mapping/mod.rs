@@ -30,7 +30,7 @@ use crate::refinement::{Exception, Mismatch};
 use crate::shared::consensus;
 use crate::shared::consensus::snapshots::{SnapshotMapping, included};
 
-/// The nodes of a Zab cluster.
+/// The refinement mapping from a cluster of Zab nodes to the model `zab`.
 pub struct ZabNodes;
 
 impl NodeMapping for ZabNodes {
@@ -115,15 +115,15 @@ impl NodeMapping for ZabNodes {
         vec![
             Exception {
                 name: "no crash is left",
-                reason: "a scope bounds the crashes",
+                reason: "the search bounds the number of crashes",
                 applies: |_, state, action| {
                     matches!(action, Action::Restart { .. }) && state.crashes_left == 0
                 },
             },
             Exception {
                 name: "invited",
-                reason: "a server follows the one that invites it, if that one has no earlier \
-                         history; in the model it may follow any other one",
+                reason: "a server follows only a server that invites it and whose history is not \
+                         older; in the model it may follow any server",
                 applies: |_, state, action| {
                     matches!(*action, Action::ConnectAndFollowerSendCEPOCH { i, j }
                         if !is_invited(state, NodeId(j.into()), NodeId(i.into())))
@@ -131,8 +131,8 @@ impl NodeMapping for ZabNodes {
             },
             Exception {
                 name: "no reason to give up",
-                reason: "a leader gives up when it finds no quorum in time, or a better leader; in \
-                         the model it may at any time",
+                reason: "a leader steps down only if it finds no quorum in time, or finds a better \
+                         leader; in the model it may step down at any time",
                 applies: |_, state, action| {
                     matches!(*action, Action::GiveUp { i }
                         if running(state, NodeId(i.into()))
@@ -141,7 +141,7 @@ impl NodeMapping for ZabNodes {
             },
             Exception {
                 name: "an invitation comes first",
-                reason: "a server takes the messages in order, and the invitation makes it a \
+                reason: "a server handles messages in order, and an earlier invitation makes it a \
                          follower",
                 applies: |_, state, action| match *action {
                     Action::Refuse { i, j } | Action::LeaderProcessCEPOCH { i, j } => matches!(

@@ -35,7 +35,7 @@ pub(super) fn step(context: &Context, outcome: &Step) -> Result<Vec<&'static str
         lose_unsynced(&mut run, &before, outcome)?;
     }
     outcome.stages.iter().try_for_each(|stage| take(&mut run, me, stage))?;
-    let server = outcome.after.node.server().ok_or("the node has recovered")?;
+    let server = outcome.after.node.server().ok_or("the node has not recovered from its disk")?;
     for (to, message) in outcome.sent() {
         let is_true = is_true(server, *to, message);
         require(is_true, || format!("{message:?} to {to} does not fit the sender's history"))?;

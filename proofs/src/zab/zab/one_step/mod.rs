@@ -145,7 +145,7 @@ impl OneStep for AnyState {
     type Context = Context;
 
     const NAME: &'static str = "zab";
-    const SAMPLED: &'static str = "2 to 5 nodes, 4 epochs and 4 transactions above a base";
+    const SAMPLED: &'static str = "2 to 5 nodes, a window of 4 epochs and 4 transactions";
     const ENUMERATED: &'static str = "2 or 3 nodes, 2 epochs, 2 transactions";
 
     fn draw(choices: &mut Choices) -> Option<Case<Self>> {

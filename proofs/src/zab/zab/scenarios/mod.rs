@@ -28,7 +28,7 @@ const THREE: Bounds = Bounds { nodes: 3, timeouts: 3, crashes: 0, ..SMALL };
 /// The clusters that are explored exhaustively.
 pub(super) const EXPLORED: &[Bounds] = &[SMALL, LONG, THREE];
 
-/// A cluster of Zab servers that replicate a key-value store.
+/// A simulated cluster of Zab servers that replicate a key-value store.
 pub type SimulatedZab = Replicas<Node<LoggedOf<Store>>>;
 
 impl Algorithm for Node<LoggedOf<Store>> {

@@ -10,7 +10,8 @@ use crate::zab::zab::ZabNodes;
 
 const SCOPE: Bounds = Bounds { nodes: 3, max: 2, calls: 0, timeouts: 9, crashes: 1, faulty: true };
 
-/// Returns the searches through a change of leader.
+/// Returns two searches of a three-node cluster, each of which starts from a scripted state and
+/// explores a leader change.
 pub fn leader_changes() -> [Prepared<Nodes<ZabNodes>>; 2] {
     let [a, b, c] = THREE_NODES;
     let fire = |node, timer| ClusterAction::Fire { node, timer };
