@@ -1,9 +1,9 @@
-//! Why each implementation of `bisim` satisfies its model in `bisim-models`.
+//! The checks that each implementation in `bisim` satisfies its model in `bisim-models`.
 //!
-//! This is the one crate that sees both. [`targets::targets`] lists each model with its
-//! implementations and seeded bugs, [`theorems::theorems`] the proved specifications, and [`cli`]
-//! is the command `bisim`. To check your own model, depend on [`bisim_checker`]; to check your own
-//! implementation, on [`bisim_conformance`].
+//! [`targets::targets`] lists each model with its implementations and seeded bugs,
+//! [`theorems::theorems`] lists the proved specifications, and [`cli`] is the command `bisim`. Each
+//! family of algorithms, such as [`lock`] or [`raft`], has a module. To check your own model,
+//! depend on [`bisim_checker`]; to check your own implementation, depend on [`bisim_conformance`].
 
 #![forbid(unsafe_code)]
 

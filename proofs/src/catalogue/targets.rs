@@ -1,17 +1,19 @@
-//! All targets. Only the command line and the tests import this list.
+//! The list of all targets. A target is one algorithm's model, with its implementations and seeded
+//! bugs.
 
 use super::entries;
 use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;
 use crate::report::Trace;
 
-/// The named scopes and situations of a target's model, if it has any.
+/// Returns the target's model with its scopes (named sets of bounds) and its situations (rare
+/// states that a check should reach). Returns `None` if the target defines no scopes.
 pub fn scoped(target: &Target) -> Option<ScopedModel> {
     let mut all = entries().filter_map(|entry| entry.scopes).map(|scopes| scopes());
     all.find(|model| model.name == target.name())
 }
 
-/// All targets, in reading order.
+/// Returns all targets, grouped by family, in the order of `bisim list`.
 pub fn targets() -> Vec<Target> {
     entries().map(|entry| (entry.target)()).collect()
 }

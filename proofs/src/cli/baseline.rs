@@ -14,29 +14,30 @@ use crate::report::{count, write_whole};
 /// Each target with the text of its file in `baselines`, at the time of the build.
 const EMBEDDED: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/baselines.rs"));
 
-/// The known counts of one preset.
+/// The expected result of searching a model at one set of bounds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Known {
-    /// The place where the counts were published, or `own`.
+    /// The origin of these counts: a publication or another tool, or `own` if Bisim recorded them.
     pub source: String,
-    /// The verdict.
+    /// The expected verdict of the search.
     pub verdict: Verdict,
-    /// Distinct states.
+    /// The expected number of distinct states.
     pub distinct: u64,
-    /// The depth.
+    /// The expected depth: the number of states on the shortest path to the farthest state.
     pub depth: u32,
 }
 
-/// The known counts of one target, by preset.
+/// The expected results of searching one target's model, by the name of a preset or a scope.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Baseline(BTreeMap<String, Known>);
 
 impl Baseline {
-    /// The baseline of a target, as it was built into the program; none if the target has none.
+    /// Returns the baseline of the named target, as embedded from `proofs/baselines` at build time.
+    /// Returns `Ok(None)` if the target has no baseline.
     ///
     /// # Errors
-    /// One line, when the file is damaged.
+    /// Returns a one-line message if the embedded TOML file is malformed.
     pub fn read(target: &str) -> Result<Option<Self>, String> {
         let embedded = EMBEDDED.iter().find(|(name, _)| *name == target);
         embedded.map(|(_, text)| Self::parse(target, text)).transpose()
@@ -47,12 +48,12 @@ impl Baseline {
             .map_err(|why| format!("proofs/baselines/{target}.toml: {}", why.message()))
     }
 
-    /// The known counts of a preset.
+    /// Returns the expected result at `preset`, or `None` if none is recorded.
     pub fn known(&self, preset: Preset) -> Option<&Known> {
         self.named(preset.name())
     }
 
-    /// The known counts of the bounds with this name.
+    /// Returns the expected result for the preset or scope `name`, or `None` if none is recorded.
     pub fn named(&self, name: &str) -> Option<&Known> {
         self.0.get(name)
     }
@@ -112,11 +113,15 @@ fn agrees(known: &Known, report: &CheckReport) -> bool {
 pub(super) fn difference(known: &Known, report: &CheckReport) -> Option<String> {
     (!agrees(known, report)).then(|| {
         let (verdict, states, depth) = (known.verdict, count(known.distinct), known.depth);
-        format!("baseline changed: it was {verdict}, {states} states, depth {depth}")
+        format!(
+"baseline changed: expected the verdict \"{verdict}\", {states} states and depth {depth}; \
+             if the change is intended, record it with `bisim check --bless`"
+)
     })
 }
 
-/// The difference between a run and the known counts of its preset, if there is one.
+/// Compares `report` with its target's baseline at `preset`. Returns a message if they differ or
+/// the baseline is malformed, and `None` if they agree or no baseline is recorded.
 pub fn change(preset: Preset, report: &CheckReport) -> Option<String> {
     match Baseline::read(report.target) {
         Ok(baseline) => difference(baseline?.known(preset)?, report),

@@ -24,7 +24,10 @@ pub(super) fn run(args: &BugsArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, 
     let chosen = select_bugs(&args.targets)?;
     let all: usize = chosen.iter().map(|target| target.bugs.len()).sum();
     if all == 0 {
-        return Err(format!("{}: no bug is seeded there", args.targets.join(" ")));
+        return Err(format!(
+            "{}: no known bug can be injected there; `bisim list all` shows the bugs",
+            args.targets.join(" ")
+        ));
     }
     'all: for target in &chosen {
         for bug in &target.bugs {
@@ -68,7 +71,7 @@ fn print_deferred(deferred: &[(&str, &Deferred)]) {
     let terminal = std::io::stdout().is_terminal();
     let (dim, plain) = if terminal { ("\x1b[2m", "\x1b[0m") } else { ("", "") };
     for (target, Deferred { row, title, source, with, reason }) in deferred {
-        println!("{dim}  {row:<4} {target} · with {with} · {title} ({source})");
+        println!("{dim}  {row:<4} {target} · not seeded, needs {with} · {title} ({source})");
         println!("       {reason}{plain}");
     }
 }
@@ -80,8 +83,8 @@ fn waiting(deferred: &[(&str, &Deferred)]) -> String {
     with.dedup();
     match deferred.len() {
         0 => String::new(),
-        1 => format!(" · 1 row waits for {}", with.join(", ")),
-        rows => format!(" · {rows} rows wait for {}", with.join(", ")),
+        1 => format!(" · 1 more known bug cannot be seeded without {}", with.join(", ")),
+        rows => format!(" · {rows} more known bugs cannot be seeded without {}", with.join(", ")),
     }
 }
 
@@ -101,7 +104,7 @@ impl Matrix {
         let mut summary = format!("{} of {seen} bugs killed", self.killed);
         for (count, what) in [
             (self.survived, "survived"),
-            (self.absent, "that cannot show here"),
+            (self.absent, "that cannot occur in this design"),
             (self.larger, "that need larger bounds"),
         ] {
             if count > 0 {
@@ -169,8 +172,10 @@ fn line(mutant: &Mutant, fate: &Fate, expected: bool, file: Option<&PathBuf>) ->
     let by = format!("{}{}{}", fate.by, steps.unwrap_or_default(), file.unwrap_or_default());
     match (fate.killed, expected) {
         (true, true) => format!("{evidence}: {by}"),
-        (true, false) => format!("{evidence}: SURVIVED \"{check}\", killed by another check: {by}"),
-        (false, true) => format!("{evidence}: {by}, needs --preset {}", from.name()),
+        (true, false) => {
+            format!("{evidence}: SURVIVED the check \"{check}\", but failed another one: {by}")
+        }
+        (false, true) => format!("{evidence}: {by}; detecting it needs --preset {}", from.name()),
         (false, false) => format!("{evidence}: SURVIVED: {by}"),
     }
 }

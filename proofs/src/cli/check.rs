@@ -40,7 +40,10 @@ pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
     let hosts = match (&args.hosts, &plans[..]) {
         (None, _) => None,
         (Some(file), [plan]) => Some(meet(file, args, plan, interrupt)?),
-        (Some(_), _) => return Err("several processes check one target at a time".to_owned()),
+        (Some(_), _) => {
+            return Err("--hosts runs one search at a time: name one target and at most one scope"
+                .to_owned());
+        }
     };
     let mut exit = Exit::Holds;
     let (mut results, mut verdicts, mut pictures) = (Vec::new(), Vec::new(), Vec::new());
@@ -50,7 +53,7 @@ pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
             Options { expected, symmetry, hosts: hosts.clone(), ..options(args, interrupt) };
         if let Some(hosts) = hosts.iter().find(|hosts| !hosts.is_first()) {
             let share = count(plan.subject.model.prepared().assist(hosts, &options));
-            println!("{share} states were the share of this process; process 0 has the verdict");
+            println!("this process explored {share} states; process 0 has the verdict");
             return Ok(exit);
         }
         let mut checked = match &plan.walks {
@@ -113,7 +116,7 @@ fn meet(
         subject.slug().map(|bug| format!(" with the bug {bug}")),
         args.max_states.map(|most| format!(" up to {most} states")),
         args.max_depth.map(|most| format!(" up to depth {most}")),
-        args.keep_going.then(|| " to the end".to_owned()),
+        args.keep_going.then(|| " with --keep-going".to_owned()),
         reduced.then(|| " with symmetry".to_owned()),
     ];
     let bounds = bounds.into_iter().flatten();

@@ -28,7 +28,7 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     applies(args, chosen)?;
     for target in chosen.iter().filter(|target| target.systems.is_empty()) {
         if args.targets.iter().any(|word| word == target.name()) {
-            say(&format!("{}: a model without an implementation: left out", target.name()));
+            say(&format!("skipped {}: it is a model without an implementation", target.name()));
         }
     }
     let options = ConformOptions {
@@ -91,7 +91,9 @@ fn applies(args: &ConformArgs, chosen: &[Target]) -> Result<(), String> {
         let all = select(&[], Folders::Always)?;
         let names = all.iter().filter(|target| !target.systems.is_empty()).map(Target::name);
         let names = names.collect::<Vec<_>>().join(", ");
-        return Err(format!("{words}: a model without an implementation; conform takes {names}"));
+        return Err(format!(
+            "{words} is a model without an implementation: use `bisim check`, or one of {names}"
+        ));
     }
     if args.exhaustive && !with(Evidence::Refined) {
         let why = "--exhaustive is for protocols that are small enough to explore";
@@ -120,7 +122,7 @@ pub(super) fn figures(report: &ConformReport) -> String {
 pub(super) fn print_situations<'a>(runs: &str, situations: impl Iterator<Item = (&'a str, u64)>) {
     for (row, (name, reached)) in situations.enumerate() {
         if row == 0 {
-            println!("  {runs:>7}  situation");
+            println!("  {runs:>7}  reached this rare state");
         }
         println!("  {:>7}  {name}", count(reached));
     }
@@ -153,7 +155,7 @@ fn print(report: &ConformReport, file: Option<&Path>) {
     let bounds = if report.exhaustive {
         "in all runs within these bounds"
     } else {
-        "in the runs that were made"
+        "only in the runs that were tried"
     };
     println!(
         "{} {} {}: {} ({bounds})\n",

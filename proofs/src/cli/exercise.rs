@@ -29,7 +29,10 @@ pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Ex
     bugs.sort_by_cached_key(|(_, bug)| fingerprint(&(seed, bug.slug)));
     let found = bugs.iter().find_map(|(target, bug)| Some((*target, *bug, hidden(bug)?)));
     let Some((target, bug, (trace, file))) = found else {
-        return Err(format!("{}: no bug is seeded in a model there", args.targets.join(" ")));
+        return Err(format!(
+            "{}: these models have no known bug; name another target",
+            args.targets.join(" ")
+        ));
     };
     println!("exercise {seed} · {} · the model has a bug", target.name());
     println!("  violated: {} · {}", file.property, trace.extent());
@@ -39,11 +42,12 @@ pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Ex
     answers.truncate(ANSWERS - 1);
     answers.push(bug);
     answers.sort_by_key(|answer| answer.title);
-    println!("\nWhich mistake is it?");
+    println!("\nWhich bug causes this counterexample?");
     for (number, answer) in (1..).zip(&answers) {
         println!("{}", fold(&format!("  {number}  {}", answer.title), 5));
     }
-    let hints = [departure(target, &trace, &file), format!("it was described in {}", bug.source)];
+    let hints =
+        [departure(target, &trace, &file), format!("the source of the bug: {}", bug.source)];
     ask(&answers, bug, &hints)?;
     println!("{}", fold(&format!("  {} · {}", bug.title, bug.source), 4));
     println!("  again  bisim check {} --bug {}", target.name(), bug.slug);
@@ -81,8 +85,8 @@ fn ask(answers: &[&Bug], right: &Bug, hints: &[String]) -> Result<(), String> {
                 println!("✓ right");
                 return Ok(());
             }
-            (_, Some(_)) => println!("  no: the model is right there"),
-            (_, None) => println!("  there is no such answer"),
+            (_, Some(_)) => println!("  wrong: the model does not have that bug"),
+            (_, None) => println!("  type one of the listed numbers, h or q"),
         }
     }
 }
@@ -102,15 +106,15 @@ fn departure(target: &Target, trace: &Trace, file: &TraceFile) -> String {
             let differs = why.split_once("another state: ").map(|(_, differs)| differs);
             let value = differs.and_then(|differs| {
                 let (field, values) = differs.split_once(": ")?;
-                Some(format!("{field} is {} then", values.split_once('→')?.1))
+                Some(format!("{field} is {} after this step", values.split_once('→')?.1))
             });
             let instead = match (value, differs) {
                 (Some(value), _) => value,
-                (None, Some(_)) => "it leads to another state".to_owned(),
-                (None, None) => "it is not enabled".to_owned(),
+                (None, Some(_)) => "this step leads to another state".to_owned(),
+                (None, None) => "this step is not enabled".to_owned(),
             };
-            format!("look at step {number}, {step}: in the right model {instead}")
+            format!("look at step {number}, {step}: in the correct model, {instead}")
         }
-        None => "each step is right; something that should happen is missing".to_owned(),
+        None => "the correct model allows every step; look for a step that is missing".to_owned(),
     }
 }

@@ -6,38 +6,51 @@ use crate::checker::Verdict;
 
 /// The exit codes, as `bisim --help` lists them.
 pub(super) const CODES: &str = "\
-Exit codes: 0 no violation within the bounds, 1 usage, 2 violated or diverged, 3 vacuous,
-4 truncated, 5 baseline changed, 6 trace no longer applies, 69 z3 is missing or another process of
-the search is lost, 70 internal, 74 the output cannot be written, 130 ended by SIGINT, SIGTERM or
-SIGHUP with a partial verdict, 141 the reader of the output went away.";
+Exit codes:
+    0  no violation within the bounds
+    1  invalid arguments or input
+    2  a property is violated, code diverges from its model, or `bugs` missed an injected bug
+    3  vacuous: no violation, but an expected action, state or bug never occurred
+    4  truncated: a limit stopped the check, or a property is undecided
+    5  the result differs from the recorded baseline
+    6  a trace no longer applies to the current model or code
+   69  z3 is missing, or another process of a distributed search is lost
+   70  internal error
+   74  the output cannot be written
+  130  interrupted by SIGINT, SIGTERM or SIGHUP; the verdict is partial
+  141  the output pipe was closed";
 
-/// The end of a command. The discriminant is the exit code.
+/// The outcome of a `bisim` command. The discriminant is the process's exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum Exit {
-    /// No violation within the bounds.
+    /// The checks found no violation within their bounds.
     Holds = 0,
-    /// Wrong usage.
+    /// The arguments or an input file are invalid.
     Usage = 1,
-    /// A property is violated, an implementation diverges, or a seeded bug was not caught.
+    /// A property is violated, an implementation diverges from its model, or `bisim bugs` did not
+    /// detect an injected bug.
     Violated = 2,
-    /// An action was never enabled, a `sometimes` was never reached, or a seeded bug did not show.
+    /// No property is violated, but the check was too weak: an action was never enabled, a required
+    /// state was never reached, or an injected bug caused no violation.
     Vacuous = 3,
-    /// The search was cut before it had seen everything.
+    /// A limit stopped the check before it was complete, or a property is undecided.
     Truncated = 4,
-    /// The counts are not those of the baseline.
+    /// The verdict, state count or depth of a search differs from its recorded
+    /// [`Baseline`](crate::cli::Baseline).
     BaselineChanged = 5,
-    /// A trace no longer applies.
+    /// A saved trace does not replay as recorded on the current model or implementation.
     Stale = 6,
-    /// Another process of a search has ended or is silent, or the solver is missing.
+    /// Another process of a distributed search has exited or stopped responding, or the z3 solver
+    /// is missing or has failed.
     Lost = crate::checker::LOST as u8,
-    /// A panic inside the program.
+    /// Bisim itself has a bug: it panicked, or two of its searches disagree.
     Internal = 70,
-    /// The output cannot be written.
+    /// Writing to standard output failed, for example because the disk is full.
     Unwritten = 74,
-    /// A signal ended the run: SIGINT, SIGTERM or SIGHUP.
+    /// SIGINT, SIGTERM or SIGHUP interrupted the command, so its verdict is partial.
     Interrupted = 130,
-    /// The reader of the output went away.
+    /// Standard output is a pipe that its reader has closed, as `head` does.
     Unread = 141,
 }
 
@@ -58,7 +71,7 @@ impl Exit {
         Self::Unread,
     ];
 
-    /// The worse of two ends.
+    /// Returns the more severe of two outcomes, to combine the results of several checks.
     #[must_use]
     pub fn worst(self, other: Self) -> Self {
         let rank = |exit| Self::ORDER.iter().position(|&e| e == exit).expect("ORDER has all");

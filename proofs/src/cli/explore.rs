@@ -34,7 +34,7 @@ pub(super) fn run(args: &ExploreArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     {
         println!("violated: {}: http://{address}{page}", found.name);
     }
-    println!("Ctrl-C ends it");
+    println!("Ctrl-C stops the server");
     subject.model.explore(address, violated);
     Ok(Exit::Holds)
 }

@@ -56,7 +56,7 @@ fn options(args: &HistoryArgs) -> Result<Options, String> {
     if let Some(name) = &args.object {
         let known = Object::ALL.iter().find(|(known, _)| known == name);
         let names = Object::ALL.map(|(name, _)| name).join(", ");
-        let known = known.ok_or_else(|| format!("unknown object {name}: valid are {names}"))?;
+        let known = known.ok_or_else(|| format!("unknown --object {name}: use one of {names}"))?;
         options.object = Some(known.1);
     }
     options.initial.clone_from(&args.initial);

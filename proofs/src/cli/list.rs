@@ -44,7 +44,7 @@ fn print_index(targets: &[Target]) {
 }
 
 fn print(target: &Target) {
-    println!("{}: {} (folder {})", target.name(), target.title, target.folder);
+    println!("{}: {} (family {})", target.name(), target.title, target.folder);
     println!("  papers      {}", target.papers.join("; "));
     for parameter in target.model.parameters {
         let values = Preset::ALL.map(|preset| {
@@ -60,11 +60,11 @@ fn print(target: &Target) {
     }
     for scope in scoped(target).iter().flat_map(|model| model.scopes) {
         let walks = WalkOptions::of_scope(scope).map(|of| count(of.count) + " random walks");
-        let method = walks.as_deref().unwrap_or("every state, with symmetry");
+        let method = walks.as_deref().unwrap_or("exhaustive search with symmetry reduction");
         println!("  --scope {:<12} {}; {method}", scope.name, scope.title);
     }
     for situation in scoped(target).iter().flat_map(|model| model.situations()) {
-        println!("  situation   {situation}");
+        println!("  rare state  {situation}");
     }
     for PropertyInfo { name, kind, source, fairness } in target.model.properties() {
         let under = fairness.map(|fairness| format!(", under {fairness}")).unwrap_or_default();

@@ -34,7 +34,9 @@ struct Checked {
 /// Holds the logs of another program against a model.
 pub(super) fn run(args: &ConformArgs, interrupt: &AtomicBool) -> Result<Exit, String> {
     let [name] = &args.targets[..] else {
-        return Err("--log FILE holds logs against one model: name one target".to_owned());
+        return Err(
+            "--log validates logs against a single model: name exactly one target".to_owned()
+        );
     };
     let target = select::one(name, |_| true)?;
     let (mut exit, mut results, mut pictures) = (Exit::Holds, Vec::new(), Vec::new());
@@ -108,12 +110,12 @@ fn print(name: &str, Checked { lines, lanes, bounds, followed }: &Checked) {
         steps => format!(", with {} inserted", counted(steps, "step")),
     };
     let Some(Refusal { line, action, why, cut }) = &followed.refusal else {
-        println!("✓ {name}: a run of the model, {}{inserted}", counted(*lines, "line"));
+        println!("✓ {name}: the log is a run of the model, {}{inserted}", counted(*lines, "line"));
         return;
     };
     match cut {
-        false => println!("✗ {name}: line {line} is no step of the model{inserted}"),
-        true => println!("! {name}: a run of the model before line {line}, undecided from there"),
+        false => println!("✗ {name}: the model does not allow the step on line {line}{inserted}"),
+        true => println!("! {name}: the log is valid before line {line}; the rest is undecided"),
     }
     let first = followed.steps.len().saturating_sub(SHOWN);
     for LoggedStep { line, step } in &followed.steps[first..] {
@@ -130,7 +132,7 @@ fn print(name: &str, Checked { lines, lanes, bounds, followed }: &Checked) {
     let mark = if *cut { '!' } else { '✗' };
     println!("{}", fold(&format!("          {mark} {why}"), 12));
     if let Some(bounds) = bounds {
-        let text = format!("          with {bounds}; the first line can set others");
+        let text = format!("          parameters: {bounds}; the log's first line can set others");
         println!("{}", fold(&text, 12));
     }
 }

@@ -1,4 +1,4 @@
-//! The command `bisim`: arguments, commands, exit codes.
+//! The `bisim` command: its entry point, its exit codes, and the expected results of searches.
 
 mod args;
 mod baseline;
@@ -37,7 +37,8 @@ use args::{Args, Command};
 pub use baseline::{Baseline, Known, change as baseline_change};
 pub use exit::Exit;
 
-/// Runs the command line of this process.
+/// Parses this process's arguments, runs the `bisim` command, and returns its exit code (see
+/// [`Exit`]). Installs a panic hook and signal handlers for the whole process.
 pub fn main() -> ExitCode {
     // The hook would print a second account of a panic, with a backtrace hint.
     std::panic::set_hook(Box::new(|_| {}));
@@ -129,7 +130,11 @@ fn shown(target: &str, trace: &Trace, verbose: bool) -> Trace {
 /// the report still has it.
 fn write(trace: &TraceFile) -> Option<PathBuf> {
     let written = trace.write(Path::new("out"));
-    written.inspect_err(|why| say(&format!("warning: no trace in the folder out: {why}"))).ok()
+    written
+        .inspect_err(|why| {
+            say(&format!("warning: cannot save the trace in the directory `out`: {why}"))
+        })
+        .ok()
 }
 
 fn text_of(panic: &(dyn std::any::Any + Send)) -> String {

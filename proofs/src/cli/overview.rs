@@ -17,12 +17,12 @@ const COLUMNS: [(Evidence, &str); 6] = [
 
 /// The meaning of the columns.
 pub(super) const LEGEND: &str = "\
-explored     every state of the model within small bounds
-sampled      code and model take random steps together
+explored     the checker visits every state of the model within small bounds
+sampled      the code and the model take the same random steps, and are compared after each
 refined      every step of the code, or of a detailed model, is a step of the model
-covered      the reverse: each pair of a state and a model action is offered, or a named exception
-interleaved  loom runs the interleavings of the code on atomics
-simulated    nodes run in virtual time, with faults and clients";
+covered      in each state, the code can take each action of the model, with listed exceptions
+interleaved  loom explores the thread interleavings of the code that uses atomics
+simulated    a cluster runs in virtual time, with clients and injected faults";
 
 /// The result of one check.
 pub(super) struct Entry {

@@ -30,7 +30,7 @@ pub(super) fn save(path: Option<&Path>, title: &str, runs: &[Picture]) -> Result
 pub(super) fn write(path: &Path, page: &str) -> Result<(), String> {
     let written = write_whole(path, page);
     written.map_err(|why| format!("--html {}: {why}", path.display()))?;
-    say(&format!("the page {} shows it", path.display()));
+    say(&format!("wrote the HTML page {}; open it in a browser", path.display()));
     Ok(())
 }
 
@@ -109,7 +109,7 @@ pub(super) fn of_log(path: &Path, lanes: &[String], followed: &Followed) -> Pict
             Some(format!("{action}: {why}")),
         ),
         Some(Refusal { line, action, why, .. }) => (
-            format!("{name}: line {line} is no step of the model. These are the steps before it."),
+            format!("{name}: the model does not allow line {line}. These are the steps before it."),
             Some(format!("{action}: {why}")),
         ),
     };
@@ -136,11 +136,11 @@ pub(super) fn of_simulation(
         }),
     };
     let text = match failed {
-        Some(failed) => format!("Seed {seed} fails; the nodes had {}.", failed.subject),
+        Some(failed) => format!("Seed {seed} fails. The nodes' settings were: {}.", failed.subject),
         None if summary.interrupted => format!("Seed {seed} was interrupted."),
         None => format!("Seed {seed} has no violation."),
     };
-    let text = format!("{text} The time line shows the whole run; its last events follow.");
+    let text = format!("{text} The timeline shows the whole run; its last events follow.");
     let picture = Picture {
         name: protocol.to_owned(),
         text: vec![text],
@@ -161,10 +161,10 @@ fn label_of(event: &serde_json::Value) -> String {
 /// An object of a history: the operations that explain a "no", or the order that explains a "yes".
 pub(super) fn of_history(path: &Path, key: KeyReport<'_>, assumed: &[String]) -> Option<Picture> {
     let text = match key.outcome() {
-        Outcome::Linearizable => "linearizable: in this order, each operation has its answer.",
+        Outcome::Linearizable => "linearizable: this order explains the result of every operation.",
         Outcome::NotLinearizable => {
-            "not linearizable: no order of the marked operations explains their answers, whether \
-             or not the others took effect. Each bar lasts from the call to the answer."
+            "not linearizable: no order of the marked operations explains their results, whether \
+             or not the others took effect. Each bar lasts from the call to the response."
         }
         _ => return None,
     };

@@ -87,12 +87,15 @@ pub(super) fn quick_ties(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     for (target, report) in side_by_side(theorems, tie, interrupt) {
         exit = exit.worst(report.verdict.into());
         if verbose || Exit::from(report.verdict) != Exit::Holds {
-            println!("  {} {target} · tie · {report}", mark(report.verdict));
+            println!(
+                "  {} {target} · specification against model and code · {report}",
+                mark(report.verdict)
+            );
         }
     }
     if exit == Exit::Holds && !interrupt.load(Ordering::Relaxed) {
         println!(
-            "✓ {all} specifications tie to model and code; the solver was not run (bisim prove)"
+            "✓ {all} specifications match model and code within bounds; `bisim prove` runs z3"
         );
     }
     exit
@@ -111,7 +114,7 @@ fn subjects(words: &[String]) -> Result<Vec<Subject>, String> {
         if !theorems.iter().any(|theorem| is_named(&theorem)) {
             let (word, names) =
                 (escaped(word), Vec::from_iter(theorems.iter().map(Theorem::target)));
-            let valid = format!("name a .pyv file, or one of all, {}", names.join(", "));
+            let valid = format!("name a .pyv file, `all`, or one of {}", names.join(", "));
             return Err(match targets {
                 Some(_) => format!("{word} has no theorem: {valid}"),
                 None => format!(
@@ -170,7 +173,7 @@ fn prove<'a>(
     let drops = args.drop_guards && proof.verdict == Verdict::Proved;
     let guards = drops.then(|| prover.drop_guards(spec)).transpose()?;
     let tie = subject.theorem.map(|theorem| {
-        progress(&format!("  tying {} to its model and its code", subject.name));
+        progress(&format!("  comparing {} with its model and its code", subject.name));
         tie(&theorem, spec, args.preset.into(), options)
     });
     let is_out_of_time = is_late(options) || proof.seconds >= options.timeout.as_secs_f64();
@@ -230,7 +233,7 @@ impl Outcome<'_> {
             );
         }
         if let Some(tie) = tie {
-            println!("  bounded tie {} {tie}", mark(tie.verdict));
+            println!("  conformance {} {tie}", mark(tie.verdict));
             let steps = tie.divergence.iter().flat_map(|divergence| &divergence.steps);
             (1..).zip(steps).for_each(|(number, step)| println!("{number:>13} {step}"));
         }

@@ -163,7 +163,7 @@ fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
         caveats.for_each(|line| println!("{line}"));
     }
     let exit = exit.worst(super::prove::quick_ties(verbose, interrupt));
-    println!("\na known bug, seeded and killed:");
+    println!("\nan example of a known bug, injected and then found:");
     let options = BugOptions { preset: Preset::Quick, interrupt: Arc::clone(interrupt) };
     let shown = targets.iter().flat_map(|target| &target.bugs).find(|bug| bug.slug == SHOWN);
     exit.worst(shown.and_then(|bug| bugs::show(bug, &options)).unwrap_or(Exit::Violated))
@@ -176,8 +176,8 @@ fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Entry {
     let report = model.run(&params, None, &options);
     let opinion = match second_opinion(&model, &report, interrupt) {
         Some(distinct) if distinct == report.outcome.distinct => "= stateright".to_owned(),
-        Some(distinct) => format!("✗ stateright counts {}", count(distinct)),
-        None => "stateright not asked".to_owned(),
+        Some(distinct) => format!("✗ Stateright's search finds {} states", count(distinct)),
+        None => "not compared with Stateright".to_owned(),
     };
     let mut lines = vec![format!(
         "  {} {:<18} {:<9} {:>8} states · depth {:>2} · {opinion} · {}",
@@ -192,7 +192,7 @@ fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Entry {
     let undecided = report.properties.iter().filter(|property| report.is_undecided(property));
     lines.extend(undecided.filter(|_| end == Exit::Holds).map(|property| {
         let (model, name) = (target.name(), property.info.name);
-        format!("{CAVEAT}{model}: \"{name}\" is undecided beyond the model's boundary")
+        format!("{CAVEAT}{model}: \"{name}\" is undecided, because some runs leave the bounds")
     }));
     if opinion.starts_with('✗') {
         end = end.worst(Exit::Internal);
@@ -265,9 +265,12 @@ fn simulate(name: &str, run: Simulate, interrupt: &AtomicBool) -> Entry {
 
 fn last_line(exit: Exit) -> &'static str {
     match exit {
-        Exit::Holds => "✓ no violation within these bounds, no divergence, and the bug was killed",
-        Exit::Violated => "✗ something above is violated",
-        Exit::Interrupted => "! interrupted: a partial verdict",
-        _ => "! something above did not end as it should",
+        Exit::Holds => "✓ no violation within these bounds, and the injected bug was found",
+        Exit::Violated => "✗ a check failed; the lines marked ✗ above say which",
+        Exit::Interrupted => "! interrupted: the results above are incomplete",
+        Exit::Vacuous => "! a check above is vacuous: an expected action or state never occurred",
+        Exit::Truncated => "! a check above is truncated: it stopped before it had a verdict",
+        Exit::BaselineChanged => "! a model above differs from its baseline, the expected counts",
+        _ => "! internal error in a check above; please report it with this output",
     }
 }

@@ -20,7 +20,7 @@ pub(super) fn run(args: &ReplayArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit
     let ended = target.replay(&file).and_then(|replayed| match replayed.verdict {
         verdict if verdict == file.verdict => Ok(replayed),
         verdict => Err(TraceError::NoLongerApplies(format!(
-            "{} was {}, and is now {verdict}",
+            "the verdict on \"{}\" was {}, and is now {verdict}",
             file.property, file.verdict
         ))),
     });

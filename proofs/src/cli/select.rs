@@ -76,7 +76,7 @@ pub(super) fn one(name: &str, takes: impl Fn(&Target) -> bool) -> Result<Target,
         None => {
             let names = all.iter().filter(|target| takes(target)).map(Target::name);
             let names: Vec<_> = names.collect();
-            Err(unknown("target", name, &names, &format!("valid are {}", names.join(", "))))
+            Err(unknown("target", name, &names, &format!("use one of {}", names.join(", "))))
         }
     }
 }
@@ -95,7 +95,7 @@ fn unknown_target_or_folder(word: &str, all: &[Target]) -> String {
     folders.dedup();
     folders.retain(|folder| !names.contains(folder));
     let valid = (names.join(", "), folders.join(", "));
-    let valid = format!("valid are all, {}, and the folders {}", valid.0, valid.1);
+    let valid = format!("use `all`, a target ({}) or a family ({})", valid.0, valid.1);
     names.append(&mut folders);
     let names: Vec<_> = names.iter().map(String::as_str).collect();
     unknown("target", word, &names, &valid)
@@ -153,7 +153,9 @@ impl<'t> Subject<'t> {
         let params = changed(target, params, set)?;
         let mut model = target.model.at(&params).map_err(|why| match bug {
             None => why.to_string(),
-            Some((slug, ..)) => format!("{why} (the bounds of {slug}, with yours)"),
+            Some((slug, ..)) => {
+                format!("{why} (after applying --set to the bounds of the bug {slug})")
+            }
         })?;
         if let Some((_, mutated, _)) = bug {
             model = mutated.at(&params);
@@ -174,7 +176,7 @@ impl<'t> Subject<'t> {
             None => ("preset", self.preset.name(), Params::preset(parameters, self.preset)),
         };
         let bug = self.slug().map(|slug| format!(" · bug {slug}")).unwrap_or_default();
-        let base = if params == self.params { "" } else { " as a base" };
+        let base = if params == self.params { "" } else { ", modified" };
         format!("{}{bug} · {} · {kind} {name}{base}", self.target.name(), self.bounds())
     }
 
@@ -216,8 +218,12 @@ fn bug_of<'t>(
     };
     match bug.model() {
         Some((model, from)) => Ok((bug.slug, model, from)),
-        None if bug.mutants.is_empty() => Err(format!("{slug} is not seeded: {}", bug.note)),
-        None => Err(format!("{slug} is a bug of the implementation: run `bisim bugs {slug}`")),
+        None if bug.mutants.is_empty() => {
+            Err(format!("{slug} is a known bug that cannot be injected: {}", bug.note))
+        }
+        None => {
+            Err(format!("{slug} is injected into the code, not the model: run `bisim bugs {slug}`"))
+        }
     }
 }
 

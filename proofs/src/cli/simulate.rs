@@ -31,7 +31,7 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
     let first = args.seed.unwrap_or(0);
     if first.checked_add(seeds - 1).is_none() {
         let most = u64::MAX - first + 1;
-        return Err(format!("--seeds {seeds}: from seed {first} on there are {most}"));
+        return Err(format!("--seeds {seeds} overflows from seed {first}: pass at most {most}"));
     }
     let simulation = Simulation {
         patience: args.patience.saturating_mul(SECOND),
@@ -79,9 +79,9 @@ fn find(word: &str) -> Result<Simulate, String> {
     match names.iter().position(|known| *known == name) {
         Some(place) => Ok(all[place]),
         None if targets.iter().any(|target| target.name() == name) => {
-            Err(format!("{word}: nothing to simulate; simulate takes {valid}"))
+            Err(format!("{word} has no simulation: use one of {valid}"))
         }
-        None => Err(select::unknown("target", word, &names, &format!("valid are {valid}"))),
+        None => Err(select::unknown("target", word, &names, &format!("use one of {valid}"))),
     }
 }
 
@@ -108,7 +108,10 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
     let last = first + summary.runs.saturating_sub(1);
     println!("{} · simulated · {nodes} nodes · seeds {first}..{last}", args.protocol);
     if *nodes == NODES && is_default_of_consensus(args) {
-        println!("  after {SMALLER_SEEDS} seeds each with 1 to {} nodes", NODES - 1);
+        println!(
+            "  clusters of 1 to {} nodes passed {SMALLER_SEEDS} seeds each before this",
+            NODES - 1
+        );
     }
     let counts: Vec<_> = (summary.counts.iter())
         .filter(|(name, _)| !name.starts_with(SITUATION))
@@ -120,7 +123,7 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
     print_situations("seeds", summary.situations());
     let healed = summary.slowest_recovery as f64 / SECOND as f64;
     if summary.slowest_recovery > 0 {
-        println!("  all users served at most {healed:.2} s after the cluster was healed");
+        println!("  all clients were served within {healed:.2} s after the faults stopped");
     }
     println!(
         "  {:.0} s of virtual time in {took:.2} s: {:.0} times real time · trace hash {:016x}",

@@ -4,14 +4,15 @@
 /// the model, so only there is it known that it must succeed.
 pub(crate) const REFUSED: &str = "a lock that is free refuses an attempt";
 
-/// Compares a count with the number of calls that have raised it by one under the lock.
+/// Checks mutual exclusion: `count` is the final value of a counter that each successful call
+/// increments under the lock, and `taken` yields `true` for each such call.
 ///
 /// # Errors
-/// When they differ: the lock does not exclude.
+/// Returns a message if `count` differs from the number of successful calls.
 pub fn excluded(count: u32, taken: impl Iterator<Item = bool>) -> Result<(), String> {
     let taken = taken.filter(|taken| *taken).count();
     if count as usize == taken {
         return Ok(());
     }
-    Err(format!("mutual exclusion: {taken} additions under the lock made {count}"))
+    Err(format!("mutual exclusion: the counter is {count} after {taken} increments under the lock"))
 }

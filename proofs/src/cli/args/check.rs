@@ -8,77 +8,85 @@ use super::{EngineArg, PresetArg};
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct CheckArgs {
-    /// Targets or folders by name, or `all`. A word that names both, such as `counter`, means the
-    /// one model; in `conform` and `bugs` it means the whole folder.
+    /// The models to check: names of targets (algorithms), names of families such as `lock`, or
+    /// `all`. A name of both a target and a family, such as `counter`, selects only that target
+    /// here; in `conform` and `bugs` it selects the whole family.
     #[arg(required = true)]
     pub(crate) targets: Vec<String>,
-    /// Set a parameter; `bisim list TARGET` shows names and ranges.
+    /// Set a parameter of the model; may be repeated. `bisim list TARGET` shows the names and
+    /// ranges.
     #[arg(long, value_name = "NAME=VALUE")]
     pub(crate) set: Vec<String>,
-    /// The bounds [default: standard; with --bug, those at which the bug shows].
+    /// The predefined bounds of the model, from smallest to largest [default: standard; with --bug,
+    /// bounds at which the bug causes a violation].
     #[arg(long, value_enum)]
     pub(crate) preset: Option<PresetArg>,
-    /// Named bounds in place of a preset: names with commas between them, or `all`.
-    /// `bisim list TARGET` shows them. A scope is searched with symmetry, or sampled by random
-    /// walks.
+    /// Check these scopes instead of a preset: comma-separated names, or `all`. A scope is a named
+    /// set of bounds, which is either searched with symmetry reduction or sampled by random walks.
+    /// `bisim list TARGET` shows a target's scopes.
     #[arg(long, value_name = "NAMES", value_delimiter = ',',
           conflicts_with_all = ["preset", "engine"])]
     pub(crate) scope: Vec<String>,
-    /// Take this many random walks in place of a search. They can find a violation at any bounds,
-    /// but their best verdict is "sampled".
+    /// Take N random walks through the model instead of searching it exhaustively. Walks can find a
+    /// violation at any bounds, but without one the verdict is "sampled", never "holds".
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) walks: Option<u64>,
     /// The seed of the random walks [default: 0].
     #[arg(long, value_name = "S")]
     pub(crate) seed: Option<u64>,
-    /// Then seed each known bug of the model, and demand that the same random walks show it.
+    /// Repeat the random walks on each mutant (the model with one known bug injected), and fail
+    /// unless they find every bug. Mutants of temporal properties are skipped.
     #[arg(long, conflicts_with_all = ["bug", "bless"])]
     pub(crate) mutants: bool,
-    /// The search.
+    /// The search algorithm: Bisim's own parallel breadth-first search, or Stateright's
+    /// breadth-first or depth-first search.
     #[arg(long, value_enum, default_value_t = EngineArg::Bisim)]
     pub(crate) engine: EngineArg,
-    /// Worker threads [default: the machine's cores].
+    /// The number of worker threads [default: one for each core].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=64))]
     pub(crate) workers: Option<u32>,
-    /// Stop after this many distinct states.
+    /// Stop the search after N distinct states. If more states exist, the verdict is "truncated".
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) max_states: Option<u64>,
-    /// Explore no deeper; an initial state has depth 1 [default for walks: that of the scope, or
-    /// 400; at most 100000].
+    /// Do not explore states deeper than N; an initial state has depth 1. Random walks allow at
+    /// most 100000 [default: no limit for a search; for walks, the scope's depth or 400].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) max_depth: Option<u32>,
-    /// Explore everything, also after a violation.
+    /// Continue the search after a violation, instead of stopping at the first one.
     #[arg(long)]
     pub(crate) keep_going: bool,
-    /// Leave out the temporal properties: they need all states in the memory of one process.
+    /// Skip the temporal (liveness) properties, which need the whole state graph in the memory of
+    /// one process.
     #[arg(long)]
     pub(crate) safety: bool,
-    /// Explore one of all states that differ in the names of equal processes only. The model must
-    /// declare them, as paxos does. Needs --safety and no --bug: fairness and bugs may tell
-    /// processes apart.
+    /// Use symmetry reduction: merge states that differ only by a permutation of identical
+    /// processes. The model must declare its symmetry, as paxos does. Requires --safety and
+    /// excludes --bug, because fairness and bugs may distinguish the processes.
     #[arg(long, conflicts_with_all = ["engine", "bug", "bless"])]
     pub(crate) symmetry: bool,
-    /// Search with several processes. Each line of the file is the `HOST:PORT` at which one of them
-    /// listens, from process 0 on.
+    /// Distribute the search over several processes, which may run on different machines. FILE
+    /// lists the `HOST:PORT` address of each process, one a line, starting with process 0.
     #[arg(long, value_name = "FILE", requires = "process",
           conflicts_with_all = ["engine", "bless"])]
     pub(crate) hosts: Option<PathBuf>,
-    /// The number of this process. Process 0 tells the verdict.
+    /// The index of this process in the --hosts file, from 0. Process 0 prints the verdict.
     #[arg(long, value_name = "I", requires = "hosts")]
     pub(crate) process: Option<usize>,
-    /// Seed a bug; `bisim list TARGET` shows their names.
+    /// Inject a known bug into the model. `bisim list TARGET` shows the names of the bugs.
     #[arg(long, value_name = "SLUG")]
     pub(crate) bug: Option<String>,
-    /// Rewrite the baseline of this preset or scope with the counts of this run.
+    /// Save this run's verdict, state count and depth as the baseline (the expected result) of the
+    /// preset or scope. Requires a checkout of the repository.
     #[arg(long, conflicts_with_all = ["set", "bug", "max_states", "max_depth"])]
     pub(crate) bless: bool,
-    /// Write a page that shows the runs, to be opened in a browser.
+    /// Write the traces to FILE as an interactive HTML page.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
-    /// Print the raw states of a counterexample of Raft, Paxos or Zab, instead of plain events.
+    /// Print counterexamples of Raft, Paxos, Multi-Paxos and Zab as raw actions and states, instead
+    /// of as sentences.
     #[arg(long, short)]
     pub(crate) verbose: bool,
-    /// Print one JSON object.
+    /// Print the results as one JSON object instead of text.
     #[arg(long)]
     pub(crate) json: bool,
 }

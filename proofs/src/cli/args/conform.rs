@@ -8,35 +8,39 @@ use crate::evidence::ConformOptions;
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct ConformArgs {
-    /// Folders or targets by name, or `all`. A word that names both, such as `counter`, means the
-    /// whole folder; in `check` it means the one model.
+    /// The implementations to check: names of targets (algorithms), names of families such as
+    /// `lock`, or `all`. A name of both a target and a family, such as `counter`, selects the whole
+    /// family here; in `check` it selects only that target.
     #[arg(required = true)]
     pub(crate) targets: Vec<String>,
-    /// Explore the implementation of a protocol exhaustively at small bounds.
+    /// Explore every state of a protocol's implementation at small bounds, instead of sampling
+    /// random runs.
     #[arg(long)]
     pub(crate) exhaustive: bool,
-    /// Weaken each memory ordering of a shared-memory implementation in turn.
+    /// Weaken each atomic memory ordering of a shared-memory implementation in turn, to check that
+    /// the implementation needs it.
     #[arg(long)]
     pub(crate) weaken: bool,
-    /// The seed of the sampled cases.
+    /// The seed from which the random test cases are generated.
     #[arg(long, default_value_t = 0, value_name = "S")]
     pub(crate) seed: u64,
-    /// The number of sampled cases. It does not change the explored ones.
+    /// The number of random test cases. It does not affect the exhaustive checks.
     #[arg(long, default_value_t = ConformOptions::FULL_SAMPLE, value_name = "N",
           conflicts_with = "exhaustive", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) cases: u32,
-    /// Hold logs of another program against the target's model: lines of JSON that name its
-    /// actions.
+    /// Validate logs of another program instead: check that each FILE is a run of the target's
+    /// model. A log has one JSON object a line, which names an action of the model.
     #[arg(long, value_name = "FILE", num_args = 1..,
           conflicts_with_all = ["exhaustive", "weaken", "seed", "cases"])]
     pub(crate) log: Vec<PathBuf>,
-    /// Write a page that shows the runs, to be opened in a browser.
+    /// Write the traces to FILE as an interactive HTML page.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
-    /// Print the raw states of a counterexample of Raft, Paxos or Zab, instead of plain events.
+    /// Print counterexamples of Raft, Paxos, Multi-Paxos and Zab as raw actions and states, instead
+    /// of as sentences.
     #[arg(long, short)]
     pub(crate) verbose: bool,
-    /// Print one JSON object.
+    /// Print the results as one JSON object instead of text.
     #[arg(long)]
     pub(crate) json: bool,
 }

@@ -6,35 +6,40 @@ use clap::Args as ClapArgs;
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct HistoryArgs {
-    /// Histories: events or timed records in JSON or EDN, or Jepsen's history.txt or jepsen.log.
+    /// The history files to check: events or timed operations in JSON or EDN, or Jepsen's
+    /// history.txt or jepsen.log.
     #[arg(required = true, value_name = "FILE")]
     pub(crate) files: Vec<PathBuf>,
-    /// The object that each part should be: register, key-value, mutex, tokens, counter, queue, set
-    /// or registers [default: the one that has the operations].
+    /// The data type that the operations act on: register, key-value, mutex, tokens, counter,
+    /// queue, set or registers [default: inferred from the operations].
     #[arg(long, value_name = "NAME")]
     pub(crate) object: Option<String>,
-    /// The first value of each object or register, as JSON or EDN [default: nil, 0, or empty].
+    /// The initial value of each object or register, as JSON or EDN [default: nil, 0 or empty,
+    /// depending on the data type].
     #[arg(long, value_name = "VALUE", allow_negative_numbers = true)]
     pub(crate) initial: Option<String>,
-    /// Whether values are pairs of a key and a value [default: if the invocations show it].
+    /// Whether each operation's value is a `[key value]` pair, as in Jepsen's tests of independent
+    /// keys [default: inferred from the invocations].
     #[arg(long, value_name = "BOOL")]
     pub(crate) key_tuples: Option<bool>,
-    /// Whether a read of nil says that there was no value [default: true, but false in EDN].
+    /// Whether a read that returns nil means that no value was stored. If false, such a read
+    /// matches any value [default: true, but false for EDN files].
     #[arg(long, value_name = "BOOL")]
     pub(crate) strict_nil: Option<bool>,
-    /// Whether a cas that fails without an error saw another value [default: only in early logs].
+    /// Whether a compare-and-set that fails without an error means that the comparison failed. If
+    /// false, the failure says nothing about the value [default: true only for early Jepsen logs].
     #[arg(long, value_name = "BOOL")]
     pub(crate) strict_cas: Option<bool>,
-    /// The seconds after which the verdict on a file is unknown.
+    /// The time limit for each file, in seconds. If it runs out, the verdict is unknown.
     #[arg(long, default_value_t = 60, value_name = "N")]
     pub(crate) seconds: u64,
-    /// The memory in MiB, about.
+    /// The approximate memory limit, in MiB. If it is exceeded, the verdict is unknown.
     #[arg(long, default_value_t = 2_000, value_name = "N")]
     pub(crate) memory: usize,
-    /// Write a page that shows the runs, to be opened in a browser.
+    /// Write the histories to FILE as an interactive HTML page.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
-    /// Print one JSON object.
+    /// Print the results as one JSON object instead of text.
     #[arg(long)]
     pub(crate) json: bool,
 }

@@ -18,105 +18,118 @@ pub(super) use history::HistoryArgs;
 pub(super) use prove::ProveArgs;
 pub(super) use simulate::SimulateArgs;
 
-/// Reference algorithms for concurrent and distributed systems: each a Stateright model and a Rust
-/// implementation that is checked against it. Without a command: a quick check of everything.
+/// Reference algorithms for concurrent and distributed systems. Each algorithm, called a target,
+/// has a Stateright model, and most have a Rust implementation that is checked against it. Without
+/// a command, `bisim` runs a quick check of all targets.
 #[derive(Debug, Parser)]
 #[command(name = "bisim", bin_name = "bisim", version, after_help = super::exit::CODES)]
 pub(super) struct Args {
     #[command(subcommand)]
     pub(super) command: Option<Command>,
-    /// Without a command: print every check with its bounds and counts, instead of the table.
+    /// Print every check with its bounds and counts, instead of the summary table. Applies only to
+    /// `bisim` without a command.
     #[arg(long, short)]
     pub(super) verbose: bool,
 }
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// Targets, papers, parameters with ranges and defaults, properties, evidence, files.
+    /// List the targets, or show a target's papers, parameters, properties, known bugs and files.
     List(ListArgs),
-    /// Check models exhaustively within bounds.
+    /// Model-check targets: explore every state of a model within bounds, and check its properties.
     Check(CheckArgs),
-    /// Check implementations against their models.
+    /// Check that implementations conform to their models, step by step.
     Conform(ConformArgs),
-    /// Prove specifications safe for any number of nodes and steps, with z3.
+    /// Prove with z3 that specifications are safe for any number of nodes and steps.
     Prove(ProveArgs),
-    /// Seed each known bug, and run the checks that must kill it.
+    /// Inject each known bug, and verify that the check meant for it detects the bug (kills the
+    /// mutant).
     Bugs(BugsArgs),
-    /// Run an implementation in virtual time, with clients and with faults of all kinds.
+    /// Simulate a cluster of a protocol's nodes in virtual time, with clients and injected faults.
     Simulate(SimulateArgs),
-    /// Judge recorded histories of other systems: are they linearizable?
+    /// Check whether histories of operations, recorded from any system, are linearizable.
     History(HistoryArgs),
-    /// Run a recorded trace again on the model or the implementation.
+    /// Replay a saved trace, such as a counterexample, on the current model or implementation.
     Replay(ReplayArgs),
-    /// Browse a model in Stateright's Explorer.
+    /// Browse a model's states in a web browser, with Stateright's Explorer.
     Explore(ExploreArgs),
-    /// Find out which known bug a model has, from its counterexample.
+    /// Take a quiz: read a counterexample, and identify the known bug that caused it.
     Exercise(ExerciseArgs),
 }
 
 #[derive(Debug, ClapArgs)]
 pub(super) struct ListArgs {
-    /// Targets or folders by name, or `all` [default: an index; with --json, all].
+    /// The targets to describe: names of targets (algorithms), names of families such as `lock`, or
+    /// `all`. A name of both, such as `counter`, selects only that target [default: a short index;
+    /// with --json, all].
     pub(super) targets: Vec<String>,
-    /// Print one JSON object.
+    /// Print the results as one JSON object instead of text.
     #[arg(long)]
     pub(super) json: bool,
 }
 
 #[derive(Debug, ClapArgs)]
 pub(super) struct BugsArgs {
-    /// Folders or targets by name [default: all], or single bugs; `bisim list TARGET` shows their
-    /// names. A word that names both a folder and a target, such as `counter`, means the folder.
+    /// The bugs to inject: names of targets (algorithms) or of families such as `lock`, or else
+    /// names of single bugs, which `bisim list TARGET` shows. A name of both a target and a family,
+    /// such as `counter`, selects the whole family [default: all].
     pub(super) targets: Vec<String>,
-    /// The bounds. Every bug shows at the standard ones.
+    /// The predefined bounds of the checks. `standard` detects every injected bug; `quick` is
+    /// faster, but too small for some.
     #[arg(long, value_enum, default_value_t = BugPresetArg::Standard)]
     pub(super) preset: BugPresetArg,
-    /// Write a page that shows the runs, to be opened in a browser.
+    /// Write the traces to FILE as an interactive HTML page.
     #[arg(long, value_name = "FILE")]
     pub(super) html: Option<PathBuf>,
-    /// Print one JSON object.
+    /// Print the results as one JSON object instead of text.
     #[arg(long)]
     pub(super) json: bool,
 }
 
 #[derive(Debug, ClapArgs)]
 pub(super) struct ReplayArgs {
-    /// A trace that `check`, `conform` or `bugs` wrote.
+    /// A trace file, as `check`, `conform` and `bugs` write to the directory `out`.
     pub(super) file: PathBuf,
-    /// Print the raw states of a counterexample of Raft, Paxos or Zab, instead of plain events.
+    /// Print counterexamples of Raft, Paxos, Multi-Paxos and Zab as raw actions and states, instead
+    /// of as sentences.
     #[arg(long, short)]
     pub(super) verbose: bool,
-    /// Print one JSON object.
+    /// Print the results as one JSON object instead of text.
     #[arg(long)]
     pub(super) json: bool,
 }
 
 #[derive(Debug, ClapArgs)]
 pub(super) struct ExploreArgs {
-    /// The target.
+    /// The name of the target (algorithm) whose model to browse. `bisim list` shows the names.
     pub(super) target: String,
-    /// The port on the loopback address.
+    /// The TCP port at which to serve the Explorer, on 127.0.0.1. With 0, the system picks a free
+    /// port.
     #[arg(long, default_value_t = 3000)]
     pub(super) port: u16,
-    /// Set a parameter; `bisim list TARGET` shows names and ranges.
+    /// Set a parameter of the model; may be repeated. `bisim list TARGET` shows the names and
+    /// ranges.
     #[arg(long, value_name = "NAME=VALUE")]
     pub(super) set: Vec<String>,
-    /// The bounds [default: quick; with --bug, those at which the bug shows].
+    /// The predefined bounds of the model, from smallest to largest [default: quick; with --bug,
+    /// bounds at which the bug causes a violation].
     #[arg(long, value_enum)]
     pub(super) preset: Option<PresetArg>,
-    /// Seed a bug; `bisim list TARGET` shows their names.
+    /// Inject a known bug into the model. `bisim list TARGET` shows the names of the bugs.
     #[arg(long, value_name = "SLUG")]
     pub(super) bug: Option<String>,
 }
 
 #[derive(Debug, ClapArgs)]
 pub(super) struct ExerciseArgs {
-    /// Folders or targets by name [default: all].
+    /// The targets (algorithms) or families from which to pick the bug. A name of both, such as
+    /// `counter`, selects the whole family [default: all].
     pub(super) targets: Vec<String>,
-    /// The number of the exercise [default: any].
+    /// The seed that picks the bug. The same seed repeats an exercise [default: random].
     #[arg(long, value_name = "S")]
     pub(super) seed: Option<u64>,
-    /// Print the raw states of a counterexample of Raft, Paxos or Zab, instead of plain events.
+    /// Print counterexamples of Raft, Paxos, Multi-Paxos and Zab as raw actions and states, instead
+    /// of as sentences.
     #[arg(long, short)]
     pub(super) verbose: bool,
 }

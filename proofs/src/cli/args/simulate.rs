@@ -8,33 +8,35 @@ use crate::simulation::{Healed, LINES, PATIENCE, SECOND, Simulation};
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct SimulateArgs {
-    /// The protocol: a target, or raft-service, zab-service or multi-paxos-service.
+    /// The protocol to simulate: a target such as raft, or one of raft-service, zab-service and
+    /// multi-paxos-service.
     pub(crate) protocol: String,
-    /// The first seed [default: 0].
+    /// The random seed of the first run. A seed always repeats the same run [default: 0].
     #[arg(long, value_name = "S")]
     pub(crate) seed: Option<u64>,
-    /// The number of seeds, counted upwards [default: 1 with --seed, else 500].
+    /// The number of runs, which use consecutive seeds [default: 1 with --seed, otherwise 500].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) seeds: Option<u64>,
-    /// The nodes of the cluster. A service has up to 4 more, which may join.
+    /// The number of nodes in the cluster. A service has up to 4 spare nodes, which may join it.
     #[arg(long, default_value_t = Simulation::NODES, value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=15))]
     pub(crate) nodes: u32,
-    /// The virtual seconds within which every user must be served after the cluster is healed.
+    /// The time limit for recovery, in simulated seconds: once the faults stop, every client must
+    /// be served within it.
     #[arg(long, default_value_t = PATIENCE / SECOND, value_name = "SECONDS",
           value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     pub(crate) patience: u64,
-    /// The links of the second phase: those of a majority, or all nodes in a chain or a star, whose
-    /// members hear each other only in part.
+    /// The network topology after the faults stop, in which the cluster must recover.
     #[arg(long, value_enum, default_value = "majority")]
     pub(crate) healed: Healed,
-    /// The number of events that are printed of a failed run, the last ones.
+    /// The number of events to print from the end of a failed run.
     #[arg(long, default_value_t = LINES, value_name = "N")]
     pub(crate) lines: usize,
-    /// Write a page with the time line of the failed seed, or else of the first.
+    /// Write an HTML page with the timeline of the failed run to FILE, or of the first run if none
+    /// fails.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
-    /// Print one JSON object.
+    /// Print the results as one JSON object instead of text.
     #[arg(long)]
     pub(crate) json: bool,
 }

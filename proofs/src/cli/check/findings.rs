@@ -120,7 +120,7 @@ pub(super) fn print(
     findings.situations.print(report.violated().is_some());
     let stateright = findings.stateright.map(|distinct| match distinct {
         same if same == report.outcome.distinct => "= stateright".to_owned(),
-        other => format!("✗ stateright counts {} states", count(other)),
+        other => format!("✗ Stateright's search finds {} states instead", count(other)),
     });
     let compared: Vec<_> = stateright.into_iter().chain(findings.baseline.clone()).collect();
     if !compared.is_empty() {
@@ -153,8 +153,8 @@ fn conclusion(report: &CheckReport, findings: &Findings) -> String {
     if report.verdict == Verdict::Vacuous && findings.shows == Some(false) {
         let (target, slug) = (report.target, report.bug.unwrap_or_default());
         return format!(
-            "! {target}: vacuous: the bug {slug} does not show within these bounds; it does in \
-             bisim check {target} --bug {slug}"
+            "! {target}: vacuous: the bug {slug} causes no violation within these bounds; to see \
+             one, run bisim check {target} --bug {slug}"
         );
     }
     let actions = report.outcome.actions.iter().filter(|action| action.taken == 0);
@@ -164,7 +164,9 @@ fn conclusion(report: &CheckReport, findings: &Findings) -> String {
     let missed: Vec<_> = missed.chain(goals.map(|name| format!("\"{name}\""))).collect();
     if report.verdict == Verdict::Vacuous && report.fault().is_none() && !missed.is_empty() {
         let (target, missed) = (report.target, missed.join(", "));
-        return format!("! {target}: vacuous: these bounds never reach {missed}; larger ones may");
+        return format!(
+            "! {target}: vacuous: no run within these bounds reaches {missed}; try larger bounds"
+        );
     }
     report.conclusion()
 }

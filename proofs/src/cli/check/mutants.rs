@@ -33,7 +33,7 @@ pub(super) fn run(plans: &[Plan<'_>], prints: bool, interrupt: &AtomicBool) -> (
             let Some(model) = mutant.system.model() else { continue };
             if properties.iter().any(|it| it.name == mutant.check && it.fairness.is_some()) {
                 say(&format!(
-                    "skipped {slug}: walks seldom refute the temporal property {:?}",
+                    "skipped {slug}: random walks rarely violate the temporal property {:?}",
                     mutant.check
                 ));
                 continue;
@@ -50,9 +50,11 @@ pub(super) fn run(plans: &[Plan<'_>], prints: bool, interrupt: &AtomicBool) -> (
                 let text = match kill.zip(steps) {
                     Some((Kill { plan, walk, .. }, steps)) => {
                         let walk = count(*walk);
-                        format!("  ✓ {slug} · {check} · walk {walk} of {plan}, {steps} steps")
+                        format!(
+                            "  ✓ {slug} · {check} · killed by walk {walk} of {plan}, {steps} steps"
+                        )
                     }
-                    None => format!("  ! {slug} · {check} · survives these walks"),
+                    None => format!("  ! {slug} · {check} · survived: no walk finds this bug"),
                 };
                 println!("{}", line(&text));
             }
@@ -68,7 +70,7 @@ pub(super) fn run(plans: &[Plan<'_>], prints: bool, interrupt: &AtomicBool) -> (
     let (mark, exit) =
         if killed == all && all > 0 { ("✓", Exit::Holds) } else { ("! vacuous:", Exit::Vacuous) };
     if prints {
-        println!("{mark} the same walks kill {killed} of {all} mutants");
+        println!("{mark} the random walks kill (detect) {killed} of {all} mutants of the model");
     }
     (exit, json!(results))
 }

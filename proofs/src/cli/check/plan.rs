@@ -50,8 +50,10 @@ pub(super) fn all<'t>(
     let finds_depth = args.engine == EngineArg::Bisim
         || args.engine == EngineArg::StaterightBfs && options.workers == 1;
     if args.bless && !finds_depth {
-        return Err("--bless needs the depth, which this engine does not find: leave out --engine"
-            .to_owned());
+        return Err(
+            "--bless needs the depth, which this engine does not compute: leave out --engine"
+                .to_owned(),
+        );
     }
     let mut plans = Vec::new();
     // `all --scope` means all targets that have scopes.
@@ -65,7 +67,9 @@ pub(super) fn all<'t>(
     }
     let needs_walks = first_given([("--seed", args.seed.is_some()), ("--mutants", args.mutants)]);
     if let Some(flag) = needs_walks.filter(|_| plans.iter().all(|plan| plan.walks.is_none())) {
-        return Err(format!("{flag} is for random walks: add --walks N, or a --scope of walks"));
+        return Err(format!(
+            "{flag} applies only to random walks: add --walks N, or a --scope that uses walks"
+        ));
     }
     Ok(plans)
 }
@@ -95,7 +99,7 @@ fn scopes(args: &CheckArgs, target: &Target) -> Result<Vec<Option<&'static Scope
     }
     let name = target.name();
     let Some(ScopedModel { scopes, .. }) = scoped(target) else {
-        return Err(format!("{name} has no named scopes: use --preset or --set"));
+        return Err(format!("{name} has no scopes (named bounds): use --preset or --set"));
     };
     let names: Vec<_> = scopes.iter().map(|scope| scope.name).chain(["all"]).collect();
     if let Some(word) = args.scope.iter().find(|word| !names.contains(&word.as_str())) {
@@ -152,7 +156,7 @@ impl<'t> Plan<'t> {
         (walks.examples, walks.interrupt) = (args.html.is_some(), Arc::clone(&options.interrupt));
         if walks.depth > DEEPEST_WALK {
             return Err(format!(
-                "--max-depth {}: a walk takes at most {DEEPEST_WALK}",
+                "--max-depth {} is too large for random walks: pass at most {DEEPEST_WALK}",
                 walks.depth
             ));
         }

@@ -80,7 +80,7 @@ impl Situations {
     /// The number of those that were reached, in words.
     pub(super) fn summary(&self) -> String {
         let reached = self.0.iter().filter(|s| s.verdict == Reach::Reached).count();
-        format!("situations {reached}/{} reached", self.0.len())
+        format!("{reached} of {} rare states reached", self.0.len())
     }
 
     /// Prints a line for each situation. After a violation, the undecided ones are left out.
@@ -92,10 +92,10 @@ impl Situations {
             let extent = walks.or(trace.as_ref().map(Trace::extent)).unwrap_or_default();
             let (mark, result) = match verdict {
                 Reach::Reached => ("✓", format!("reached in {extent}")),
-                Reach::Unreachable => (missed, "these bounds cannot reach it".to_owned()),
+                Reach::Unreachable => (missed, "unreachable within these bounds".to_owned()),
                 Reach::Undecided => (missed, "not reached so far".to_owned()),
             };
-            println!("{}", line(&format!("  {mark} situation {name} · {result}")));
+            println!("{}", line(&format!("  {mark} rare state: {name} · {result}")));
         }
     }
 

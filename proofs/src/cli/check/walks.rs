@@ -18,7 +18,9 @@ pub(super) fn run(args: &CheckArgs, plan: &Plan<'_>, options: &WalkOptions) -> C
     let pictures = if args.html.is_some() { pictures(&report) } else { Vec::new() };
     let situations = Situations::of_walks(plan, &mut report);
     let missed = match subject.slug() {
-        Some(slug) => Some(format!("shows the bug; bisim check {target} --bug {slug} does")),
+        Some(slug) => {
+            Some(format!("finds the bug; to see it, run bisim check {target} --bug {slug}"))
+        }
         None => situations.missed().map(|name| format!("reaches \"{name}\"; try another --seed")),
     };
     let mut conclusion = report.conclusion();

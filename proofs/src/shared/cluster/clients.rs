@@ -11,23 +11,24 @@ use super::{Checked, Cluster, ClusterAction, ClusterState, Network, Output, Role
 use crate::refinement::Mismatch;
 
 scope! {
-    /// The bounds of a cluster whose nodes have users.
+    /// The limits that keep the state space of a cluster finite, where each node serves one user.
     Bounds {
-        nodes: count("nodes with a user", (1, 8), [2; 3]),
-        max: count("updates for each node, tasks, or changes", (1, 250), [1; 3]),
-        calls: count("requests of each node to a store", (0, 10_000), [4; 3]),
-        timeouts: count("timers that repeat something, in all", (0, 10_000), [2; 3]),
-        crashes: count("crashes in all", (0, 1_000), [1; 3]),
-        faulty: flag("messages are lost and doubled, writes take time", false),
+        nodes: count("nodes that serve a user", (1, 8), [2; 3]),
+        max: count("most updates per node, or most tasks or changes", (1, 250), [1; 3]),
+        calls: count("most requests that each node sends to the store", (0, 10_000), [4; 3]),
+        timeouts: count("most firings of retry and periodic timers, in total", (0, 10_000), [2; 3]),
+        crashes: count("most crashes, in total", (0, 1_000), [1; 3]),
+        faulty: flag("messages may be lost or duplicated, and disk writes take time", false),
     }
 }
 
 impl Bounds {
-    /// Two nodes without faults.
+    /// Small bounds for an exhaustive search: two nodes, one update each, and no faults.
     pub const SMALL: Self =
         Self { nodes: 2, max: 1, calls: 4, timeouts: 0, crashes: 0, faulty: false };
 
-    /// More of everything than a schedule can use.
+    /// Returns a proptest strategy of bounds for random runs. It draws `nodes` and `max` from the
+    /// given ranges, enables faults, and sets generous limits on calls, timeouts and crashes.
     pub fn sampled(
         nodes: RangeInclusive<u32>,
         max: RangeInclusive<u32>,
@@ -49,8 +50,10 @@ impl Bounds {
         state.crashes_left < self.crashes
     }
 
-    /// Bounds a cluster: the timers that `repeat`, and the sites. The nodes ignore some messages
-    /// now and for ever.
+    /// Returns `cluster` restricted to these bounds. The actions for which `repeats` is true count
+    /// towards `timeouts`, and every node with its disk must satisfy `within`. Unless `faulty` is
+    /// set, writes complete at once, no message is duplicated, and the network discards each
+    /// message for which `ignored` says that its receiver will never act on it.
     pub fn bound<P: Checked, N: Network<P::Message> + Sync + 'static>(
         self,
         cluster: Cluster<P, N>,
@@ -68,8 +71,9 @@ impl Bounds {
         cluster.writing_at_once().delivering_once().forgetting_replies(|_| true).discarding(ignored)
     }
 
-    /// Clients with leases, the requests of their users, and a store as the last node, which
-    /// changes at most `changes` times.
+    /// Builds a bounded cluster of `nodes` copies of `client`, with a key-value store as the last
+    /// node. `requests` returns the user's requests for the client with a given index. The store
+    /// may change at most `changes` times.
     pub fn with_leases<C: Leaseholder, N: Network<Message> + Sync + 'static>(
         self,
         client: &C,
@@ -106,9 +110,9 @@ impl Bounds {
     }
 }
 
-/// A client of a store that keeps a lease alive.
+/// A client of a key-value store that holds a lease and renews it.
 pub trait Leaseholder: Checked + Protocol<Message = Message, Timer = Timer> {
-    /// Its requests to the store.
+    /// Returns the client's record of the requests that it has sent to the store.
     fn calls(&self) -> &Calls;
 }
 
@@ -127,7 +131,8 @@ pub(crate) fn replies_hold<P: Checked>(
     })
 }
 
-/// The node `id` of so many clients and their store, which is the last node.
+/// Creates node `id` of a cluster that has `clients` clients, followed by one store. For a client,
+/// it calls `client` with the store's id.
 pub fn client_or_store<C>(
     NodeId(id): NodeId,
     clients: u32,
@@ -139,26 +144,27 @@ pub fn client_or_store<C>(
     }
 }
 
-/// The store of clients, which is the last node.
+/// Returns the key-value store of a cluster's running `nodes`, of which it must be the last.
 ///
 /// # Errors
-/// No store runs.
+/// Returns a message if the last node is not a store, for example because the store has crashed.
 pub fn store_of<'n, C>(nodes: &[&'n Role<C, Server>]) -> Result<&'n Store, String> {
     match nodes.last() {
         Some(Role::Server(server)) => Ok(server.store()),
-        _ => Err("no store runs".to_owned()),
+        _ => Err("the store's node is not running".to_owned()),
     }
 }
 
-/// A number of a cluster as a number of its model.
+/// Converts a number of the implementation, such as a term or an index, to the `u8` that models
+/// use.
 ///
 /// # Panics
-/// The bounds of the cluster let the number grow beyond the model's.
+/// Panics if `number` does not fit in a `u8`, which means that the cluster's bounds are too large.
 pub fn small(number: impl TryInto<u8, Error: Debug>) -> u8 {
     number.try_into().expect("a scope bounds the numbers")
 }
 
-/// The transaction that a message asks the store for.
+/// Returns the transaction in `message`, or `None` if the message is not a transaction request.
 pub fn txn_in(message: &mut Message) -> Option<&mut Txn> {
     match message {
         Message::Request { request: Request::Operation(Operation::Txn(txn)), .. } => Some(txn),

@@ -1,5 +1,6 @@
-//! Clusters of protocol nodes: [`bisim_conformance::cluster`], with the traits that the targets
-//! implement for types of other crates. The orphan rule keeps those traits in this crate.
+//! Models of a cluster of protocol nodes with their network, disks and timers. This module
+//! re-exports [`bisim_conformance::cluster`], and adds the bounds and helpers that several targets
+//! share.
 
 mod clients;
 mod crashes;

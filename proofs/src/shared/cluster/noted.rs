@@ -5,21 +5,23 @@ use serde::{Deserialize, Serialize};
 
 use super::{Bag, Checked, ClusterState, Envelope, Move, Network, NoSuchMessage};
 
-/// A note of a message that was sent, for maps: a message of the model, or a part of it.
+/// A summary of a sent message of type `M`, which a refinement mapping needs after the message has
+/// left the network. It is usually the model's form of the message, or a part of it.
 pub trait Note<M>: Value + Ord {
-    /// The notes of a message; none if the map needs nothing of it.
+    /// Returns the notes to keep for a sent message; none if the mapping does not need the message.
     fn of(envelope: &Envelope<M>) -> impl IntoIterator<Item = Self>;
 }
 
-/// For a model without messages.
+/// Keeps no notes, for a model that has no messages.
 impl<M> Note<M> for () {
     fn of(_: &Envelope<M>) -> impl IntoIterator<Item = ()> {
         []
     }
 }
 
-/// A [`Bag`] that also keeps a note of each message ever sent. Unlike a [`RememberedBag`], it
-/// forgets what the map does not need, so that there are fewer states.
+/// An unordered network, like [`Bag`], that also keeps a [`Note`] of each message ever sent. Unlike
+/// a [`RememberedBag`], it keeps only the parts that a refinement mapping needs, so a search has
+/// fewer states.
 ///
 /// [`RememberedBag`]: super::RememberedBag
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -35,17 +37,17 @@ pub struct NotedBag<M, T> {
 }
 
 impl<M, T> NotedBag<M, T> {
-    /// The notes of all messages ever sent.
+    /// Returns the notes of all messages ever sent, including those already delivered or lost.
     pub fn sent(&self) -> &SortedSet<T> {
         &self.sent
     }
 
-    /// The messages under way, in order; one that is under way twice is there twice.
+    /// Returns the messages in flight, sorted. A duplicated message appears once for each copy.
     pub fn under_way(&self) -> &[Envelope<M>] {
         self.under_way.under_way()
     }
 
-    /// A bag that keeps notes only if the map needs them.
+    /// Creates an empty network, which records notes of sent messages only if `notes` is true.
     pub fn noting(notes: bool) -> Self {
         Self { without_notes: !notes, ..Self::default() }
     }

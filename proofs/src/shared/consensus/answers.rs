@@ -42,14 +42,20 @@ impl Answers {
             let Effect::Reply { reply, .. } = effect else { continue };
             let mut states = (applied..=now).filter_map(|index| decisions.state(index).ok());
             if !states.any(|state| self.is_true(reply, core, state.sessions())) {
-                return Err(format!("nothing justifies its reply {reply:?}"));
+                return Err(format!(
+                    "nothing in the decided log or the node's state justifies its reply {reply:?}"
+                ));
             }
             if effects.contains(&Effect::Ignore(Ignored::UnderWay)) {
-                return Err(format!("it claims to ignore a request that it answers: {reply:?}"));
+                return Err(format!(
+                    "the node reports a request as ignored, but replies {reply:?}"
+                ));
             }
             let (client, sequence) = command_of(reply);
             if matches!(reply, Reply::NotLeader { .. }) && scene.node.knows(client, sequence) {
-                return Err(format!("it refuses {client} {sequence}, but would ignore a retry"));
+                return Err(format!(
+                    "the node replies NotLeader to {client} {sequence}, but would ignore a retry"
+                ));
             }
             self.open.remove(&(scene.id, client, sequence));
         }
@@ -66,7 +72,9 @@ impl Answers {
         };
         let mut open = self.open.iter().filter(|(node, ..)| *node == scene.id);
         match open.find(|(_, client, number)| is_due(*client, *number)) {
-            Some((_, client, number)) => Err(format!("it leaves {client} {number} unanswered")),
+            Some((_, client, number)) => {
+                Err(format!("the node leaves the command {client} {number} unanswered"))
+            }
             None => Ok(()),
         }
     }
@@ -97,7 +105,9 @@ impl Answers {
         let before_last: usize = undecided(scene.node.core()).iter().rev().skip(1).sum();
         match before_last < self.most_undecided {
             true => Ok(()),
-            false => Err(format!("it takes a command with {before_last} bytes undecided")),
+            false => Err(format!(
+                "the node accepts a command beyond its limit, with {before_last} bytes undecided"
+            )),
         }
     }
 

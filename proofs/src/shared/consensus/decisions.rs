@@ -59,7 +59,9 @@ impl Decisions {
             let chosen = &self.chosen[index.0 as usize - 1];
             let command = core.command(index.0);
             if command.map_or(index.0 > core.snapshot().0, |command| command != chosen) {
-                return Err(format!("it has {command:?} at {index}, where {chosen:?} was decided"));
+                return Err(format!(
+                    "the node has {command:?} at {index}, where {chosen:?} was decided"
+                ));
             }
         }
         Ok(())

@@ -32,7 +32,10 @@ impl Ledger {
         let Command { client, sequence, .. } = *command;
         let (output, expected) = (shipped.apply(command).copied(), self.execute(command));
         if output != expected || *shipped.machine() != self.machine {
-            return Err(format!("Exactly Once: {command:?} gives {output:?}, not {expected:?}"));
+            return Err(format!(
+                "Exactly Once: the result or the state after {command:?} is wrong: it returns \
+                 {output:?}, and the specification returns {expected:?}"
+            ));
         }
         let neighbours = sequence.0.saturating_sub(self.limits.in_flight)..=sequence.0 + 1;
         let neighbours = neighbours.map(|number| (client, SequenceNumber(number)));
@@ -41,7 +44,8 @@ impl Ledger {
             let expected = self.seen(client, sequence);
             if seen != expected {
                 return Err(format!(
-                    "Exactly Once: {client} {sequence} counts as {seen:?}, not {expected:?}"
+                    "Exactly Once: the sessions report {client} {sequence} as {seen:?}, not \
+                     {expected:?}"
                 ));
             }
         }

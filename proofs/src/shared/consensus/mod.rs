@@ -126,6 +126,6 @@ pub(crate) fn after<P: Protocol>(node: &P, event: &Event<P>) -> P {
 /// Checks that a node does not take the message of a correct peer for that of a faulty one.
 pub(crate) fn trusts_peer<C: Core>(why: &C::Ignored) -> Result<(), Mismatch> {
     Mismatch::unless(!C::blames_peer(why), "a peer's message is possible", || {
-        format!("the node ignores a peer's message as {why:?}")
+        format!("the node rejects a correct peer's message as {why:?}")
     })
 }

@@ -60,7 +60,9 @@ impl<C: Core<Command = LoggedOf<Store>>> Observer<Replica<C, Store>> for Outputs
     ) -> Result<(), String> {
         match node.core().backs(disk, message) {
             true => Ok(()),
-            false => Err(format!("Durability: its disk lacks what {message:?} promises")),
+            false => Err(format!(
+                "Durability: the node sends too early: its disk lacks what {message:?} promises"
+            )),
         }
     }
 
@@ -78,7 +80,7 @@ impl<C: Core<Command = LoggedOf<Store>>> Observer<Replica<C, Store>> for Outputs
         let leader = leader.and_then(|node| node.core().leader());
         require(
             leader.is_some() && healed.iter().all(|node| node.core().leader() == leader),
-            "no progress: the healed nodes keep no common leader",
+            "no progress: the connected nodes agree on no leader after the faults have stopped",
         )?;
         require(
             !cut_off.iter().any(|node| node.core().leads() && node.core().steps_down()),
@@ -98,19 +100,31 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
         let now = Progress { term, decided: core.decided(), snapshot: core.snapshot().0 };
         let restarts = matches!(scene.event, Some(Event::Recover(_)));
         let before = self.checked.insert(scene.id, now).filter(|_| !restarts).unwrap_or_default();
-        require(before.term <= now.term, "its promised term decreases")?;
-        require(before.decided <= now.decided, "it takes back what was decided")?;
+        require(before.term <= now.term, "the node's promised term has decreased")?;
+        require(
+            before.decided <= now.decided,
+            "the node's decided index drops below an index that was decided",
+        )?;
         self.decisions.decide(scene, before.decided)?;
-        require(node.last_applied() == now.decided, "it has not applied what was decided")?;
+        require(
+            node.last_applied() == now.decided,
+            "the node has not applied exactly the prefix that was decided",
+        )?;
         let machine = self.decisions.state(now.decided)?.machine();
-        require(node.machine() == machine, "its state is not the result of what was decided")?;
+        require(
+            node.machine() == machine,
+            "the node's state is not the result of applying the log that was decided",
+        )?;
         self.check_snapshot(core, now.snapshot != before.snapshot)?;
         self.check_leader(scene)?;
         let neglects = scene.message().is_some_and(|(_, message)| core.has_neglected(message));
-        require(!neglects, "no progress: it ignores a message that it must answer")?;
+        require(!neglects, "no progress: the node ignores a message that needs a reply")?;
         if restarts || matches!(scene.event, Some(Event::Durable(_))) {
             let is_kept = scene.on_majority(|disk| self.decisions.is_kept_in(C::stored(disk).1));
-            require(is_kept, "Durability: no majority keeps a command that was decided")?;
+            require(
+                is_kept,
+                "Durability: a command that was decided is no longer on a majority of disks",
+            )?;
         }
         let mut writes = scene.unsynced;
         for effect in effects {
@@ -118,12 +132,15 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
                 Effect::Write { record, .. } => {
                     let is_stale =
                         C::written_snapshot(record).is_some_and(|at| at.0 < before.decided);
-                    require(!is_stale, "it installs a snapshot behind what it had decided")?;
+                    require(
+                        !is_stale,
+                        "the node installs a snapshot older than its decided index",
+                    )?;
                     writes += 1;
                 }
                 Effect::Send { message: answer, .. } => require(
                     scene.message().is_none_or(|(_, message)| !core.disrupts(message, answer)),
-                    "no progress: it invites a needless election",
+                    "no progress: the node's reply invites a needless election",
                 )?,
                 Effect::Ignore(Ignored::Core(why)) => trusts_peer::<C>(why).map_err(|no| no.why)?,
                 _ => {}
@@ -134,7 +151,10 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
         };
         let stored = ends(C::stored(scene.disk(scene.id)));
         let is_written = writes > 0 || core.memory().is_none_or(|memory| ends(memory) == stored);
-        require(is_written, "Durability: its memory differs from its disk, and it writes nothing")?;
+        require(
+            is_written,
+            "Durability: the node's term or log differs from its disk, but no write is pending",
+        )?;
         self.answers.check(scene, effects, &self.decisions, before.decided)?;
         if restarts {
             self.check_recovery(scene)?;
@@ -153,7 +173,10 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
             let disk = scene.disk(scene.id).clone();
             node.handle(Event::Recover(disk), &mut Effects::<_, ()>::new());
         }
-        require(both[0] == both[1], "a replica's state outlasts its recovery")
+        require(
+            both[0] == both[1],
+            "a used replica and a new one differ after they recover from the same disk",
+        )
     }
 
     /// Checks that snapshots bound the log, and that a new one restores the specified state.
@@ -161,13 +184,16 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
         let ReplicaSettings { snapshot_every, kept, sessions, .. } = self.settings;
         let (index, parts) = core.snapshot();
         let interval = snapshot_every.max(parts.len() as u64);
-        require(core.decided() < index + interval, "its next snapshot is overdue")?;
+        require(core.decided() < index + interval, "the node's next snapshot is overdue")?;
         let discarded = core.memory().map_or(0, |(_, log)| log.discarded().0);
         let bounded = index <= discarded + kept * interval / snapshot_every;
-        require(bounded, "it keeps too many entries before its snapshot")?;
+        require(bounded, "the node keeps too many log entries that its snapshot already covers")?;
         let restored = || Replicated::<Store>::restore(sessions, parts);
         let restores = !is_new || restored() == *self.decisions.state(index)?;
-        require(restores, "its snapshot is not the result of what was decided")
+        require(
+            restores,
+            "the node's snapshot is not the result of applying the log that was decided",
+        )
     }
 
     /// Checks that a term has one leader, which counts only true acknowledgments and decides as
@@ -175,23 +201,29 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
     fn check_leader(&mut self, scene: &Scene<'_, Replica<C, Store>>) -> Result<(), String> {
         let core = scene.node.core();
         let names_itself = core.leader() == Some(scene.id);
-        require(names_itself == core.leads(), "it is wrong about whether it is the leader")?;
+        require(
+            names_itself == core.leads(),
+            "the node's `leader()` and `leads()` disagree on whether it is the leader",
+        )?;
         let Some((term, log)) = core.memory().filter(|_| core.leads()) else { return Ok(()) };
         require(
             self.leaders.contains_key(&term) || self.decisions.is_complete(log, term),
-            "Leader Completeness: it leads without a command that was decided",
+            "Leader Completeness: the new leader's log lacks a command that was decided",
         )?;
         let decided = LogIndex(core.decided());
         require(
             !core.is_own(decided.0) || log.term_at(decided) == Some(term),
-            "it treats an entry of an earlier term as one of its own term",
+            "the leader treats an entry of an earlier term as one of its own term",
         )?;
         let first = *self.leaders.entry(term).or_insert(scene.id);
-        require(first == scene.id, "Election Safety: another node has led in its term")?;
+        require(
+            first == scene.id,
+            "Election Safety: another node was already the leader of this term",
+        )?;
         let mut peers = (0..).map(NodeId).zip(scene.disks()).filter(|(id, _)| *id != scene.id);
         require(
             peers.all(|(peer, disk)| core.counts_truly(peer, disk)),
-            "it counts an acknowledgment that the peer has not given in this term",
+            "the leader counts an acknowledgment that the peer has not given in this term",
         )?;
         let (_, own) = C::stored(scene.disk(scene.id));
         let synced = if own.last_term() == term { own.last_index() } else { LogIndex(0) };
@@ -202,7 +234,7 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
             stored.0 <= core.decided()
                 || log.term_at(stored) != Some(term)
                 || !core.decides(stored),
-            "no progress: it does not decide what a majority has acknowledged",
+            "no progress: the leader does not decide an entry that a majority has acknowledged",
         )
     }
 }

@@ -49,12 +49,16 @@ impl<T: Clone + Ord + std::fmt::Debug> Timers<T> {
                 let peers = self.answered.values().filter(|at| **at > since).count();
                 let has_majority = peers >= scene.disks().count() / 2;
                 if has_led && !core.leads() && has_majority {
-                    return Err("no progress: it steps down although a majority answers".to_owned());
+                    return Err("no progress: the leader steps down although a majority responds"
+                        .to_owned());
                 }
                 // The promises of its election carry a leader through its first timeout.
                 let is_due = C::checks_quorum(timer) && since > self.elected;
                 if is_due && core.leads() && !has_majority {
-                    return Err("no progress: it leads on although no majority answers".to_owned());
+                    return Err(
+                        "no progress: the leader does not step down although no majority responds"
+                            .to_owned(),
+                    );
                 }
             }
             Some(Event::Message { from, message }) => {
@@ -71,7 +75,9 @@ impl<T: Clone + Ord + std::fmt::Debug> Timers<T> {
                     if let Some((from, message)) = scene.message().filter(|_| !has_led)
                         && !core.may_arm(timer, from, message)
                     {
-                        return Err(format!("no progress: {message:?} delays its timer {timer:?}"));
+                        return Err(format!(
+                            "no progress: {message:?} wrongly restarts the timer {timer:?}"
+                        ));
                     }
                     self.armed.insert(timer.clone(), self.now);
                 }
@@ -80,7 +86,9 @@ impl<T: Clone + Ord + std::fmt::Debug> Timers<T> {
             }
         }
         match core.needed_timers().iter().find(|timer| !self.armed.contains_key(timer)) {
-            Some(timer) => Err(format!("no progress: its timer {timer:?} does not run")),
+            Some(timer) => Err(format!(
+                "no progress: the node needs its timer {timer:?}, which is not running"
+            )),
             None => Ok(()),
         }
     }

@@ -63,7 +63,7 @@ impl Conformance for RealThreads {
     }
 
     fn replay(&self, _: &TraceFile) -> Result<Replayed, TraceError> {
-        Err(stale("a schedule of the operating system cannot be repeated"))
+        Err(stale("a run on real threads cannot be replayed, as the OS chose its schedule"))
     }
 }
 

@@ -62,8 +62,10 @@ impl Timed {
         }
         let wrong = match early.or_else(|| patiently(&results)) {
             None => "does not return".to_owned(),
-            Some((true, _)) if !is_allowed => "succeeds before it can".to_owned(),
-            Some((false, waited)) if waited < timeout => format!("gives up after {waited:?}"),
+            Some((true, _)) if !is_allowed => "succeeds while it should still block".to_owned(),
+            Some((false, waited)) if waited < timeout => {
+                format!("times out early, after {waited:?}")
+            }
             Some(_) => return Ok(1),
         };
         Err(format!("{name} with a timeout of {timeout:?} {wrong}"))

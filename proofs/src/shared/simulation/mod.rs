@@ -1,5 +1,6 @@
-//! The fault simulator: [`bisim_conformance::simulation`], with replicas of a key-value store over
-//! the suite's consensus algorithms.
+//! A deterministic simulator that runs clusters in virtual time, with injected faults. This module
+//! re-exports [`bisim_conformance::simulation`], and adds replicas of a key-value store on the
+//! suite's consensus algorithms.
 
 mod replicas;
 pub mod services;

@@ -14,31 +14,34 @@ use super::{
 };
 use crate::cluster::{Checked, Situation};
 
-/// An algorithm whose nodes need to know nothing but their members.
+/// A consensus algorithm that [`Replicas`] can simulate. Its nodes are created from only their id
+/// and the cluster's members.
 pub trait Algorithm: Consensus<Command = LoggedOf<Store>> {
-    /// See [`Simulated::LINKS`].
+    /// Whether the algorithm needs ordered connections, as TCP provides; see [`Simulated::LINKS`].
     const LINKS: bool;
-    /// See [`Simulated::ASYNCHRONOUS`].
+    /// Whether the algorithm is safe under any timing, so that the simulator may fire timers early;
+    /// see [`Simulated::ASYNCHRONOUS`].
     const ASYNCHRONOUS: bool = false;
 
-    /// A node.
+    /// Creates the node `id` of a cluster with these `members`, in its initial state.
     fn node(id: NodeId, members: Arc<Members>) -> Self;
 
-    /// Between which bounds a timer runs.
+    /// Returns the range from which the duration of `timer` is drawn, in microseconds.
     fn timer(timer: &Self::Timer) -> RangeInclusive<Micros>;
 
-    /// See [`Simulated::observer`].
+    /// Returns an observer that checks each event of replicas with these settings, or `None` for no
+    /// such checks; see [`Simulated::observer`].
     fn observer(_settings: ReplicaSettings) -> Option<Box<dyn Observer<Replica<Self, Store>>>> {
         None
     }
 
-    /// See [`Simulated::situations`].
+    /// Returns the rare states that the simulated runs should reach; see [`Simulated::situations`].
     fn situations() -> Vec<Situation<Replica<Self, Store>>> {
         Vec::new()
     }
 }
 
-/// A cluster of replicas.
+/// A simulated cluster that replicates a key-value store with the consensus algorithm `A`.
 pub struct Replicas<A> {
     members: Arc<Members>,
     settings: ReplicaSettings,

@@ -1,4 +1,5 @@
-//! The simulations of the service layer over each core, and the mutants that they kill.
+//! The simulations of the replicated service on Raft, Zab and Multi-Paxos, and the mutants
+//! (versions with an injected bug) that these simulations must detect.
 
 use bisim::consensus::{Consensus as _, Managed as _};
 use bisim::protocol::{Effect, Event};
@@ -13,8 +14,8 @@ use super::{shipped, simulated};
 use crate::cluster::NodeMutation;
 use crate::evidence::{Mutant, Simulate};
 
-/// Returns each simulation with its name on the command line. They are no targets, because each
-/// spans the models of the layer and that of a core.
+/// Returns the function that runs each service's simulation, with its name for `bisim simulate`.
+/// The services are not targets, because each combines several models.
 pub fn all() -> Vec<(&'static str, Simulate)> {
     vec![
         ("raft-service", shipped::<Service<Member<Raft, Table>>>),
@@ -25,7 +26,8 @@ pub fn all() -> Vec<(&'static str, Simulate)> {
 
 type Bug = NodeMutation<Member<Raft, Table>>;
 
-/// A leader answers a read from its own state, without a round that confirms its term.
+/// Returns a mutant of the Raft service whose leader serves a read from its own state, without
+/// confirming that it still leads. The simulation must find a history that is not linearizable.
 pub fn read_at_deposed_leader() -> Mutant {
     let bug = Bug::on_effects(|member, event, effects, _| {
         if let Event::Request(Request::Read(id, query)) = event
@@ -69,8 +71,9 @@ pub(crate) fn stop_before_catching_up() -> Mutant {
     simulated::<Service<_>>(bug, "outage")
 }
 
-/// A leader executes and answers the command after a stop entry. The next configuration starts
-/// from the state at the stop, and so lacks it.
+/// Returns a mutant of the Raft service whose leader applies and acknowledges a command that
+/// follows a stop entry, which ends a configuration. The next configuration lacks that command, so
+/// the simulation must find a history that is not linearizable.
 pub fn command_after_stop() -> Mutant {
     let bug = Bug::on_effects(|member, _, effects, steps| {
         if let Some(core) = member.core().filter(|core| core.leads())

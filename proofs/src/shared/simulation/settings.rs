@@ -7,7 +7,8 @@ use bisim::session::Limits;
 
 use super::{Clients, Rng, Store};
 
-/// The limits of the replicas in one simulated cluster.
+/// The settings of the replicas in one simulated run, drawn at random from its seed: the snapshot
+/// interval, the log entries kept, and the limits on sessions and on undecided commands.
 #[derive(Clone, Copy, Debug)]
 pub struct ReplicaSettings {
     pub(crate) snapshot_every: u64,
@@ -47,7 +48,8 @@ impl ReplicaSettings {
 impl fmt::Display for ReplicaSettings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { snapshot_every, kept, sessions, most_undecided } = self;
-        write!(f, "snapshots after {snapshot_every}, {kept} kept, {} sessions ", sessions.clients)?;
-        write!(f, "with {} in flight, {most_undecided} bytes undecided", sessions.in_flight)
+        let Limits { clients, in_flight } = sessions;
+        write!(f, "snapshot interval {snapshot_every}, {kept} entries kept, {clients} sessions ")?;
+        write!(f, "with {in_flight} commands in flight, at most {most_undecided} bytes undecided")
     }
 }

@@ -174,6 +174,11 @@ impl<M: LateErrors> Conformance for AskingAgain<M> {
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let params = params_of(Bounds::PARAMETERS, file)?;
         let nodes = Nodes::<M>::within(&params, Some(M::asking_again()));
-        replay_refinement(&nodes.ok_or_else(|| stale("these bounds make no system"))?, file)
+        replay_refinement(
+            &nodes.ok_or_else(|| {
+                stale("the trace's parameters are not valid bounds for this cluster")
+            })?,
+            file,
+        )
     }
 }

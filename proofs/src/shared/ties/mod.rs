@@ -21,7 +21,8 @@ pub(crate) use tie::{Checked, Exhausted, Settings, Tie, elements};
 /// Follows the run of the implementation that a seed decides. Returns the number of its steps.
 type Run = fn(&Specification, u64) -> Result<u64, Divergence>;
 
-/// The specification of a target, with its tie.
+/// A target's safety theorem: a first-order specification that z3 can prove, with a bounded check
+/// ([`tie`](Self::tie)) that the target's model and code behave as the specification says.
 #[derive(Clone, Copy)]
 pub struct Theorem {
     text: &'static str,
@@ -46,26 +47,28 @@ impl Theorem {
         Self { own_tie: UntypedTie::of::<T>(), ..self }
     }
 
-    /// The name of the target.
+    /// Returns the name of the target that the theorem is about, such as `raft`.
     pub fn target(&self) -> &'static str {
         self.model.name
     }
 
-    /// The text of the specification.
+    /// Returns the source text of the specification, in mypyvy's language.
     pub fn text(&self) -> &'static str {
         self.text
     }
 
-    /// The specification.
+    /// Parses and returns the specification.
     ///
     /// # Panics
-    /// If its text has a mistake.
+    /// Panics if the embedded source text is not a valid specification.
     pub fn specification(&self) -> Specification {
         Specification::read(self.text).unwrap_or_else(|why| panic!("{}: {why}", self.target()))
     }
 
-    /// Checks that `spec` follows the model, explored and walked, and sampled runs of the
-    /// implementation. The preset decides how many steps; the result is the same on every call.
+    /// Checks, without a solver, that `spec` can simulate the target's model and its
+    /// implementation, on a breadth-first search of the model, on random walks, and on sampled runs
+    /// of the code. `preset` sets the number of steps, and setting `interrupt` stops the check
+    /// early. The result is deterministic.
     pub fn tie(&self, spec: &Specification, preset: Preset, interrupt: &AtomicBool) -> TieReport {
         let (bounds, explored, refined, walked, runs) = match preset {
             Preset::Quick => (Preset::Quick, 5_000, 0, 2_000, 4),
@@ -91,11 +94,12 @@ impl Theorem {
         search.finish(result)
     }
 
-    /// Checks that the specification follows another instance of the target's model, such as a
-    /// mutant, on at most `edges` explored edges and as many walked ones.
+    /// Returns a run of `model` that the specification cannot simulate, or `None` if it finds none.
+    /// `model` is an instance of the target's model, such as one with an injected bug. The check
+    /// takes about `edges` steps breadth-first, and as many on random walks.
     ///
     /// # Panics
-    /// If the instance is of another model.
+    /// Panics if `model` is an instance of another target's model.
     pub fn divergence(&self, model: &Instance, edges: u64) -> Option<Divergence> {
         let (spec, interrupt) = (self.specification(), AtomicBool::new(false));
         let own = Self { tie: self.own_tie, ..*self };

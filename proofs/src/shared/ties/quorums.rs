@@ -25,6 +25,8 @@ impl Quorums {
     /// The first quorum whose members all satisfy a condition.
     pub(crate) fn of(&self, counts: &dyn Fn(usize) -> bool) -> Result<usize, String> {
         let quorum = self.0.iter().position(|quorum| quorum.iter().all(counts));
-        quorum.ok_or_else(|| "no quorum supports the step".into())
+        quorum.ok_or_else(|| {
+            "the step needs a quorum, but no quorum of nodes satisfies its condition".into()
+        })
     }
 }

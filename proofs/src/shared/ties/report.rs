@@ -8,13 +8,14 @@ use serde::Serialize;
 use crate::checker::Verdict;
 use crate::report::count;
 
-/// A run that the specification cannot follow.
+/// A run of a model or an implementation that the first-order specification cannot simulate.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Divergence {
-    /// The actions from an initial state on. The last one fails.
+    /// The actions of the run as text, from an initial state. The last one is the step that fails.
     pub steps: Vec<String>,
-    /// The guard that is false, or the variable that differs.
+    /// The cause of the failure, such as a guard of the specification that is false, or a variable
+    /// whose value differs from the model's.
     pub reason: String,
 }
 
@@ -38,26 +39,30 @@ impl fmt::Display for Divergence {
     }
 }
 
-/// The result of a tie. Its text is one line.
+/// The result of [`Theorem::tie`](crate::theorems::Theorem::tie), the bounded check that a
+/// specification simulates its model and its code. It displays as one line.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct TieReport {
-    /// Violated by a divergence, vacuous if a transition never fired, truncated by an interrupt.
+    /// The verdict: violated if there is a divergence, truncated if the check was interrupted, and
+    /// vacuous if a transition never fired or the code took no step.
     pub verdict: Verdict,
-    /// The edges of the breadth-first search, each checked under one history.
+    /// The number of model steps checked in the breadth-first search. Each is checked along only
+    /// the first path that reaches its state.
     pub explored: u64,
-    /// True if these are all edges within the bounds.
+    /// Whether the breadth-first search checked every step within the model's bounds.
     pub exhaustive: bool,
-    /// The edges of the complete searches of three servers in the variant that the code refines.
-    /// Only Raft and Zab have these, from the standard preset on.
+    /// The number of steps checked in exhaustive searches of three servers, in the variant of the
+    /// model that the code refines. It is 0 except for Raft and Zab at the standard or deep preset.
     pub refined: u64,
-    /// The edges of the random walks.
+    /// The number of model steps checked on random walks.
     pub walked: u64,
-    /// The steps of the model that sampled runs of the implementation took.
+    /// The number of model steps checked on sampled runs of the implementation.
     pub sampled: u64,
-    /// How often each transition fired on the explored and the walked edges.
+    /// The number of times that each transition of the specification fired in the searches and
+    /// walks, by name.
     pub fired: BTreeMap<String, u64>,
-    /// The first divergence.
+    /// The first run that the specification could not simulate, or `None` if there was none.
     pub divergence: Option<Divergence>,
 }
 
@@ -74,15 +79,15 @@ impl fmt::Display for TieReport {
         }
         let which = if self.exhaustive { "all" } else { "first" };
         let [explored, walked, sampled] = [self.explored, self.walked, self.sampled].map(count);
-        write!(f, "{which} {explored} edges explored")?;
+        write!(f, "{which} {explored} model steps checked")?;
         if self.refined > 0 {
-            write!(f, " · all {} of three servers", count(self.refined))?;
+            write!(f, " · all {} with three servers", count(self.refined))?;
         }
-        write!(f, " · {walked} walked · {sampled} by the code")?;
+        write!(f, " · {walked} on random walks · {sampled} on runs of the code")?;
         match (self.verdict, self.unfired().as_slice()) {
             (Verdict::Truncated, _) => f.write_str(" · interrupted"),
             (_, []) => Ok(()),
-            (_, names) => write!(f, " · never fired: {}", names.join(", ")),
+            (_, names) => write!(f, " · transitions that never fired: {}", names.join(", ")),
         }
     }
 }

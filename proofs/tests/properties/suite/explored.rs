@@ -28,7 +28,11 @@ pub(super) fn quick(target: &Target) -> Checked {
     let is_same = figures(&one) == figures(&two);
     is_the_baseline(Preset::Quick, two)?;
     if !is_same || one.outcome.cut.is_some() {
-        return Err(format!("one worker finds other figures than two:\n{}", one.findings()).into());
+        return Err(format!(
+            "the searches with one and with two workers have different counts:\n{}",
+            one.findings()
+        )
+        .into());
     }
     for engine in [Engine::StaterightBfs, Engine::StaterightDfs] {
         let other = search(engine, 2);
@@ -102,7 +106,9 @@ fn offers_every_enabled_action(target: &Target) -> Checked {
         model.actions(state, &mut offered);
         for action in actions.iter().filter(|action| !offered.contains(action)) {
             if model.next_state(state, action.clone()).is_some() {
-                return Err(format!("{action:?} is enabled, but not offered, in {state:?}").into());
+                return Err(
+                    format!("{action:?} is enabled, but `actions` omits it in {state:?}").into()
+                );
             }
         }
     }

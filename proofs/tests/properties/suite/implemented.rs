@@ -55,7 +55,9 @@ pub(super) fn holds(evidence: Evidence, reports: &[ConformReport]) -> Checked {
     let undecided = || of_kind().find(|report| report.verdict != Verdict::Holds).map(cause);
     match of_kind().find(is_violated).or_else(undecided) {
         Some(report) => Err(Failure::of_code(report)),
-        None if of_kind().count() == 0 => Err(format!("no system reports {evidence}").into()),
+        None if of_kind().count() == 0 => {
+            Err(format!("no implementation ran a check of the kind \"{evidence}\"").into())
+        }
         None => Ok(Completion::Completed),
     }
 }
@@ -132,7 +134,7 @@ pub(super) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
             Err(Failure::of_simulation(&failed).with_variables(variables(failed.seed, 1)))
         }
         None if summary.runs < seeds => {
-            Err(format!("{} of {seeds} seeds ran", summary.runs).into())
+            Err(format!("the simulation ran only {} of {seeds} seeds", summary.runs).into())
         }
         None => Ok(Completion::Completed),
     }

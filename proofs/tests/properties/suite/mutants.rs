@@ -40,7 +40,7 @@ pub(super) fn of(target: &'static Target) -> (Mutants, Mutants) {
 pub(super) fn killed(target: &Target, mutants: &Mutants) -> Checked {
     if mutants.is_empty() {
         return Err(format!(
-            "{}/bugs.rs seeds no bug that shows at the quick preset",
+            "{}/bugs.rs has no mutant for the quick preset: add one",
             target.proofs()
         )
         .into());
@@ -57,7 +57,7 @@ fn kill(target: &Target, slug: &'static str, mutant: &Mutant) -> Result<(), Stri
     let fate = mutant.run(slug, &BugOptions { preset: mutant.from, ..BugOptions::default() });
     if !mutant.is_killed(&fate) {
         return Err(format!(
-            "\"{}\" must kill the mutant, but the result is: {}",
+            "the check \"{}\" must kill the mutant, but the result is: {}",
             mutant.check, fate.by
         ));
     }
@@ -68,16 +68,16 @@ fn kill(target: &Target, slug: &'static str, mutant: &Mutant) -> Result<(), Stri
         return Err(format!("add the missing pattern to {}/words.rs:\n{events}", target.proofs()));
     }
     let replayed =
-        target.replay(&file).map_err(|why| format!("its trace does not replay: {why}"))?;
+        target.replay(&file).map_err(|why| format!("the mutant's trace does not replay: {why}"))?;
     if (replayed.verdict, &replayed.trace) != (Verdict::Violated, &trace) {
         return Err(format!(
-            "the replay of its trace is another run, with the verdict {}",
+            "replaying the mutant's trace gives a different run, with the verdict {}",
             replayed.verdict
         ));
     }
     match target.replay(&TraceFile { bug: None, ..file }) {
         Ok(right) if right.verdict == Verdict::Violated => {
-            Err("the system without the bug fails on its trace too".to_owned())
+            Err("the mutant's trace also fails without the injected bug".to_owned())
         }
         _ => Ok(()),
     }

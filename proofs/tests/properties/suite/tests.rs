@@ -33,7 +33,7 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 3] = [
         "fork-join",
         "scheduler/swallowed-panic",
         Evidence::Interleaved,
-        &["✗ divergence", "rules that govern this", "docs/algorithms/executor.md#", "✗\n"],
+        &["✗ divergence", "rules related to this failure", "docs/algorithms/executor.md#", "✗\n"],
     ),
     (
         "paxos",
@@ -54,7 +54,7 @@ pub(super) fn add(suite: &mut Suite, targets: &'static [Target]) {
             has_in_order(&text(outcome, test), parts);
         });
     };
-    wheel("a_deadlock_fails", deadlock, &["✗ deadlock", "rules that this test guards"]);
+    wheel("a_deadlock_fails", deadlock, &["✗ deadlock", "rules that this test checks"]);
     wheel(
         "a_deadlock_has_its_operations",
         faulty::<BLOCKS>,

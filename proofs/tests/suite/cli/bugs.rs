@@ -61,7 +61,7 @@ fn a_bug_that_the_bounds_hide_does_not_hold() {
         let last = text.lines().last().expect("there is a verdict");
         assert_eq!(exit(&output), 3, "{last} {}", stderr(&output));
         let shown = args.split(" --set").next().and_then(|args| args.split(" --preset").next());
-        assert!(last.contains("does not show within these bounds"), "{last}");
+        assert!(last.contains("causes no violation within these bounds"), "{last}");
         assert!(last.ends_with(&format!("bisim {}", shown.expect("a command"))), "{last}");
         assert!(!text.contains(": holds"), "{text}");
     }

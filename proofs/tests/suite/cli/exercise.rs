@@ -25,7 +25,7 @@ fn answered(args: &str, lines: &str) -> String {
 fn an_exercise_hides_a_bug_until_it_is_named() {
     let args = "exercise mutex --seed 1";
     let text = answered(args, "h\n1\n2\n3\n4\n");
-    let (question, answers) = text.split_once("Which mistake is it?").expect("a question");
+    let (question, answers) = text.split_once("Which bug causes this").expect("a question");
     assert!(question.contains("violated: ") && question.contains('✗'), "{question}");
     assert!(!question.contains("lock/"), "{question}");
     assert!(answers.contains("look at step ") && answers.contains("✓ right"), "{answers}");

@@ -83,7 +83,7 @@ fn a_list_is_of_the_targets_that_are_named() {
         ("list hash-ring paxos", &["paxos", "hash-ring"]),
     ] {
         let text = stdout(&bisim(&folder, args));
-        let heads = text.lines().filter(|line| line.contains(" (folder "));
+        let heads = text.lines().filter(|line| line.contains(" (family "));
         let heads: Vec<_> = heads.filter_map(|line| line.split(':').next()).collect();
         assert_eq!(heads, names, "{args}");
     }
@@ -143,7 +143,7 @@ fn a_trace_is_printed_where_none_can_be_written() {
     let output = bisim(&folder, "check counter --bug counter/no-wait-group");
     assert_eq!(exit(&output), 2);
     assert!(stdout(&output).contains("Print"), "{}", stdout(&output));
-    assert!(stderr(&output).starts_with("warning: no trace"), "{}", stderr(&output));
+    assert!(stderr(&output).starts_with("warning: cannot save the trace"), "{}", stderr(&output));
     assert!(!Path::new(&folder).join("out").is_dir());
 }
 

@@ -45,7 +45,7 @@ fn a_search_names_the_situations_that_its_bounds_cannot_reach() {
     assert_eq!(verdicts(&cut["results"][0]["situations"])[0], "undecided");
     let preset = bisim(&folder("scope"), "check zab --preset quick");
     assert_eq!(exit(&preset), 0);
-    assert!(stdout(&preset).contains("conflicting histories · these bounds cannot reach it"));
+    assert!(stdout(&preset).contains("conflicting histories · unreachable within these bounds"));
 }
 
 #[test]

@@ -74,7 +74,7 @@ fn every_long_command_ends_with_what_it_knows() {
         ),
         ("HUP", "simulate raft --seeds 1000000000".to_owned(), "raft: interrupted after "),
         ("TERM", "explore counter --port 0".to_owned(), "the Explorer has ended"),
-        ("TERM", String::new(), "interrupted: a partial verdict"),
+        ("TERM", String::new(), "interrupted: the results above are incomplete"),
     ] {
         let output = ended_by(signal, "long", &args);
         let said = stdout(&output) + &stderr(&output);

@@ -174,7 +174,7 @@ fn the_simulator_checks_the_output_of_replicas() {
         }),
     );
     fails(
-        "leads on although no majority answers",
+        "does not step down although no majority responds",
         Bug::on_event(|node, event| match event {
             Event::Fired(multi_paxos::Timer::Election) if node.core().leads() => {
                 let message = Message::Accepted(node.core().promised(), LogIndex(0));
@@ -200,13 +200,13 @@ fn the_simulator_checks_timers_elections_and_new_ids() {
         assert!(found.contains(why), "{found}");
     };
     fails(
-        "its timer Lease does not run",
+        "its timer Lease, which is not running",
         Bug::on_effects(|_, _, effects, _| {
             effects.retain(|effect| *effect != Effect::Arm(raft::Timer::Lease));
         }),
     );
     fails(
-        "delays its timer Election",
+        "wrongly restarts the timer Election",
         Bug::on_effects(|_, event, effects, _| {
             if let Event::Message { message: raft::Message::RequestVote(_), .. } = event {
                 effects.push(Effect::Arm(raft::Timer::Election));
@@ -214,7 +214,7 @@ fn the_simulator_checks_timers_elections_and_new_ids() {
         }),
     );
     fails(
-        "although a majority answers",
+        "although a majority responds",
         Bug::on_event(|node, event| match event {
             Event::Fired(raft::Timer::Lease) if node.core().leads() => vec![event.clone(), event],
             _ => vec![event],

@@ -174,7 +174,11 @@ impl<M: SnapshotMapping> Refinement for Compacting<M> {
             let is_news =
                 last == old.snapshot().0 || (old.decided()..=new.decided()).contains(&last);
             Mismatch::unless(is_news, "an installed snapshot is newly decided", || {
-                format!("the node installs {last} entries, and had decided {}", old.decided())
+                format!(
+                    "the node installs a snapshot up to index {last}, which it has not newly \
+                     decided; its decided index was {}",
+                    old.decided()
+                )
             })?;
         }
         self.nodes.observe(before, action, after)

@@ -129,7 +129,9 @@ impl Failure {
             return format!("the check is {}: {report}", report.verdict).into();
         };
         let mut failure = Self::from(divergence.reason.clone());
-        failure.context.push("tied: the specification must follow this run".to_owned());
+        failure
+            .context
+            .push("tied: the proved specification must be able to simulate this run".to_owned());
         failure.last_step = divergence.steps.last().cloned().unwrap_or_default();
         failure.with_list(divergence.steps.clone())
     }

@@ -55,10 +55,10 @@ pub(super) fn governing(test: &Test, failure: &Failure) -> String {
     let (heading, least) = match best {
         0 if rules.iter().any(guards) => {
             scored.retain(|(_, rule)| guards(rule));
-            ("rules that this test guards", 0)
+            ("rules that this test checks", 0)
         }
         0 => ("rules of this algorithm", 0),
-        _ => ("rules that govern this", best.div_ceil(4)),
+        _ => ("rules related to this failure", best.div_ceil(4)),
     };
     scored.retain(|&(score, _)| score >= least);
     let count = match scored.len() {
