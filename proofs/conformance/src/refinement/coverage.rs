@@ -84,7 +84,7 @@ pub(super) struct Pairs<R: Refinement> {
 
 impl<R: Refinement> Pairs<R> {
     pub(super) fn new(exceptions: Vec<Exception<R>>) -> Self {
-        assert!(exceptions.len() <= MOST_EXCEPTIONS, "fewer and wider classes say more");
+        assert!(exceptions.len() <= MOST_EXCEPTIONS, "too many exception classes: merge some");
         Self { exceptions, images: Vec::new(), starts: Vec::new(), pairs: Vec::new() }
     }
 

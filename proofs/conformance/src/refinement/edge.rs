@@ -22,7 +22,7 @@ pub fn check_edge<R: Refinement>(
             return Ok(());
         }
         let why = format!(
-            "the mapping gives a stutter, but the step changes {}",
+            "the step maps to no model action (a stutter), but it changes {}",
             difference(before, after, ToString::to_string)
         );
         return Err((Failure::SilentChange, why));

@@ -59,7 +59,7 @@ pub(crate) fn replayed<R: BoundedRefinement>(
     file: &TraceFile,
 ) -> Result<Replayed, TraceError> {
     let system = R::within(&params_of(R::PARAMETERS, file)?, bug);
-    replay_refinement(&system.ok_or_else(|| stale("these bounds make no system"))?, file)
+    replay_refinement(&system.ok_or_else(|| stale("the recorded bounds are invalid"))?, file)
 }
 
 impl<R: BoundedRefinement> Conformance for Edges<R> {
@@ -95,7 +95,7 @@ impl<R: BoundedRefinement> Seeded for Edges<R> {
 
     fn run(&self, slug: &'static str, options: &BugOptions) -> Fate {
         let Some(Bugged { bug, params, evidence }) = &self.0 else {
-            return Fate::survived("everything: the system has no bug".to_owned());
+            return Fate::survived("because no bug is seeded".to_owned());
         };
         let preset = || Params::preset(R::PARAMETERS, options.preset);
         let params = params.clone().unwrap_or_else(preset);

@@ -83,7 +83,7 @@ impl<R: Refinement> Search<'_, R> {
         if self.answer.violation.is_none() {
             self.answer.violation = Some(Divergence {
                 failure: Failure::Property(name),
-                explanation: "the system's own property is violated".to_owned(),
+                explanation: "the checked system violates this invariant".to_owned(),
                 path: Some(self.path(id, None)),
                 cycle: Vec::new(),
             });
@@ -105,7 +105,10 @@ impl<R: Refinement> Search<'_, R> {
             cycle.push(step.expect("the search took this stutter"));
         }
         self.answer.divergences += 1;
-        let explanation = format!("{} stutters lead back to where they start", cycle.len());
+        let explanation = format!(
+            "the system can loop forever through {} steps that map to no model action",
+            cycle.len()
+        );
         self.answer.divergence.get_or_insert(Divergence {
             failure: Failure::StutterCycle,
             explanation,
@@ -122,12 +125,13 @@ impl<R: Refinement> Search<'_, R> {
             let action = self.images.allowed(image)[place].clone();
             let named = names(std::slice::from_ref(&action));
             let (failure, explanation) = if pair == Pair::Unexplained {
-                let why = "the system does not offer it, neither at once nor after stutters";
+                let why = "the checked system cannot take that action, even after internal steps";
                 (Failure::Missing, format!("the model allows {named}; {why}"))
             } else {
                 let classes = self.pairs.names_of_applying(self.refinement, path.last(), &action);
                 let classes = classes.join("\" and \"");
-                (Failure::Ambiguous, format!("{named} is missing because of \"{classes}\""))
+                let why = format!("several exception classes excuse the missing action {named}");
+                (Failure::Ambiguous, format!("{why}: \"{classes}\""))
             };
             let path = Some(path);
             self.answer.gap = Some(Divergence { failure, explanation, path, cycle: Vec::new() });
@@ -136,7 +140,10 @@ impl<R: Refinement> Search<'_, R> {
         let idle = self.answer.coverage.excepted.iter().find(|class| class.pairs == 0);
         self.answer.gap = idle.map(|class| Divergence {
             failure: Failure::IdleException,
-            explanation: format!("the exception \"{}\" matches nothing", class.name),
+            explanation: format!(
+                "the exception class \"{}\" excuses no missing action",
+                class.name
+            ),
             path: None,
             cycle: Vec::new(),
         });
@@ -151,7 +158,7 @@ impl<R: Refinement> Search<'_, R> {
         for (class, count) in self.answer.actions.iter().enumerate() {
             let has = self.refinement.specification().has(count.name);
             if has && count.taken == 0 && !self.images.ever_allow(class) {
-                self.answer.vacuous.push(format!("{} is never allowed", count.name));
+                self.answer.vacuous.push(format!("the model never enables {}", count.name));
             }
         }
     }

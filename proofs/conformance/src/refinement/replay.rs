@@ -30,7 +30,7 @@ pub fn replay_refinement<R: Refinement>(
         Some(Failure::Missing) => missing(refinement, path.last(), |classes| classes == 0)
             .map(|named| format!("the model allows {named}; the system has no such step")),
         Some(Failure::Ambiguous) => missing(refinement, path.last(), |classes| classes > 1)
-            .map(|named| format!("{named} is missing for more than one reason")),
+            .map(|named| format!("several exception classes excuse the missing action {named}")),
         Some(Failure::StutterCycle) => ends_in_stutter_cycle(refinement, &path)
             .then(|| "the trace ends in a cycle of stutters".to_owned()),
         Some(failure) => first_failure(refinement, &path)
@@ -41,7 +41,7 @@ pub fn replay_refinement<R: Refinement>(
             .map(|mismatch| mismatch.why),
         None => {
             let found = verdict_of(refinement.concrete(), &file.property, path.last())?;
-            (found == Verdict::Violated).then(|| "the system's own property".to_owned())
+            (found == Verdict::Violated).then(|| "the system violates this invariant".to_owned())
         }
     };
     Ok(ended(refinement, &path, why))
@@ -84,7 +84,7 @@ fn first_failure<R: Refinement>(
 ) -> Option<(usize, Failure, String)> {
     let initial = refinement.map(&path.initial);
     if !refinement.specification().init_states().contains(&initial) {
-        let why = "the image is no initial state of the model".to_owned();
+        let why = "the initial state maps to no initial state of the model".to_owned();
         return Some((0, Failure::Initial, why));
     }
     let mut before = &path.initial;

@@ -97,7 +97,12 @@ impl<R: Refinement> Claim<'_, R> {
             report.figure("without an explanation", coverage.unexplained + coverage.ambiguous);
         }
         report.notes.extend(coverage.excepted.iter().map(|class| {
-            format!("{} pairs: {} ({})", count(class.pairs), class.name, class.reason)
+            format!(
+                "{} (state, action) pairs are exempt: {} ({})",
+                count(class.pairs),
+                class.name,
+                class.reason
+            )
         }));
         self.add(&mut report, outcome.gap.as_ref());
         report

@@ -121,7 +121,7 @@ impl<'r, R: Refinement> Search<'r, R> {
             let allowed = initial.contains(&self.refinement.map(&state));
             let id = self.visit(fingerprint(&state), state, None);
             if let (false, Some(id)) = (allowed, id) {
-                let why = "the image is no initial state of the model".to_owned();
+                let why = "the initial state maps to no initial state of the model".to_owned();
                 self.diverge(id, None, Failure::Initial, why);
             }
         }

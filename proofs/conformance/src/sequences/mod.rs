@@ -133,9 +133,10 @@ impl<S: Sequential> Sequences<S> {
         let operations = operations.map_err(|why| stale(why.to_string()))?;
         let case = (file.params.clone(), operations);
         let run = run::<S>(&case, self.bug.map(|(bug, _)| bug), only);
-        let (path, _, failed) = run.ok_or_else(|| stale("there are no such bounds"))?;
+        let (path, _, failed) =
+            run.ok_or_else(|| stale("the recorded bounds are not valid for this implementation"))?;
         if to_value(&path.initial) != file.initial || to_value(path.last()) != file.last {
-            return Err(stale("the states of the model are not the recorded ones"));
+            return Err(stale("the model's states differ from the recorded ones"));
         }
         let verdict = if failed.is_some() { Verdict::Violated } else { Verdict::Holds };
         let why = failed.map(|failed| failed.why);

@@ -104,7 +104,8 @@ impl Ledger {
         match self.log.get((index as usize).wrapping_sub(1)) {
             Some(first) if first == entry => Ok(()),
             first => Err(format!(
-                "Agreement: the member applies {entry:?} at index {index}, but the log has {first:?}"
+                "Agreement: the member applies {entry:?} at index {index}, but the log has \
+                 {first:?}"
             )),
         }
     }
@@ -180,7 +181,8 @@ impl Ledger {
         match has_begun {
             true => Ok(()),
             false => Err(format!(
-                "the member reports configuration {number} before a majority of its voters stores it"
+                "the member reports configuration {number} before a majority of its voters \
+                 stores it"
             )),
         }
     }

@@ -68,7 +68,8 @@ impl Goals {
                 missed.push(unreached);
             } else if *is_reached && *is_eventually {
                 report.notes.push(format!(
-                    "not decided: eventually \"{name}\" holds in some runs; `Check` decides it"
+                    "not decided: eventually \"{name}\" holds in some runs; use `checker::Check` \
+                     to check that it holds in all"
                 ));
             }
         }

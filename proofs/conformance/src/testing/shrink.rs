@@ -19,7 +19,7 @@ const REPLAYS: usize = 3;
 
 /// Removes and simplifies steps as long as that changes the run and keeps its failure.
 pub(super) fn shrink<S: System>(system: &S, failed: Failed<S::Action>) -> Failed<S::Action> {
-    progress::log(format_args!("fails, and is shrunk"));
+    progress::log(format_args!("fails; shrinking the counterexample"));
     let mut shrinker = Shrinker { system, best: failed, tries: DRAWN_ALTERNATIVES };
     loop {
         let (length, drawn) = (shrinker.best.choices.len(), shrinker.drawn_actions());

@@ -14,90 +14,95 @@ use super::{ActionOf, Group, Loom, Runtime, Scenario, ScenarioOf, Setup, Shuttle
 
 /// A concurrent algorithm: its model, the calls that threads make, and the scenarios that are run.
 pub trait Algorithm: Sized + Send + Sync + 'static {
-    /// The model.
+    /// The model that the implementation is checked against.
     type Model: Spec;
-    /// The values that the shared object is made with.
+    /// The constructor arguments of the shared object, such as a capacity.
     type Setup: Setup;
-    /// The calls that threads make.
+    /// An operation that a thread calls on the shared object, such as `Lock`.
     type Call: Value + Copy;
-    /// The results of calls.
+    /// The value that a call returns.
     type Outcome: Value + Copy;
-    /// The steps that an observer sees.
+    /// An observable step of the implementation, such as an atomic operation.
     type Step: Step;
-    /// The map from these steps to those of the model.
+    /// The refinement mapping from the implementation's steps to the model's actions.
     type Mapping: Mapping<Self>;
-    /// The shipped code on loom's types.
+    /// The implementation, compiled with loom's threads and atomics.
     type OnLoom: System<Self, Runtime = Loom>;
-    /// The shipped code on shuttle's types.
+    /// The implementation, compiled with shuttle's threads and atomics.
     type OnShuttle: System<Self, Runtime = Shuttle>;
 
-    /// The name of the shipped code in trace files.
+    /// The name that identifies the implementation in trace files.
     const NAME: &'static str = Self::Model::NAME;
-    /// The calls, for scenarios that combine all of them.
+    /// All calls, from which the default scenarios are generated.
     const CALLS: &'static [Self::Call] = &[];
-    /// The part of the source whose memory orderings are the algorithm's own. Those of the locks
-    /// and channels that it is built on are weakened with them.
+    /// A substring of the paths of the algorithm's own source files. Only the memory orderings in
+    /// those files are weakened, not those of the locks and channels that it uses.
     const SOURCE: &'static str = "";
-    /// The orderings that may be weakened without loom noticing, each with the reason. A survivor
-    /// that is not here fails, and so does an entry that is killed or names no ordering.
+    /// The memory orderings that loom is expected to pass when they are weakened, with the reasons.
+    /// The check fails if an unlisted one passes, or if a listed one fails or does not exist.
     const SURVIVORS: &'static [Survivor] = &[];
-    /// True if a scenario decides which steps of the model are possible ([`begins`](Self::begins)).
-    /// Then each scenario has to cover its own; otherwise a group covers the model together.
+    /// Whether each scenario must by itself cover the model steps that its calls allow (see
+    /// [`begins`](Self::begins)). If `false`, the scenarios of a group cover the model together.
     const SCRIPTED: bool = false;
-    /// The bound on the choices of a sampled schedule. After the last one no thread is preempted.
+    /// The limit on the number of scheduling choices in a random schedule. No thread is preempted
+    /// after the last choice.
     const CHOICES: usize = 200;
-    /// The number of further cases, for each sampled one, whose schedules stall threads. They reach
-    /// the states in which one thread stays in a critical section while several others queue,
-    /// sleep and time out. Ordinary schedules switch threads too often for that.
+    /// The number of extra cases, per random case, whose schedules pause threads for many steps.
+    /// They reach states in which one thread stays in a critical section while others queue, sleep
+    /// and time out. Ordinary schedules switch threads too often for that.
     const STALLED_CASES: u32 = 0;
 
-    /// The constants of the model for these scenarios. The others are those of the standard preset.
+    /// Returns the model parameters, by name, that are needed to run `scenarios`. All other
+    /// parameters keep the values of the standard preset.
     fn constants(scenarios: &[ScenarioOf<Self>]) -> Vec<(&'static str, usize)> {
         let threads = scenarios.iter().map(Scenario::threads).max();
         let rounds = scenarios.iter().map(Scenario::rounds).max();
         vec![("threads", threads.unwrap_or(1)), ("rounds", rounds.unwrap_or(1))]
     }
 
-    /// The initial state of the model for a scenario, if the model has several.
+    /// Returns the model's initial state for a scenario. Override it if the model has several.
     fn initial(model: &Self::Model, _scenario: &ScenarioOf<Self>) -> Option<StateOf<Self>> {
         model.initial().pop()
     }
 
-    /// The names of the threads of a scenario. Those behind the threads that make calls are started
-    /// by the system itself.
+    /// Returns the names of a scenario's threads: first those that make calls, then those that the
+    /// system under test starts itself.
     fn lanes(scenario: &ScenarioOf<Self>) -> Vec<String> {
         (0..scenario.threads()).map(|thread| format!("thread {thread}")).collect()
     }
 
-    /// The groups of scenarios that are explored with loom: in seconds, or in minutes. By default
-    /// there are none.
+    /// Returns the groups of scenarios that loom explores; by default none. With `quick` they
+    /// should take seconds, otherwise minutes.
     fn groups(_quick: bool) -> Vec<Group<Self>> {
         Vec::new()
     }
 
-    /// The groups in which memory orderings are weakened.
+    /// Returns the scenarios that test each weakened memory ordering: by default the quick groups.
     fn weakened_in() -> Vec<Group<Self>> {
         Self::groups(true)
     }
 
-    /// The sampled scenarios, each strategy for a report of its own.
+    /// Returns the generators of the random scenarios for shuttle. Each gets its own report.
     fn sampled() -> Vec<Samples<Self>> {
         let calls = vec(vec(select(Self::CALLS), 1..=4), 2..=4);
         let scenarios = calls.prop_map(|calls| Scenario { setup: Self::Setup::default(), calls });
         vec![Samples::new("2 to 4 threads, 1 to 4 calls each", scenarios)]
     }
 
-    /// The thread whose next call an action of the model begins; none for a later step of a call.
+    /// Returns the index of the thread that starts a new call with this model action, or `None` if
+    /// the action does not start a call.
     fn begins(_state: &StateOf<Self>, _action: &ActionOf<Self>) -> Option<usize> {
         None
     }
 
-    /// Returns whether an action that begins a call can be the first step of this one.
+    /// Returns whether a model action that starts some call can be the first step of the given
+    /// call.
     fn is_first(_call: Self::Call, _state: &StateOf<Self>, _action: &ActionOf<Self>) -> bool {
         true
     }
 
-    /// The reason why the code cannot take a step of the model; none if this state has none.
+    /// Returns why the implementation never takes this model action in this state, which exempts it
+    /// from the coverage check. Returns `None` if there is no exemption.
     fn reason(
         _group: &Group<Self>,
         _state: &StateOf<Self>,
@@ -107,20 +112,22 @@ pub trait Algorithm: Sized + Send + Sync + 'static {
     }
 }
 
-/// An ordering as it displays itself, with `, made Release` and the like after it if that weakening
-/// is meant and no other; and the reason why it makes no difference.
+/// A memory ordering that can be weakened without failing a test, and the reason why.
+///
+/// The first string is the ordering as [`Ordered`](super::Ordered) displays it. A suffix such as `,
+/// made Release` limits the entry to that one weakening.
 pub type Survivor = (&'static str, &'static str);
 
-/// Scenarios that are sampled.
+/// A generator of random scenarios for shuttle, with a description for its report.
 pub struct Samples<A: Algorithm> {
-    /// The scenarios in words.
+    /// A description of the generated scenarios, such as `2 to 4 threads, 1 to 4 calls each`.
     pub what: &'static str,
-    /// The strategy that makes them.
+    /// The proptest strategy that generates the scenarios.
     pub scenarios: BoxedStrategy<ScenarioOf<A>>,
 }
 
 impl<A: Algorithm> Samples<A> {
-    /// The scenarios of a strategy.
+    /// Creates a generator from the proptest strategy `scenarios` and its description `what`.
     pub fn new(
         what: &'static str,
         scenarios: impl Strategy<Value = ScenarioOf<A>> + 'static,
@@ -129,10 +136,10 @@ impl<A: Algorithm> Samples<A> {
     }
 }
 
-/// The model of an algorithm for these scenarios.
+/// Builds the model of the algorithm `A` with parameters large enough for `scenarios`.
 ///
 /// # Errors
-/// When it has no room for them: the constants have ranges.
+/// If the scenarios need a value outside a parameter's range, such as too many threads.
 pub fn model_of<A: Algorithm>(scenarios: &[ScenarioOf<A>]) -> Result<A::Model, ParameterError> {
     let mut params = Params::preset(A::Model::PARAMETERS, Preset::Standard);
     for (name, value) in A::constants(scenarios) {
@@ -144,75 +151,74 @@ pub fn model_of<A: Algorithm>(scenarios: &[ScenarioOf<A>]) -> Result<A::Model, P
     A::Model::new(&params)
 }
 
-/// Tells the observer a step of a thread that no explorer sees.
+/// A callback with which a system reports a step that loom and shuttle cannot observe. Its
+/// arguments are the thread's index and the step.
 pub type Tell<A> = Arc<dyn Fn(usize, <A as Algorithm>::Step) + Send + Sync>;
 
-/// A system under test: the object that threads call.
+/// A system under test: the shared object, such as a lock, that the threads of a scenario call.
 pub trait System<A: Algorithm>: Sized + Send + Sync + 'static {
-    /// The runtime that its threads and its memory are of.
+    /// The runtime that provides its threads and atomics: std, loom or shuttle.
     type Runtime: Runtime;
 
-    /// Makes the object.
+    /// Creates the shared object for one execution of `scenario`. It may report steps with `tell`.
     fn new(scenario: &ScenarioOf<A>, tell: &Tell<A>) -> Self;
 
-    /// Makes a call of a thread.
+    /// Performs `call` on behalf of the thread with index `thread`, and returns its result.
     ///
     /// # Panics
-    /// If the thread sees something that the algorithm rules out.
+    /// If the thread observes a violation, such as a second thread in the critical section.
     fn call(&self, thread: usize, call: A::Call) -> A::Outcome;
 
-    /// Judges the results of the calls, and the object as they have left it. No thread uses it any
-    /// more.
+    /// Checks the results of all calls and the final state of the object, after all threads end.
     ///
     /// # Errors
-    /// The first mistake.
+    /// Returns a description of the first violation.
     fn end(self, results: &[(A::Call, A::Outcome)]) -> Result<(), String>;
 }
 
-/// The place of a step in an execution.
+/// The context of a step, which a [`Mapping`] receives: its thread, its call and the model's state.
 pub struct At<'a, A: Algorithm> {
-    /// The scenario.
+    /// The scenario that is running.
     pub scenario: &'a ScenarioOf<A>,
-    /// The thread.
+    /// The index of the thread that takes the step.
     pub thread: usize,
-    /// The call that the thread is in.
+    /// The thread's current call, or `None` outside a call.
     pub call: Option<A::Call>,
     /// The state of the model before the step.
     pub state: &'a StateOf<A>,
 }
 
 impl<A: Algorithm> At<'_, A> {
-    /// The thread, as models number theirs.
+    /// Returns the thread's index as a `u8`, the type that models use for threads.
     ///
     /// # Panics
-    /// If an explorer runs more threads than it can.
+    /// If the index exceeds 255.
     pub fn number(&self) -> u8 {
         u8::try_from(self.thread).expect("an explorer runs few threads")
     }
 
-    /// The call that the thread is in.
+    /// Returns the thread's current call.
     ///
     /// # Errors
-    /// When it is in none.
+    /// If the step is not part of any call.
     pub fn call(&self) -> Result<A::Call, String> {
         self.call.ok_or_else(|| "a step outside of any call".to_owned())
     }
 }
 
-/// The map from the steps of the code to those of the model. It may keep notes on the execution so
-/// far; each execution begins with a new one.
+/// The refinement mapping from the steps of multithreaded code to the actions of its model.
+///
+/// It may keep state about the execution so far. Each execution starts with `Default::default()`.
 pub trait Mapping<A: Algorithm>: Default + Send + 'static {
-    /// True if loads are steps of the model. Then each execution is taken as a whole, in the order
-    /// in which every load sees the latest value, if there is one.
+    /// Whether atomic loads map to model actions. If so, each execution is compared after it ends,
+    /// in a sequentially consistent order. An execution without such an order skips the model.
     const LOADS: bool = false;
 
-    /// The actions that a step is, in their order; none for a step that the model does not see. The
-    /// step itself names them, by its kind, the values that it saw, and the call that it is part
-    /// of.
+    /// Returns the model actions that `step` maps to, in order, or an empty list for a stutter.
+    /// Derive them from the kind of the step, the values that it read, and its call.
     ///
     /// # Errors
-    /// The reason why the step is none of the model's, or the value that it saw and the model does
-    /// not have.
+    /// If the step has no counterpart in the model, or read a value that the model does not have.
     fn actions(&mut self, at: &At<'_, A>, step: &A::Step) -> Result<Vec<ActionOf<A>>, String>;
 
     /// Maps the last attempt of a call whose deadline has passed, if the model lets such a call
@@ -231,30 +237,30 @@ pub trait Mapping<A: Algorithm>: Default + Send + 'static {
         None
     }
 
-    /// Compares the state of the model after the step with the values that the step shows.
+    /// Checks that the model's state after the step matches the values that the step observed. The
+    /// default checks nothing.
     ///
     /// # Errors
-    /// The difference.
+    /// Returns a description of the difference.
     fn agrees(&mut self, _at: &At<'_, A>, _step: &A::Step) -> Result<(), String> {
         Ok(())
     }
 
-    /// The actions that the beginning of a call is. None where the model does not see it, as by
-    /// default.
+    /// Returns the model actions that the start of a call maps to. The default has none.
     fn begins(&mut self, _at: &At<'_, A>, _call: A::Call) -> Vec<ActionOf<A>> {
         Vec::new()
     }
 
-    /// The actions that the end of a call is. None where the model does not see it, as by default.
+    /// Returns the model actions that the return of a call maps to. The default has none.
     fn ends(&mut self, _at: &At<'_, A>, _outcome: A::Outcome) -> Vec<ActionOf<A>> {
         Vec::new()
     }
 
-    /// Compares the result of a call with the state of the model, and with the last action of the
-    /// thread in this call and the state before it.
+    /// Checks the result of a call against the model. `last` is the thread's last model action in
+    /// this call, with the state before that action. The default checks nothing.
     ///
     /// # Errors
-    /// The difference.
+    /// Returns a description of the difference.
     fn returned(
         &mut self,
         _at: &At<'_, A>,
@@ -265,7 +271,8 @@ pub trait Mapping<A: Algorithm>: Default + Send + 'static {
     }
 }
 
-/// The mapping of code that is judged by the results of its calls alone.
+/// A placeholder [`Mapping`] for code that is checked only by the results of its calls. It rejects
+/// every step.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Unmapped;
 
@@ -275,7 +282,7 @@ impl<A: Algorithm> Mapping<A> for Unmapped {
     }
 }
 
-/// The system of an algorithm on a runtime on which nothing is run.
+/// A placeholder [`System`] for a runtime `R` that the algorithm does not use. Creating it panics.
 pub struct Absent<R>(Infallible, PhantomData<fn() -> R>);
 
 impl<A: Algorithm, R: Runtime> System<A> for Absent<R> {

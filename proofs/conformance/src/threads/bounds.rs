@@ -5,14 +5,14 @@ use std::sync::atomic::AtomicBool;
 
 use crate::report::counted;
 
-/// The bounds of an exploration.
+/// The limits of an exploration of thread interleavings with loom.
 #[derive(Clone, Debug)]
 pub struct Bounds {
-    /// The most executions.
+    /// The maximum number of executions (interleavings) to run.
     pub executions: u64,
-    /// The most switches away from a thread that could go on; none for all interleavings.
+    /// The maximum number of preemptions in an execution, or `None` for all interleavings.
     pub preemptions: Option<usize>,
-    /// Set from outside to end the run.
+    /// A flag that another thread sets to stop the run early.
     pub interrupt: Arc<AtomicBool>,
 }
 

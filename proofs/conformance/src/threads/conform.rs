@@ -17,7 +17,8 @@ use crate::checker::Verdict;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence};
 use crate::report::{Replayed, TraceError, TraceFile, count, counted};
 
-/// The shipped code of an [`Algorithm`], explored with loom and sampled with shuttle.
+/// The conformance checks of an [`Algorithm`]: exploration with loom, and random schedules with
+/// shuttle.
 #[derive(Clone, Copy, Debug)]
 pub struct Threads<A>(PhantomData<fn() -> A>);
 
@@ -28,7 +29,7 @@ impl<A> Default for Threads<A> {
 }
 
 impl<A: Algorithm> Threads<A> {
-    /// The shipped code, as a target lists it.
+    /// Returns the checks of the unmodified implementation, to add to a target.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self::default())
     }
@@ -96,7 +97,7 @@ impl<A: Algorithm> Conformance for Threads<A> {
 
 /// The report on the sampled cases.
 fn report_sampled<A: Algorithm>(samples: &Samples<A>, options: &ConformOptions) -> ConformReport {
-    let scope = format!("shuttle: {}; schedules by proptest", samples.what);
+    let scope = format!("shuttle: {}; random schedules", samples.what);
     let mut report = ConformReport::new(A::Model::NAME, Evidence::Sampled, scope);
     let (seed, cases, interrupt) = (options.seed, options.cases, &options.interrupt);
     let seen = sampled::<A, A::OnShuttle, A::Mapping>(&samples.scenarios, seed, cases, interrupt);
@@ -131,7 +132,8 @@ struct Sums {
 /// The steps of the model that were possible, and that no execution took.
 type Missing<A> = Vec<(StateOf<A>, ActionOf<A>)>;
 
-/// Explores every scenario of a group with code that claims to be the algorithm.
+/// Explores each scenario of `group` with loom on the implementation `S`, until one fails or
+/// `interrupt` is set. Returns one report for the whole group.
 pub fn conform_group<A: Algorithm, S: System<A, Runtime = Loom>>(
     group: &Group<A>,
     interrupt: &Arc<AtomicBool>,
@@ -206,7 +208,7 @@ type Kinds = BTreeMap<(&'static str, Option<&'static str>), usize>;
 
 /// The kinds of the steps that no execution took.
 fn kinds<A: Algorithm>(group: &Group<A>, missing: &Missing<A>) -> Kinds {
-    let bounded = group.preemptions.map(|_| "not within these preemptions");
+    let bounded = group.preemptions.map(|_| "not reached within the preemption bound");
     let mut kinds = Kinds::new();
     for (state, action) in missing {
         let name = A::Model::ACTIONS[A::Model::class_of(action)].name;
@@ -232,7 +234,8 @@ fn tell(
     report.figure("divergences", sums.divergences);
     if sums.weak > 0 {
         report.figure("executions without a sequential order", sums.weak);
-        let note = "executions without a sequential order are checked by their results alone";
+        let note = "executions without a sequentially consistent order skip the model: only the \
+                    results of their calls are checked";
         report.notes.push(note.to_owned());
     }
     if compared == Compared::Coverage {

@@ -34,7 +34,9 @@ pub fn counterexample<A: Algorithm>(
             }
         }
         let action = followed.action.filter(|_| followed.wrong.is_some() || panic.is_some());
-        lines.extend(action.map(|action| format!("the call's latest action was {action:?}")));
+        lines.extend(
+            action.map(|action| format!("the last model action of this call was {action:?}")),
+        );
     }
     // A destructor may diverge while its thread unwinds.
     let earlier = latest_panic().filter(|it| it.events < events.len() && is_divergence(failure));

@@ -8,16 +8,16 @@ use super::{Algorithm, ScenarioOf, StateOf, Taken};
 use crate::checker::fingerprint;
 use crate::explorer::Explorer;
 
-/// The behaviour of a model whose threads make the calls of a scenario.
+/// The steps and final states that a model can reach when its threads make a scenario's calls.
 pub struct Possible<A: Algorithm> {
-    /// The steps that it can take.
+    /// Every reachable model state, paired with each action that the scenario allows there.
     pub steps: Taken<A>,
-    /// The states in which no thread can go on.
+    /// The reachable model states in which no thread can take another step.
     pub ends: Vec<StateOf<A>>,
 }
 
-/// Explores the model of an algorithm, whose threads make the calls of a scenario. Where the
-/// algorithm does not say which actions begin a call, they make any calls.
+/// Explores `model` exhaustively, with its threads limited to the calls of `scenario`. If the
+/// algorithm does not implement [`Algorithm::begins`], the threads may make any calls.
 pub fn possible<A: Algorithm>(model: &A::Model, scenario: &ScenarioOf<A>) -> Possible<A> {
     let mut explorer = Explorer::new(u64::MAX);
     // Each state is kept with the number of calls that each thread has begun.

@@ -9,25 +9,25 @@ use crate::report::{Trace, to_value};
 /// An event: a thread takes a step, or begins or ends a call.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Event<C, S, O> {
-    /// The thread.
+    /// The index of the thread.
     pub thread: usize,
-    /// The event.
+    /// The kind of the event, with its call, step or result.
     pub what: What<C, S, O>,
 }
 
-/// The kinds of events.
+/// The kind of a thread's [`Event`]: the start of a call `C`, a step `S`, or a result `O`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum What<C, S, O> {
-    /// A call begins.
+    /// The thread starts this call.
     Begin(C),
     /// The thread takes a step.
     Step(S),
-    /// A call ends and returns this.
+    /// The thread's current call returns this result.
     End(O),
 }
 
-/// The events as a trace with one lane for each thread. Its states are the calls that the threads
-/// are in, and the shared objects as far as the steps show them.
+/// Converts `events` into a trace with one column (lane) for each thread. Each state shows the
+/// threads' current calls and the last observed values of the shared objects.
 pub fn trace_of<A: Algorithm>(scenario: &ScenarioOf<A>, events: &[EventOf<A>]) -> Trace {
     let shown = |event: &EventOf<A>| match &event.what {
         What::Step(step) => step.shown(),

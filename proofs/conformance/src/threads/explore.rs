@@ -13,27 +13,29 @@ use super::{
     Tally,
 };
 
-/// The result of an exploration.
+/// The result of exploring the interleavings of one scenario with loom.
 #[derive(Debug)]
 pub struct Exploration<A: Algorithm> {
-    /// The executions that were begun.
+    /// The number of executions that were started.
     pub executions: u64,
-    /// True if these were all interleavings of the scenario.
+    /// Whether all interleavings of the scenario ran, and passed.
     pub exhaustive: bool,
-    /// True if a bound or the user ended the exploration.
+    /// Whether the limit on executions or an interrupt ended the exploration.
     pub truncated: bool,
-    /// The first execution that failed; the exploration ends with it.
+    /// The first execution that failed, if any. The exploration stops there.
     pub failure: Option<Failure<EventOf<A>>>,
-    /// The size of the comparison with the model.
+    /// The numbers of executions and steps that were compared with the model.
     pub tally: Tally,
-    /// The steps of the model that were taken.
+    /// The (state, action) pairs of the model that some execution took.
     pub taken: Taken<A>,
 }
 
 /// The panic of an execution when the run is ended from outside.
 const INTERRUPTED: &str = "the run was interrupted";
 
-/// Explores a scenario until an execution fails or none is left.
+/// Runs the interleavings of `scenario` with loom, within `bounds`, until one fails.
+///
+/// `weakening`, if given, replaces one memory ordering in the code. `observer` receives each event.
 pub fn explore<A: Algorithm, S: System<A, Runtime = Loom>>(
     scenario: &ScenarioOf<A>,
     bounds: &Bounds,

@@ -10,16 +10,17 @@ use crate::panics;
 /// An execution that ended in a failed assertion, a race, a lost wake-up or a divergence.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure<E> {
-    /// The failure in one line.
+    /// A one-line description of the failure.
     pub what: String,
-    /// The number of the execution, counted from 1.
+    /// The position of the failed execution among those that ran, counted from 1.
     pub execution: u64,
     /// The events up to the failure.
     pub events: Vec<E>,
 }
 
 impl<E> Failure<E> {
-    /// The check that failed.
+    /// Returns the name of the failed check, such as `mutual exclusion`, based on how `what`
+    /// begins.
     pub fn check(&self) -> &'static str {
         let checks = [
             ("divergence", "a path of the model"),

@@ -6,38 +6,37 @@ use std::sync::atomic::AtomicBool;
 
 use super::{Algorithm, Bounds, Scenario, ScenarioOf};
 
-/// The standard that the executions of a group are held against.
+/// How closely the executions of a [`Group`] of scenarios are compared with the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Compared {
-    /// The model takes each step, and the report says which of the model's steps were taken.
+    /// Checks each step against the model, and reports the model steps that no execution took.
     Coverage,
-    /// The model takes each step. It is too large to be explored besides.
+    /// Checks each step against the model, without measuring coverage. Use it for a large model.
     Steps,
-    /// There is no model beside: the results of the calls are judged.
+    /// Checks only the results of the calls, without the model.
     Results,
 }
 
-/// Scenarios that are explored in the same way.
+/// A named set of scenarios that loom explores with the same settings, for one report.
 pub struct Group<A: Algorithm> {
-    /// A name for the report.
+    /// The name of the group in reports.
     pub name: &'static str,
-    /// The scenarios.
+    /// The scenarios to explore, each of which lists the calls of every thread.
     pub scenarios: Vec<ScenarioOf<A>>,
-    /// The most switches away from a thread that could go on; none for all interleavings.
+    /// The maximum number of preemptions in an execution, or `None` for all interleavings.
     pub preemptions: Option<usize>,
-    /// The standard that the executions are held against.
+    /// How closely the executions are compared with the model.
     pub compared: Compared,
 }
 
 impl<A: Algorithm> Group<A> {
-    /// Scenarios that are explored in all interleavings.
+    /// Creates a group that explores all interleavings of `scenarios`, and measures model coverage.
     pub fn new(name: &'static str, scenarios: Vec<ScenarioOf<A>>) -> Self {
         Self { name, scenarios, preemptions: None, compared: Compared::Coverage }
     }
 
-    /// The usual groups of a lock: two threads of one call each, then `rounds`, in which they come
-    /// back, and three threads, where a sleeper that is woken meets one that is not. All
-    /// interleavings of three would be millions, so that these are bounded.
+    /// Returns the usual groups for a lock: all [`pairs`] of calls, the scenarios in `rounds`, and
+    /// all [`trios`] with at most 3 preemptions. `quick` omits `rounds`, and allows 2 preemptions.
     pub fn usual(rounds: Vec<ScenarioOf<A>>, quick: bool) -> Vec<Self> {
         let trios = Self::new("trios", trios(A::CALLS)).bounded(if quick { 2 } else { 3 });
         let rounds = (!quick).then(|| Self::new("rounds", rounds));
@@ -45,20 +44,20 @@ impl<A: Algorithm> Group<A> {
         [Some(pairs), rounds, Some(trios)].into_iter().flatten().collect()
     }
 
-    /// The same with at most so many preemptions: bounded, not exhaustive.
+    /// Limits each execution to `preemptions` preemptions, so the exploration is not exhaustive.
     #[must_use]
     pub fn bounded(self, preemptions: usize) -> Self {
         Self { preemptions: Some(preemptions), ..self }
     }
 
-    /// The same, held against another standard.
+    /// Sets how closely the executions are compared with the model.
     #[must_use]
     pub fn compared(self, compared: Compared) -> Self {
         Self { compared, ..self }
     }
 
-    /// Returns whether nothing is left out: the threads make every sequence of calls, in all
-    /// interleavings.
+    /// Returns whether the group contains every combination of calls for its numbers of threads and
+    /// calls per thread, and has no preemption bound.
     pub fn is_complete(&self) -> bool {
         let threads = self.scenarios.iter().map(Scenario::threads).max().unwrap_or(1);
         let rounds = self.rounds();
@@ -70,25 +69,25 @@ impl<A: Algorithm> Group<A> {
         self.preemptions.is_none() && made.collect::<HashSet<_>>().len() == sequences
     }
 
-    /// The most calls that a thread makes.
+    /// Returns the largest number of calls that one thread makes in any scenario.
     pub fn rounds(&self) -> usize {
         self.scenarios.iter().map(Scenario::rounds).max().unwrap_or(1)
     }
 
-    /// The bounds of the exploration.
+    /// Returns the limits for exploring this group with loom. Setting `interrupt` stops the run.
     pub fn bounds(&self, interrupt: &Arc<AtomicBool>) -> Bounds {
         let (preemptions, interrupt) = (self.preemptions, Arc::clone(interrupt));
         Bounds { preemptions, interrupt, ..Bounds::default() }
     }
 }
 
-/// Two threads, one call each, of every kind.
+/// Returns every scenario in which two threads each make one call from `calls`.
 pub fn pairs<C: Copy, S: Default>(calls: &[C]) -> Vec<Scenario<C, S>> {
     let firsts = calls.iter();
     firsts.flat_map(|&a| calls.iter().map(move |&b| Scenario::new([&[a], &[b]]))).collect()
 }
 
-/// Three threads, one call each, of every kind.
+/// Returns every scenario in which three threads each make one call from `calls`.
 pub fn trios<C: Copy, S: Default>(calls: &[C]) -> Vec<Scenario<C, S>> {
     let firsts = calls.iter().flat_map(|&a| calls.iter().map(move |&b| (a, b)));
     firsts

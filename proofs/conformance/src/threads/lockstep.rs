@@ -23,7 +23,8 @@ pub(super) struct Followed<A: Algorithm> {
     pub(super) action: Option<ActionOf<A>>,
 }
 
-/// An observer that compares the code with its model.
+/// An [`Observer`] that maps each step of the code to model actions, and fails the execution if the
+/// model does not allow them.
 pub struct Lockstep<A: Algorithm, P = <A as Algorithm>::Mapping> {
     scenario: ScenarioOf<A>,
     model: Arc<A::Model>,
@@ -42,7 +43,7 @@ pub struct Lockstep<A: Algorithm, P = <A as Algorithm>::Mapping> {
 }
 
 impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
-    /// A comparison with this model.
+    /// Creates an observer that compares the executions of `scenario` with `model`.
     pub fn new(scenario: &ScenarioOf<A>, model: Arc<A::Model>) -> Self {
         let threads = A::lanes(scenario).len();
         Self {
@@ -60,7 +61,7 @@ impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
         }
     }
 
-    /// A comparison with the model with a bug, which must fail.
+    /// Seeds the bug `mutation` in the model, to test that the comparison notices the difference.
     #[must_use]
     pub fn with_bug(self, mutation: Mutation<A::Model>) -> Self {
         Self { bug: Some((mutation, 0)), ..self }

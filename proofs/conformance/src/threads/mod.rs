@@ -1,19 +1,21 @@
-//! Everything that threads do, under all interleavings, under chosen ones, and at full speed.
+//! Checks of multithreaded code against its model, under loom, under shuttle or on real threads.
 //!
-//! An [`Algorithm`] names its model, the calls that threads make, the steps that can be observed,
-//! and the [scenarios](Scenario) that are run. A [`System`] is the shipped code, or code with a
-//! bug, on one of three [runtimes](Runtime): the operating system's threads, loom ([`explore()`])
-//! or shuttle ([`sample()`]). Under the explorers each step is an [`Event`] at the moment when it
-//! happens, and an [`Observer`] sees it; the observer [`Lockstep`] takes the same step on the model
-//! and compares, through the algorithm's [`Mapping`]. All reports on an algorithm come from these
-//! ([`Threads`]).
+//! An [`Algorithm`] names its model, the calls that threads make, the observable steps, and the
+//! [scenarios](Scenario) to run. A [`System`] is its implementation, or a mutant, on one of three
+//! [runtimes](Runtime): real threads ([`stress`]), loom ([`explore()`]) or shuttle ([`sample()`]).
+//!
+//! Under loom and shuttle, an [`Observer`] receives each step as an [`Event`]. The observer
+//! [`Lockstep`] translates it with the algorithm's [`Mapping`], and checks that the model allows
+//! it. [`Threads`] runs these checks and writes their reports.
 //!
 //! # Limits
 //!
-//! loom treats a `SeqCst` access as `AcqRel` and does not reorder a load with a later store;
-//! shuttle is sequentially consistent. Both bound the number of threads and calls. A wait is
-//! emulated: compare and sleep are one step, the longest sleeper is woken first, and a wake-up is
-//! spurious only where a system asks its copy's `probe` for one. A run that was cut says so.
+//! Loom treats a `SeqCst` access as `AcqRel`, and does not reorder a load with a later store.
+//! Shuttle is sequentially consistent. Both check only a bounded number of threads and calls.
+//!
+//! A futex wait is emulated: comparing and sleeping are one step, and the longest sleeper wakes
+//! first. Spurious wake-ups occur only if the system requests them through the `probe` module of
+//! `bisim-loom` or `bisim-shuttle`. A run that ends early is reported as truncated.
 
 mod algorithm;
 mod bounds;
@@ -66,12 +68,12 @@ pub use scenario::{Scenario, Setup};
 pub use shipped::ShippedConstants;
 pub use weaken::weaken;
 
-/// The events of an algorithm.
+/// An [`Event`] in an execution of the algorithm `A`.
 pub type EventOf<A> =
     Event<<A as Algorithm>::Call, <A as Algorithm>::Step, <A as Algorithm>::Outcome>;
-/// The scenarios of an algorithm.
+/// A [`Scenario`] (the calls of each thread) for the algorithm `A`.
 pub type ScenarioOf<A> = Scenario<<A as Algorithm>::Call, <A as Algorithm>::Setup>;
-/// The states of the model of an algorithm.
+/// A state of the model of the algorithm `A`.
 pub type StateOf<A> = <<A as Algorithm>::Model as bisim_models::common::Model>::State;
-/// The actions of the model of an algorithm.
+/// An action of the model of the algorithm `A`.
 pub type ActionOf<A> = <<A as Algorithm>::Model as bisim_models::common::Model>::Action;

@@ -15,7 +15,7 @@ use super::{
 use crate::evidence::{BugOptions, Evidence, Fate, Mutant, Seeded, stale};
 use crate::report::{Replayed, TraceError, TraceFile};
 
-/// Code with a bug, and the scenario that must show it.
+/// A builder for a mutant of multithreaded code, with the scenario in which loom must find the bug.
 pub struct CodeMutant<A: Algorithm> {
     scenario: fn() -> ScenarioOf<A>,
     preemptions: Option<usize>,
@@ -41,7 +41,8 @@ fn explore_with<A: Algorithm, S: System<A, Runtime = Loom>>(
     }
 }
 
-/// Code with a bug, explored in all interleavings and judged by the results of its calls.
+/// Creates a mutant from the faulty implementation `S`. Loom explores all interleavings of
+/// `scenario`, and by default checks the results of the calls without the model.
 pub fn interleaved<A: Algorithm, S: System<A, Runtime = Loom>>(
     scenario: fn() -> ScenarioOf<A>,
 ) -> CodeMutant<A> {
@@ -49,7 +50,8 @@ pub fn interleaved<A: Algorithm, S: System<A, Runtime = Loom>>(
     CodeMutant { scenario, preemptions: None, compared: false, relaxed: None, explore }
 }
 
-/// The shipped code with its first release in this function relaxed.
+/// Creates a mutant of the real implementation in which the first `Release` ordering in `function`
+/// is weakened: to `Relaxed`, or to `Acquire` if it is `AcqRel`. Loom explores `scenario`.
 pub fn relaxed<A: Algorithm>(
     function: &'static str,
     scenario: fn() -> ScenarioOf<A>,
@@ -58,19 +60,19 @@ pub fn relaxed<A: Algorithm>(
 }
 
 impl<A: Algorithm> CodeMutant<A> {
-    /// The same code compared with the model, step by step.
+    /// Also compares each step of the mutant with the model.
     #[must_use]
     pub fn compared(self) -> Self {
         Self { compared: true, ..self }
     }
 
-    /// The same code with at most so many preemptions, where all interleavings would be too many.
+    /// Limits each execution to `preemptions` preemptions, if there are too many interleavings.
     #[must_use]
     pub fn within(self, preemptions: usize) -> Self {
         Self { preemptions: Some(preemptions), ..self }
     }
 
-    /// The mutant, which must fail this check.
+    /// Returns the mutant, which counts as killed only if the failure's message contains `check`.
     pub fn failing(self, check: &'static str) -> Mutant {
         Mutant::new(Evidence::Interleaved, check, self)
     }
@@ -116,7 +118,7 @@ impl<A: Algorithm> Seeded for CodeMutant<A> {
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let (Recorded { scenario, schedule }, _) = read::<A>(file)?;
         let Schedule::Explored { preemptions, execution: executions, .. } = schedule else {
-            return Err(stale("code with a bug is explored, not sampled"));
+            return Err(stale("the trace is from shuttle, but this mutant runs under loom"));
         };
         let bounds = Bounds { executions, preemptions, ..Bounds::default() };
         let failure = self.run(&scenario, &bounds).failure;
@@ -124,11 +126,12 @@ impl<A: Algorithm> Seeded for CodeMutant<A> {
     }
 }
 
-/// Code with a bug, compared with the model in the sampled scenarios of the algorithm.
+/// A mutant that runs the faulty implementation `S` against the model on the algorithm's random
+/// scenarios, under shuttle.
 pub struct SampledMutant<A, S>(&'static str, PhantomData<fn() -> (A, S)>);
 
 impl<A: Algorithm, S: System<A, Runtime = Shuttle>> SampledMutant<A, S> {
-    /// The mutant, which must fail this check.
+    /// Returns the mutant, which counts as killed only if the failure's message contains `check`.
     pub fn failing(check: &'static str) -> Mutant {
         Mutant::new(Evidence::Sampled, check, Self(check, PhantomData))
     }
@@ -158,7 +161,7 @@ impl<A: Algorithm, S: System<A, Runtime = Shuttle>> Seeded for SampledMutant<A, 
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let (Recorded { scenario, schedule }, model) = read::<A>(file)?;
         let Schedule::Chosen(choices) = schedule else {
-            return Err(stale("this code with a bug is sampled, not explored"));
+            return Err(stale("the trace is from loom, but this mutant runs under shuttle"));
         };
         let failure = sample::<A, S>(&scenario, &choices, lockstep(&scenario, &model)).0.err();
         compare::<A>(file, &scenario, failure)

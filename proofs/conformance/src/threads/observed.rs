@@ -8,21 +8,21 @@ use serde_json::{Value, json};
 
 use crate::report::to_value;
 
-/// Compares the threads that sleep on a word with those that sleep in the model.
+/// Checks that the threads asleep on the step's atomic are those in `model`, which must be sorted.
 ///
 /// # Errors
-/// The difference.
+/// Returns a message that shows both values if they differ.
 pub fn same_sleepers(step: &Atomic, model: impl IntoIterator<Item = usize>) -> Result<(), String> {
     let (mut code, model) = (step.sleepers.clone(), model.into_iter().collect::<Vec<_>>());
     code.sort_unstable();
     same("the sleepers are", code, model)
 }
 
-/// Compares a value of the code with that of the model. `what` is the beginning of a sentence: "the
-/// word is".
+/// Checks that the implementation's value `code` equals the model's value `model`. `what` starts
+/// the error message, as in "the word is".
 ///
 /// # Errors
-/// The difference.
+/// Returns a message that shows both values if they differ.
 pub fn same<T: PartialEq + Debug>(what: &str, code: T, model: T) -> Result<(), String> {
     if code == model {
         return Ok(());
@@ -30,29 +30,30 @@ pub fn same<T: PartialEq + Debug>(what: &str, code: T, model: T) -> Result<(), S
     Err(format!("{what} {code:?}, in the model {model:?}"))
 }
 
-/// A step that an explorer sees.
+/// A step of a thread, as recorded under loom or shuttle.
 #[derive(Clone, Debug)]
 pub enum Observed {
     /// An atomic operation.
     Atomic(Atomic),
-    /// The critical section of a channel.
+    /// One critical section of a channel, such as a send or a receive.
     Channel(Noted),
 }
 
-/// A step of the code, as an observer sees it.
+/// An observable step of a thread in the implementation, which a mapping turns into model actions.
 pub trait Step: bisim_models::common::Value {
-    /// The step that an explorer sees; none where it is none of the algorithm's.
+    /// Converts a step recorded under loom or shuttle. Returns `None` to ignore the step.
     fn of(observed: Observed) -> Option<Self>;
 
-    /// The atomic operation that the step is, if it is one.
+    /// Returns the step as an atomic operation, or `None` if it is not one.
     fn atomic(&self) -> Option<&Atomic> {
         None
     }
 
-    /// The step as a trace shows it.
+    /// Returns the label of this step in a counterexample.
     fn title(&self) -> Value;
 
-    /// The shared objects that the step shows, each with its value after the step.
+    /// Returns the shared objects to display in a counterexample, each with its name and its value
+    /// after this step.
     fn shown(&self) -> Vec<(String, Value)>;
 }
 

@@ -8,12 +8,12 @@ use bisim_loom::sync::probe::{self, SOURCES, Site, Weakening};
 
 use super::{Algorithm, Bounds, Group, Unobserved, explore};
 
-/// A memory ordering in the source that is not relaxed.
+/// An `Acquire`, `Release` or `AcqRel` ordering at one location in the implementation's source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Ordered(Site);
 
 impl Ordered {
-    /// The orderings that are one step weaker.
+    /// Returns each way to weaken this ordering by one level, with the name of the new ordering.
     pub fn weaker(self) -> Vec<(&'static str, Weakening)> {
         let weakening = |name, to| (name, Weakening { site: self.0, to });
         match (self.0.releases, self.0.acquires) {
@@ -25,12 +25,12 @@ impl Ordered {
         }
     }
 
-    /// Returns whether the ordering has a release half.
+    /// Returns whether the ordering is `Release` or `AcqRel`.
     pub fn releases(self) -> bool {
         self.0.releases
     }
 
-    /// The file below `impls/src`.
+    /// Returns the path of the source file that contains this ordering, relative to `impls/src`.
     pub fn file(self) -> &'static str {
         // The copies see the source through a path of their own.
         let file = self.0.at.file();
@@ -71,8 +71,8 @@ impl fmt::Display for Ordered {
     }
 }
 
-/// The memory orderings that the shipped code uses in these scenarios, in the order of the source.
-/// An interrupted run has not met all of them.
+/// Runs the scenarios of `groups`, and returns the non-relaxed memory orderings that the
+/// implementation uses, in source order. The list may be incomplete if `interrupt` is set.
 pub fn orderings<A: Algorithm>(groups: &[Group<A>], interrupt: &Arc<AtomicBool>) -> Vec<Ordered> {
     probe::take_sites();
     for scenario in groups.iter().flat_map(|group| &group.scenarios) {

@@ -11,28 +11,28 @@ use crate::checker::Verdict;
 use crate::evidence::stale;
 use crate::report::{Replayed, TraceError, TraceFile, to_value};
 
-/// The interleavings of a scenario that ran.
+/// The information needed to reproduce the thread interleaving of a failed execution.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Schedule {
-    /// Those of loom, in its order, up to this execution.
+    /// An execution found by loom. A replay repeats the exploration up to that execution.
     Explored {
-        /// The bound on preemptions.
+        /// The maximum number of preemptions in the exploration, or `None` for no limit.
         preemptions: Option<usize>,
-        /// The number of the execution that failed.
+        /// The position of the failed execution in loom's order, counted from 1.
         execution: u64,
-        /// True if the model took each step.
+        /// Whether each step was compared with the model.
         compared: bool,
     },
-    /// The one that the choices make, under shuttle, beside the model.
+    /// An execution under shuttle with these scheduling choices, compared with the model.
     Chosen(Choices),
 }
 
-/// A run that failed, with all that a trace file needs to run it again.
+/// The scenario and the schedule of a failed execution, which a trace file stores for replay.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recorded<S> {
     /// The calls of each thread.
     pub scenario: S,
-    /// The interleavings.
+    /// The thread schedule that reproduces the failure.
     pub schedule: Schedule,
 }
 
@@ -68,26 +68,31 @@ pub(super) type Runnable<A> = (Recorded<ScenarioOf<A>>, Arc<<A as Algorithm>::Mo
 /// When the file holds no run, or one that no explorer would make.
 pub(super) fn read<A: Algorithm>(file: &TraceFile) -> Result<Runnable<A>, TraceError> {
     let recorded: Recorded<ScenarioOf<A>> = serde_json::from_value(file.initial.clone())
-        .map_err(|why| stale(format!("the run cannot be read: {why}")))?;
+        .map_err(|why| stale(format!("the recorded run cannot be parsed: {why}")))?;
     let scenario = &recorded.scenario;
     let threads = A::lanes(scenario).len();
     if scenario.rounds() == 0 || threads >= loom::MAX_THREADS + 4 {
-        return Err(stale("no explorer runs such a scenario"));
+        return Err(stale("the recorded scenario has no calls, or too many threads"));
     }
     if let Schedule::Explored { preemptions, execution, .. } = recorded.schedule {
         if threads >= loom::MAX_THREADS {
-            return Err(stale(format!("loom does not run {threads} threads")));
+            return Err(stale(format!(
+                "the trace has {threads} threads, which is too many for loom"
+            )));
         }
         if execution == 0 || execution > Bounds::default().executions {
-            return Err(stale(format!("no exploration comes to execution {execution}")));
+            return Err(stale(format!(
+                "the recorded execution number {execution} is out of range"
+            )));
         }
         // The type in which loom counts.
         if preemptions.is_some_and(|most| u8::try_from(most).is_err()) {
-            return Err(stale("loom does not bound preemptions so high"));
+            return Err(stale("the recorded preemption bound exceeds loom's maximum of 255"));
         }
     }
     let model = model_of::<A>(std::slice::from_ref(scenario));
-    let model = model.map_err(|why| stale(format!("the model has no room for the run: {why}")))?;
+    let model =
+        model.map_err(|why| stale(format!("the scenario exceeds the model's limits: {why}")))?;
     Ok((recorded, Arc::new(model)))
 }
 
@@ -108,7 +113,7 @@ pub(super) fn compare<A: Algorithm>(
     let events: Vec<_> = failure.events.iter().map(to_value).collect();
     if !is_old && events != file.steps {
         let same = events.iter().zip(&file.steps).take_while(|(new, old)| new == old).count();
-        return Err(stale(format!("step {} is another one now", same + 1)));
+        return Err(stale(format!("step {} differs from the recorded step", same + 1)));
     }
     Ok(Replayed::new(Verdict::Violated, trace_to::<A>(scenario, &failure)))
 }

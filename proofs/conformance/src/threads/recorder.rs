@@ -7,45 +7,45 @@ use super::failure::{latest_panic, note_events};
 use super::{ActionOf, Algorithm, Event, EventOf, ScenarioOf, StateOf, What, trace_of};
 use crate::heartbeat::{self, Running};
 
-/// The size of a comparison with the model.
+/// The numbers of executions and steps that were compared with a model.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// The executions that ran to their end.
+    /// The number of executions that ran to completion.
     pub executions: u64,
-    /// The steps that were taken on the model.
+    /// The number of actions that the model took.
     pub steps: u64,
-    /// The executions among them that no sequentially consistent order explains. They are judged by
-    /// the results of their calls alone.
+    /// The number of completed executions that have no sequentially consistent order. Only the
+    /// results of their calls are checked.
     pub weak: u64,
 }
 
-/// Steps of the model of an algorithm: states, each with an action that was taken there.
+/// A set of steps of the model of `A`, each a state and an action taken in that state.
 pub type Taken<A> = HashSet<(StateOf<A>, ActionOf<A>)>;
 
-/// Watches executions, event by event.
+/// A checker that receives the events of each execution as they happen, and can fail it.
 pub trait Observer<A: Algorithm>: Send {
-    /// A new execution begins.
+    /// Prepares for a new execution. It is called before the first event.
     fn begin(&mut self);
 
-    /// Sees an event.
+    /// Checks the next event of the current execution.
     ///
     /// # Errors
-    /// The reason why it is wrong: the execution has failed.
+    /// Returns a description of the violation, which fails the execution.
     fn event(&mut self, event: &EventOf<A>) -> Result<(), String>;
 
-    /// The execution has ended.
+    /// Checks the current execution after all its threads have finished.
     ///
     /// # Errors
-    /// The reason why its end is wrong.
+    /// Returns a description of the violation, which fails the execution.
     fn end(&mut self) -> Result<(), String>;
 
-    /// Takes out the results of the comparison with a model.
+    /// Returns and resets the counts and the model steps collected so far. The default is empty.
     fn take(&mut self) -> (Tally, Taken<A>) {
         Default::default()
     }
 }
 
-/// An observer that finds nothing wrong: only the system itself can fail.
+/// An [`Observer`] that accepts every event, so only the system's own checks can fail.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Unobserved;
 

@@ -76,10 +76,10 @@ fn make_calls<A: Algorithm, R: Runtime>(
     std::mem::take(&mut *lock(&results))
 }
 
-/// Runs a scenario on the operating system's threads this many times. A lost wake-up hangs.
+/// Runs `scenario` `runs` times on real threads, without the model. A lost wake-up makes it hang.
 ///
 /// # Panics
-/// If the system finds a mistake.
+/// If the system's own checks fail.
 pub fn stress<A: Algorithm, S: System<A, Runtime = super::Std>>(
     scenario: &ScenarioOf<A>,
     runs: u32,

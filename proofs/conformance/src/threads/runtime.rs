@@ -9,56 +9,56 @@ use std::time::Duration;
 
 use super::Observed;
 
-/// Sees the steps of the threads that an explorer runs, each with the number of its thread.
+/// A callback that receives each step under loom or shuttle, with the index of its thread.
 pub type Watch = Box<dyn FnMut(usize, Observed)>;
 
-/// The body of a thread.
+/// The closure that a spawned thread runs.
 pub type Body = Box<dyn FnOnce() + Send>;
 
-/// Threads and shared memory: the operating system's, loom's or shuttle's.
+/// A provider of threads and atomics: the standard library, loom or shuttle.
 pub trait Runtime: Debug + Default + Send + Sync + Sized + 'static {
-    /// A word of shared memory that threads can wait on. Its steps are observed.
+    /// An atomic `u32` with futex operations. Loom and shuttle record its operations as steps.
     type Word: Word;
 
-    /// Shared memory that the system under test protects. It is not observed.
+    /// A `u32` that the system under test must protect. Its accesses are not recorded as steps.
     type Plain: Plain;
 
-    /// A thread that was spawned.
+    /// The join handle of a spawned thread.
     type Thread;
 
-    /// Starts a thread.
+    /// Spawns a thread that runs `body`.
     fn spawn(body: Body) -> Self::Thread;
 
-    /// Waits for a thread's end.
+    /// Waits for `thread` to finish.
     fn join(thread: Self::Thread);
 
-    /// Begins an execution of this many threads. Those that make calls are numbered from 0 on, and
-    /// behind them, from `started` on, those that the system starts itself.
+    /// Starts recording an execution of `threads` threads, whose steps go to `watch`. Indices below
+    /// `started` are the threads that make calls; the system under test spawns the others.
     fn begin(threads: usize, started: usize, watch: Watch);
 
-    /// Ends all executions.
+    /// Stops recording steps, after the last execution.
     fn end();
 
-    /// Numbers the current thread.
+    /// Registers the current thread under the index `thread`, which labels its recorded steps.
     fn enter(thread: usize);
 
-    /// Ends the current thread.
+    /// Records that the current thread has finished its calls.
     fn leave();
 
-    /// The number of the current thread, if it has one.
+    /// Returns the index of the current thread, or `None` if it is not registered.
     fn thread() -> Option<usize>;
 
-    /// Orders the accesses before it and those after it.
+    /// Issues an atomic memory fence with the ordering `order`.
     #[track_caller]
     fn fence(order: Ordering);
 }
 
-/// A word of shared memory that threads can wait on. Locks are made of such words.
+/// An atomic `u32` with futex operations (wait and wake), from which locks are built.
 pub trait Word: Debug + Send + Sync + 'static {
-    /// A word with this value.
+    /// Creates an atomic with the initial value `value`.
     fn new(value: u32) -> Self;
 
-    /// Loads the value. Not recorded, for a relaxed load may see an old value.
+    /// Loads the value. The load is not recorded as a step, because it may return a stale value.
     #[track_caller]
     fn load(&self, order: Ordering) -> u32;
 
@@ -66,14 +66,14 @@ pub trait Word: Debug + Send + Sync + 'static {
     #[track_caller]
     fn store(&self, new: u32, order: Ordering);
 
-    /// Stores a value and returns the one before.
+    /// Stores `new` and returns the previous value.
     #[track_caller]
     fn swap(&self, new: u32, order: Ordering) -> u32;
 
-    /// Stores `new` if the value is `expected`.
+    /// Stores `new` if the current value is `expected`, and returns the previous value.
     ///
     /// # Errors
-    /// The value, if it is another one.
+    /// Returns the current value if it is not `expected`.
     #[track_caller]
     fn compare_exchange(
         &self,
@@ -83,41 +83,42 @@ pub trait Word: Debug + Send + Sync + 'static {
         failure: Ordering,
     ) -> Result<u32, u32>;
 
-    /// Adds to the value, around the end of its range, and returns the one before.
+    /// Adds `summand`, wrapping around on overflow, and returns the previous value.
     #[track_caller]
     fn fetch_add(&self, summand: u32, order: Ordering) -> u32;
 
-    /// Keeps the bits of `mask`, and returns the value before.
+    /// Applies a bitwise AND with `mask`, and returns the previous value.
     #[track_caller]
     fn fetch_and(&self, mask: u32, order: Ordering) -> u32;
 
-    /// Sleeps while the value is `expected`; comparing and sleeping are one step. False if a
-    /// deadline passed: the thread has one if `timed`, and was not woken before it.
+    /// Sleeps until woken if the value is `expected`, like a futex wait. If `timed`, the wait may
+    /// time out. Returns `false` if it timed out.
     fn wait(&self, expected: u32, timed: bool) -> bool;
 
-    /// Wakes one sleeper, if there is one.
+    /// Wakes one thread that is blocked in [`wait`](Self::wait), if there is one.
     fn wake_one(&self);
 
-    /// Wakes all sleepers.
+    /// Wakes all threads that are blocked in [`wait`](Self::wait).
     fn wake_all(&self);
 
-    /// Lets other threads run, in a loop that ends only when one of them has taken a step. To be
-    /// called after a look that has changed nothing: loom explores no more of this execution, for
-    /// the one in which the thread looks later goes on in the same way.
+    /// Yields to other threads in a spin loop that only another thread can end.
+    ///
+    /// Call it only after a failed poll that changed nothing. Loom explores no more of this
+    /// execution, because another one, in which the thread polls later, continues the same way.
     fn spin();
 }
 
-/// Memory that a lock protects: read and written with relaxed loads and stores, which see old
-/// values unless the lock orders them.
+/// A `u32` that a lock under test protects. It uses relaxed loads and stores, so a read can be
+/// stale unless the lock orders the accesses.
 pub trait Plain: Debug + Default + Send + Sync + 'static {
-    /// The value.
+    /// Reads the value with a relaxed load.
     fn get(&self) -> u32;
 
-    /// Changes the value.
+    /// Writes `value` with a relaxed store.
     fn set(&self, value: u32);
 }
 
-/// The deadline of timed calls, where there is a clock: a few turns of a lock.
+/// The timeout of timed calls on real threads, about as long as a few acquisitions of a lock.
 pub const TIMEOUT: Duration = Duration::from_micros(20);
 
 /// The operating system's threads and the standard library's atomics: the production build.
@@ -213,7 +214,7 @@ macro_rules! explorer {
 }
 
 explorer! {
-    /// loom: all interleavings, and the memory orderings of C11, of small cases.
+    /// The loom runtime, which explores all interleavings and C11 memory orderings of small cases.
     Loom, bisim_loom, loom, std::convert::identity
 }
 
@@ -236,7 +237,7 @@ fn quiet(body: Body) -> impl FnOnce() + Send {
 }
 
 explorer! {
-    /// shuttle: chosen interleavings of larger cases, sequentially consistent.
+    /// The shuttle runtime, which runs chosen, sequentially consistent schedules of larger cases.
     Shuttle, bisim_shuttle, shuttle, quiet
 }
 

@@ -22,9 +22,9 @@ use super::{
 };
 use crate::cases::Cases;
 
-/// A schedule as a list of numbers: at each step where several threads can run, the next number
-/// picks one of them, zero meaning the thread that ran last. After the last number it is always
-/// that one. A shorter list and smaller numbers are therefore a simpler schedule.
+/// A thread schedule for shuttle, as a list of numbers. Whenever several threads can run, the next
+/// number picks one. Zero picks the thread that ran last, and is used once the list ends. So a
+/// shorter list with smaller numbers is a simpler schedule.
 ///
 /// A number `128 + n` also stalls the thread that ran last: it does not run for `n + 1` steps,
 /// unless all other threads are blocked or one of them yields.
@@ -82,8 +82,8 @@ impl Scheduler for Chosen {
 /// The result of one schedule.
 type Sample<A> = (Result<(), Failure<EventOf<A>>>, Tally, Taken<A>);
 
-/// Runs a scenario once, under this schedule. Returns the failure, if it fails, the size of the
-/// comparison with the model, and the steps of the model that were taken.
+/// Runs `scenario` once under shuttle with the schedule `choices`. Returns the result, and the
+/// counts and model steps that `observer` collected.
 pub fn sample<A: Algorithm, S: System<A, Runtime = Shuttle>>(
     scenario: &ScenarioOf<A>,
     choices: &Choices,
@@ -130,19 +130,19 @@ fn schedule(choices: &Choices, body: Arc<dyn Fn() + Send + Sync>) -> Result<(), 
 /// The number of smaller cases that are tried after a failure.
 const SHRINKS: u32 = 4_096;
 
-/// The result of the sampled cases; a failure is the smallest that proptest has found.
+/// The result of running random scenarios and schedules under shuttle.
 #[derive(Debug)]
 pub struct Sampled<A: Algorithm> {
-    /// The cases that ran.
+    /// The number of cases that ran, not counting attempts to shrink.
     pub cases: u64,
-    /// The steps that were compared with the model.
+    /// The number of actions that the model took in those cases.
     pub steps: u64,
-    /// The smallest case that fails.
+    /// The scenario, schedule and failure of the shrunk failing case, or `None` if all passed.
     pub failure: Option<(ScenarioOf<A>, Choices, Failure<EventOf<A>>)>,
 }
 
-/// Runs this many cases, each a scenario and a schedule, on code that claims to be the algorithm.
-/// The seed decides all of them. The algorithm's [stalled cases](Algorithm::STALLED_CASES) follow.
+/// Checks the implementation `S` against the model on `cases` random scenarios and schedules from
+/// `seed`, and then on the [stalled cases](Algorithm::STALLED_CASES). Shrinks the first failure.
 pub fn sampled<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapping<A>>(
     scenarios: &BoxedStrategy<ScenarioOf<A>>,
     seed: u64,

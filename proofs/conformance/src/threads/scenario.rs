@@ -5,9 +5,9 @@ use std::fmt::{self, Debug};
 use bisim_models::common::Value;
 use serde::{Deserialize, Serialize};
 
-/// The values that a system under test is made with, such as a capacity.
+/// The constructor arguments of a system under test, such as a capacity.
 pub trait Setup: Value + Default {
-    /// The values in words; empty if there are none.
+    /// Formats the arguments for a report. Returns an empty string if there are none.
     fn describe(&self) -> String;
 }
 
@@ -17,34 +17,34 @@ impl Setup for () {
     }
 }
 
-/// A script of calls: one list for each thread.
+/// A test case for multithreaded code: the list of calls that each thread makes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Scenario<C, S = ()> {
-    /// The values that the system under test is made with.
+    /// The constructor arguments of the system under test, such as a capacity.
     pub setup: S,
     /// The calls of each thread, in order.
     pub calls: Vec<Vec<C>>,
 }
 
 impl<C: Clone, S: Default> Scenario<C, S> {
-    /// Each of these threads makes these calls.
+    /// Creates a scenario with the default setup, in which thread `i` makes the calls `calls[i]`.
     pub fn new<const T: usize>(calls: [&[C]; T]) -> Self {
         Self::with(S::default(), calls)
     }
 }
 
 impl<C: Clone, S> Scenario<C, S> {
-    /// Each of these threads makes these calls, on a system that is made in this way.
+    /// Creates a scenario with the given `setup`, in which thread `i` makes the calls `calls[i]`.
     pub fn with<const T: usize>(setup: S, calls: [&[C]; T]) -> Self {
         Self { setup, calls: calls.map(<[C]>::to_vec).into() }
     }
 
-    /// The number of threads that make calls.
+    /// Returns the number of threads that make calls.
     pub fn threads(&self) -> usize {
         self.calls.len()
     }
 
-    /// The most calls that one thread makes.
+    /// Returns the largest number of calls that one thread makes.
     pub fn rounds(&self) -> usize {
         self.calls.iter().map(Vec::len).max().unwrap_or(0)
     }

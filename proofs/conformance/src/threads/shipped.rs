@@ -8,14 +8,14 @@ use crate::report::{Replayed, TraceError, TraceFile};
 
 const NAME: &str = "shipped constants";
 
-/// The sampled scenarios of an [`Algorithm`] once more, with the production build's bounds on
-/// spinning. The other runs spin at most once, which leaves more of a schedule for the steps that
-/// change something. These take a quarter of the cases.
+/// A check that runs the random scenarios of an [`Algorithm`] with the production build's spin
+/// limits, on a quarter of the usual number of cases. The other checks spin at most once, so that
+/// more of each schedule goes to steps that change the state.
 #[derive(Clone, Copy, Debug)]
 pub struct ShippedConstants<A>(Threads<A>);
 
 impl<A: Algorithm> ShippedConstants<A> {
-    /// The shipped code, as a target lists it.
+    /// Returns this check of the unmodified implementation, to add to a target.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self(Threads::default()))
     }

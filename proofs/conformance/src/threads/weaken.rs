@@ -10,8 +10,9 @@ use super::{Algorithm, Group, Ordered, Survivor, Unobserved, explore, orderings}
 use crate::checker::Verdict;
 use crate::evidence::{ConformReport, Evidence};
 
-/// Weakens each memory ordering of an algorithm in turn. There is one report for each, and one for
-/// each of the known survivors that is no ordering any more.
+/// Weakens each memory ordering of the algorithm in turn, and requires that loom then finds a
+/// failure, unless the ordering is listed in `survivors`. Returns a report for each weakening, and
+/// for each entry of `survivors` that matches no ordering.
 pub fn weaken<A: Algorithm>(
     survivors: &[Survivor],
     interrupt: &Arc<AtomicBool>,
@@ -22,7 +23,7 @@ pub fn weaken<A: Algorithm>(
     }
     let met = orderings(&groups, interrupt);
     if interrupt.load(Relaxed) {
-        return vec![interrupted(A::Model::NAME, "the orderings are not all known")];
+        return vec![interrupted(A::Model::NAME, "interrupted while collecting the orderings")];
     }
     let (own, others) = met.into_iter().partition(|ordering| ordering.file().contains(A::SOURCE));
     let run = |weakening| run(&groups, weakening, interrupt);
@@ -54,9 +55,9 @@ fn weaken_each(
         }
     }
     if reports.is_empty() {
-        let mut none = report(target, "every ordering is relaxed");
+        let mut none = report(target, "nothing to weaken, every ordering is Relaxed");
         if !others.is_empty() {
-            none = report(target, "it has no ordering of its own");
+            none = report(target, "the algorithm's own code has no ordering to weaken");
             none.figure("orderings of the locks and channels that it is built on", others.len());
         }
         reports.push(none);
@@ -113,7 +114,8 @@ fn gone(target: &'static str, survivors: &[Survivor], orderings: &[Ordered]) -> 
     let report = |(site, _): &Survivor| {
         let mut report = report(target, site);
         report.verdict = Verdict::Violated;
-        report.divergence = Some("is listed as a survivor, and is no ordering".to_owned());
+        report.divergence =
+            Some("`SURVIVORS` lists an ordering that the code does not use".to_owned());
         report
     };
     gone.map(report).collect()
@@ -125,16 +127,22 @@ fn judge(report: &mut ConformReport, seen: Weakened, known: Option<&Survivor>) {
         (Some((scenario, what)), None) => {
             report.figure("killed by", what);
             report.figure("in", scenario);
-            report.notes.push("the ordering is needed".to_owned());
+            report
+                .notes
+                .push("the ordering is needed: a test fails when it is weakened".to_owned());
         }
-        (None, Some((_, reason))) => report.notes.push(format!("survives: {reason}")),
+        (None, Some((_, reason))) => {
+            report.notes.push(format!("survives weakening, as expected: {reason}"))
+        }
         (Some(_), Some(_)) => {
             report.verdict = Verdict::Violated;
-            report.divergence = Some("is listed as a survivor, and is killed".to_owned());
+            let why = "weakening this ordering fails a test: remove it from `SURVIVORS`";
+            report.divergence = Some(why.to_owned());
         }
         (None, None) => {
             report.verdict = Verdict::Violated;
-            report.divergence = Some("nothing failed, and no reason is listed".to_owned());
+            let why = "no test needs this ordering: add a scenario, or list it in `SURVIVORS`";
+            report.divergence = Some(why.to_owned());
         }
     }
 }

@@ -8,7 +8,7 @@ pub struct Ring<T> {
 }
 
 impl<T> Ring<T> {
-    /// An empty queue.
+    /// Creates an empty queue that holds up to `capacity` values.
     pub fn new(capacity: usize) -> Self {
         Self { slots: (0..capacity).map(|_| None).collect(), head: 0, len: 0 }
     }
@@ -33,7 +33,7 @@ impl<T> Ring<T> {
         value
     }
 
-    /// The oldest value.
+    /// Returns the oldest value without removing it.
     pub fn peek(&self) -> Option<&T> {
         self.slots.get(self.head)?.as_ref()
     }

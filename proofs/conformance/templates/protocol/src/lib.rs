@@ -16,7 +16,7 @@ pub struct Node {
 }
 
 impl Node {
-    /// A node before it recovers.
+    /// Creates the node `id`, which is the server if `id == server`, and otherwise a client.
     pub fn new(id: NodeId, server: NodeId) -> Self {
         Self { id, server, last: 0, waiting: false }
     }
