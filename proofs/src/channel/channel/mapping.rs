@@ -1,9 +1,28 @@
 //! The map from the steps of the shipped channel to those of the model.
 
-use bisim_models::channel::channel::{Action, Outcome, Pc, State, outcome};
+use std::marker::PhantomData;
 
-use super::{Buffered, ChannelAlgorithm};
+use bisim_models::channel::channel::{Action, Outcome, Pc, State, outcome};
+use bisim_models::common::Spec;
+use proptest::prelude::BoxedStrategy;
+
 use crate::threads::{At, ChannelSeen, ChannelStep, Mapping, Noted, same};
+
+/// A model of the library's channel: `Channel`, or `Rendezvous` for an unbuffered one.
+pub trait Buffered: Spec<State = State, Action = Action> {
+    /// The capacity of the channel in the scenarios whose interleavings are explored.
+    const CAPACITY: u8;
+
+    /// Returns the name and value of the model's capacity parameter, or `None` if it has none.
+    fn capacity(capacity: usize) -> Option<(&'static str, usize)>;
+
+    /// Returns a strategy for the capacities of random scenarios. `None` means unbounded.
+    fn sampled() -> BoxedStrategy<Option<u8>>;
+}
+
+/// The conformance check of the channel against the model `M`.
+#[derive(Clone, Copy, Debug)]
+pub struct ChannelAlgorithm<M>(PhantomData<fn() -> M>);
 
 /// The refinement mapping from `impls/src/channel/state.rs` to `models/src/channel/channel.rs`.
 /// Each step of the code is the same action of the model, and each wait queue entry is a waiting

@@ -14,10 +14,10 @@ use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 use scenarios::token_lock::TokenLockAlgorithm;
 
-pub use mapping::ChannelMapping;
+pub use mapping::{Buffered, ChannelAlgorithm, ChannelMapping};
 pub use scenarios::{
-    Adapter, Buffered, Call, Capacity, ChannelAlgorithm, LoomChannel, SelectAlgorithm,
-    ShuttleChannel, StdChannel, Tracked, Values, on,
+    Adapter, Call, Capacity, LoomChannel, SelectAlgorithm, ShuttleChannel, StdChannel, Tracked,
+    Values, on,
 };
 
 pub(crate) const ENTRY: Entry = Entry::new(target);

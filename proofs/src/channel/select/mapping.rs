@@ -2,12 +2,68 @@
 
 use std::collections::BTreeMap;
 
-use bisim_models::channel::select::{Action, Case, Outcome, Pc, Side, State};
+use bisim_models::channel::select::{Action, Case, Cases, Outcome, Patience, Pc, Side, State};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::scenarios::{CHANNELS, Call, Selecting};
 use crate::threads::{At, Atomic, ChannelStep, Mapping, Noted, Observed, Operation, Step, same};
+
+/// The number of channels in a scenario.
+pub(super) const CHANNELS: u8 = 2;
+
+/// A call of a thread. The thread leaves out the cases and calls for which it has no handle.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Call {
+    /// Selects among the given cases, waiting as long as the `Patience` allows.
+    Select(Cases, Patience),
+    /// Selects like `Select`, with an extra disabled case: a send that has no value.
+    SelectWithOff(Cases, Patience),
+    /// A send or a receive without `select`.
+    Plain(Case, Patience),
+    /// Closes the channel with this index.
+    Close(u8),
+    /// Drops the thread's sender or receiver for this case.
+    Drop(Case),
+    /// Upgrades the weak sender of the channel with this index, after the sender was dropped.
+    Upgrade(u8),
+}
+
+impl Call {
+    /// The call as far as a thread with these handles can make it.
+    pub(super) fn with(self, handles: Cases) -> Option<Self> {
+        let held = |cases: Cases, patience| {
+            let held: Cases = cases.iter().filter(|case| handles.contains(*case)).collect();
+            (!held.is_empty() || patience != Patience::Forever).then_some(held)
+        };
+        match self {
+            Self::Select(cases, patience) => Some(Self::Select(held(cases, patience)?, patience)),
+            Self::SelectWithOff(cases, patience) => {
+                Some(Self::SelectWithOff(held(cases, patience)?, patience))
+            }
+            Self::Plain(case, _) | Self::Drop(case) => handles.contains(case).then_some(self),
+            Self::Close(channel) => handles.iter().any(|of| of.channel == channel).then_some(self),
+            Self::Upgrade(channel) => {
+                (channel < CHANNELS && !handles.contains(Case::send(channel))).then_some(self)
+            }
+        }
+    }
+
+    /// The cases and the patience of a call that sends or receives.
+    pub(super) fn selection(self) -> Option<(Cases, Patience)> {
+        match self {
+            Self::Select(cases, patience) | Self::SelectWithOff(cases, patience) => {
+                Some((cases, patience))
+            }
+            Self::Plain(case, patience) => Some((Cases::NONE.with(case), patience)),
+            Self::Close(_) | Self::Drop(_) | Self::Upgrade(_) => None,
+        }
+    }
+}
+
+/// The conformance check of `select` against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct Selecting;
 
 /// A step of a thread that uses several channels.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

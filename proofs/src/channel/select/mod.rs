@@ -11,8 +11,8 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::{SelectMapping, SelectStep};
-pub use scenarios::{Call, Capacities, Handles, Selecting, StdHandles, Users};
+pub use mapping::{Call, SelectMapping, SelectStep, Selecting};
+pub use scenarios::{Capacities, Handles, StdHandles, Users};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

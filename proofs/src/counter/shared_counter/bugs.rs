@@ -4,15 +4,13 @@ mod steps;
 
 use bisim_models::counter::shared::{Call, Reply};
 
-use super::mapping::{Calls, REPLY};
-use super::scenarios::{BOUND, Counter, Explored, Kind, Makes, SharedAlgorithm, Shipped, shipped};
+use super::mapping::counters::{BOUND, Counter, Kind, Wrapper, shipped};
+use super::mapping::{Calls, REPLY, SharedAlgorithm};
+use super::scenarios::{Explored, Makes, Shipped};
 use crate::checker::Mutation;
 use crate::evidence::{Bug, Mutant, explored, known};
 use crate::sequences::Sequences;
 use crate::threads::SampledMutant;
-
-/// Makes a counter of the production build with a bug, given its kind and its bound.
-pub(super) type Wrapper = fn(Kind, u64) -> Box<dyn Counter>;
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![check_then_add(), reply_outside_lock(), half_a_word(), sum_wraps(), refusal_resets()]

@@ -23,7 +23,7 @@ fn target() -> Target {
             "benches/counter.rs",
         ],
         systems: vec![
-            Threads::<scenarios::SharedAlgorithm>::boxed(),
+            Threads::<mapping::SharedAlgorithm>::boxed(),
             Sequences::<mapping::Calls>::boxed(),
             Box::new(mapping::HISTORIES),
         ],

@@ -11,8 +11,8 @@ use crate::sequences::Sequences;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::StripedMapping;
-pub use scenarios::{Call, PowersOfTwo, StripedAlgorithm, Stripes};
+pub use mapping::{Call, StripedAlgorithm, StripedMapping};
+pub use scenarios::{PowersOfTwo, Stripes};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

@@ -10,9 +10,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use bisim_models::counter::striped::StripedCounter;
 use proptest::collection::vec;
 use proptest::prelude::Strategy;
-use serde::{Deserialize, Serialize};
 
-use super::StripedMapping;
+use super::mapping::{Call, StripedAlgorithm, StripedMapping};
 use crate::threads::{
     Algorithm, Atomic, Compared, Group, Loom, Runtime, Samples, Scenario, Shuttle, System, Tell,
 };
@@ -25,19 +24,6 @@ const EACH: usize = 2;
 const THREADS: usize = 4;
 /// The stripes of the shipped counter under an explorer.
 const STRIPES: usize = 2;
-
-/// A call that a thread makes in a scenario.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Call {
-    /// Adds a power of two that no other call adds, so that a sum shows which calls it includes.
-    Increment,
-    /// Reads the sum of all stripes.
-    Get,
-}
-
-/// The conformance check of the striped counter against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct StripedAlgorithm;
 
 impl Algorithm for StripedAlgorithm {
     type Model = StripedCounter;

@@ -2,8 +2,11 @@
 
 use bisim_models::lock::actor_lock::{Action, Client, Request};
 
-use super::ActorLockAlgorithm;
 use crate::threads::{At, ChannelStep, Mapping, Noted};
+
+/// The conformance check of the actor lock against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct ActorLockAlgorithm;
 
 /// The mapping from `impls/src/lock/actor_lock.rs` to `models/src/lock/actor_lock.rs`.
 ///

@@ -10,8 +10,8 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::ActorLockMapping;
-pub use scenarios::{ActorLockAlgorithm, Call, Client, Locked, clients};
+pub use mapping::{ActorLockAlgorithm, ActorLockMapping};
+pub use scenarios::{Call, Client, Locked, clients};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

@@ -8,7 +8,7 @@ use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, prop_oneof};
 use serde::{Deserialize, Serialize};
 
-use super::ActorLockMapping;
+use super::mapping::{ActorLockAlgorithm, ActorLockMapping};
 use crate::lock::excluded;
 use crate::threads::{
     Algorithm, Group, Loom, Noted, Plain, Runtime, Samples, Scenario, Shuttle, System, Tell,
@@ -30,10 +30,6 @@ impl fmt::Debug for Call {
         write!(f, "{}:{:?}", self.client, self.request)
     }
 }
-
-/// The conformance check of the actor lock against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct ActorLockAlgorithm;
 
 impl Algorithm for ActorLockAlgorithm {
     type Model = ActorLock;

@@ -2,8 +2,11 @@
 
 use bisim_models::lock::mutex::{Action, Call, Pc, State, Word};
 
-use super::MutexAlgorithm;
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
+
+/// The conformance check of the mutex against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct MutexAlgorithm;
 
 /// The mapping from `impls/src/lock/raw_mutex.rs` to `models/src/lock/mutex.rs`.
 ///

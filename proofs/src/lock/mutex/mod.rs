@@ -12,8 +12,8 @@ use crate::lock::timeouts;
 use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 
-pub use mapping::MutexMapping;
-pub use scenarios::{MutexAlgorithm, rounds};
+pub use mapping::{MutexAlgorithm, MutexMapping};
+pub use scenarios::rounds;
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 

@@ -2,17 +2,13 @@
 
 use bisim_models::lock::mutex::{Action, Call, Mutex, Pc, State};
 
-use super::MutexMapping;
+use super::mapping::{MutexAlgorithm, MutexMapping};
 use crate::lock::{REFUSED, excluded};
 use crate::threads::{
     Algorithm, Atomic, Group, Loom, Scenario, Shuttle, Std, System, TIMEOUT, Tell, pairs,
 };
 
 use Call::{Lock, TimedLock, TryLock};
-
-/// The conformance check of the mutex against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct MutexAlgorithm;
 
 impl Algorithm for MutexAlgorithm {
     type Model = Mutex;

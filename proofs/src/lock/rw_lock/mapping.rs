@@ -1,9 +1,39 @@
 //! The map from the steps of the shipped readers-writer lock to those of the model.
 
 use bisim_models::lock::rw_lock::{Action, Pc, State, Word};
+use serde::{Deserialize, Serialize};
 
-use super::{Call, RwLockAlgorithm};
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
+
+/// A call that a thread makes in a scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Call {
+    /// Takes the write lock, blocking until it is free.
+    Lock,
+    /// Takes the write lock if that is possible without blocking.
+    TryLock,
+    /// Takes the write lock, blocking at most until a deadline.
+    TimedLock,
+    /// Takes the read lock, blocking until it is available.
+    Read,
+    /// Takes the read lock if that is possible without blocking.
+    TryRead,
+    /// Takes the read lock, blocking at most until a deadline.
+    TimedRead,
+    /// Takes the write lock, and then downgrades it to a read lock.
+    Downgrade,
+}
+
+impl Call {
+    /// Returns whether the call takes only the read lock. Returns `false` for `Downgrade`.
+    pub fn reads(self) -> bool {
+        matches!(self, Self::Read | Self::TryRead | Self::TimedRead)
+    }
+}
+
+/// The conformance check of the readers-writer lock against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct RwLockAlgorithm;
 
 /// The mapping from `impls/src/lock/raw_rw_lock.rs` to `models/src/lock/rw_lock`.
 ///

@@ -12,8 +12,7 @@ use crate::lock::timeouts;
 use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 
-pub use mapping::RwLockMapping;
-pub use scenarios::{Call, RwLockAlgorithm};
+pub use mapping::{Call, RwLockAlgorithm, RwLockMapping};
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 

@@ -6,9 +6,8 @@ use bisim_models::lock::rw_lock::{Action, Pc, RwLock, State};
 use proptest::collection::vec;
 use proptest::prelude::Strategy;
 use proptest::sample::select;
-use serde::{Deserialize, Serialize};
 
-use super::RwLockMapping;
+use super::mapping::{Call, RwLockAlgorithm, RwLockMapping};
 use crate::lock::{REFUSED, excluded};
 use crate::threads::{
     Algorithm, Atomic, Compared, Group, Loom, Samples, Scenario, Shuttle, Std, Survivor, System,
@@ -16,36 +15,6 @@ use crate::threads::{
 };
 
 use Call::{Downgrade, Lock, Read, TimedLock, TimedRead, TryLock, TryRead};
-
-/// A call that a thread makes in a scenario.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Call {
-    /// Takes the write lock, blocking until it is free.
-    Lock,
-    /// Takes the write lock if that is possible without blocking.
-    TryLock,
-    /// Takes the write lock, blocking at most until a deadline.
-    TimedLock,
-    /// Takes the read lock, blocking until it is available.
-    Read,
-    /// Takes the read lock if that is possible without blocking.
-    TryRead,
-    /// Takes the read lock, blocking at most until a deadline.
-    TimedRead,
-    /// Takes the write lock, and then downgrades it to a read lock.
-    Downgrade,
-}
-
-impl Call {
-    /// Returns whether the call takes only the read lock. Returns `false` for `Downgrade`.
-    pub fn reads(self) -> bool {
-        matches!(self, Read | TryRead | TimedRead)
-    }
-}
-
-/// The conformance check of the readers-writer lock against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct RwLockAlgorithm;
 
 /// The reason why loom does not miss the orderings of an eventcount.
 const LATEST: &str = "loom runs each read-modify-write on the latest value, so a thread that reads \

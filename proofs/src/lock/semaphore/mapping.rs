@@ -3,8 +3,12 @@
 use bisim_models::lock::mutex::Call;
 use bisim_models::lock::semaphore::{Action, Pc, State};
 
-use super::SemaphoreAlgorithm;
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
+
+/// The conformance check of the semaphore against its model. Each call acquires a permit (P), and
+/// releases it (V) if that succeeded.
+#[derive(Clone, Copy, Debug)]
+pub struct SemaphoreAlgorithm;
 
 /// The mapping from `impls/src/lock/semaphore.rs` to `models/src/lock/semaphore.rs`: the word holds
 /// both counts, and the futex's queue is the set of threads that are `Sleeping`.

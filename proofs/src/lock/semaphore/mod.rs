@@ -11,8 +11,8 @@ use crate::lock::timeouts;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::SemaphoreMapping;
-pub use scenarios::{Guarded, Permits, SemaphoreAlgorithm};
+pub use mapping::{SemaphoreAlgorithm, SemaphoreMapping};
+pub use scenarios::{Guarded, Permits};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

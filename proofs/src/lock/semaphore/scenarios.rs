@@ -9,7 +9,7 @@ use proptest::prelude::Strategy;
 use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
-use super::SemaphoreMapping;
+use super::mapping::{SemaphoreAlgorithm, SemaphoreMapping};
 use crate::lock::{RawLock, excluded};
 use crate::threads::{
     Algorithm, Atomic, Group, Loom, Plain, Runtime, Samples, Scenario, Setup, Shuttle, System,
@@ -33,11 +33,6 @@ impl Setup for Permits {
         format!("permits {}", self.0)
     }
 }
-
-/// The conformance check of the semaphore against its model. Each call acquires a permit (P), and
-/// releases it (V) if that succeeded.
-#[derive(Clone, Copy, Debug)]
-pub struct SemaphoreAlgorithm;
 
 impl Algorithm for SemaphoreAlgorithm {
     type Model = Semaphore;

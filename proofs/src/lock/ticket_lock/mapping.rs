@@ -2,8 +2,11 @@
 
 use bisim_models::lock::ticket_lock::{Action, State};
 
-use super::TicketLockAlgorithm;
 use crate::threads::{At, Atomic, Mapping, Operation, same};
+
+/// The conformance check of the ticket lock against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct TicketLockAlgorithm;
 
 /// The refinement mapping from `impls/src/lock/ticket_lock.rs` to `models/src/lock/ticket_lock.rs`.
 /// The code's two atomics are the model's next ticket and the ticket being served.

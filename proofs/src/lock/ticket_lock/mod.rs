@@ -10,8 +10,7 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 use crate::threads::{ShippedConstants, Threads};
 
-pub use mapping::TicketLockMapping;
-pub use scenarios::TicketLockAlgorithm;
+pub use mapping::{TicketLockAlgorithm, TicketLockMapping};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

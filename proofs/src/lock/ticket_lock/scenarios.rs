@@ -3,15 +3,11 @@
 use bisim_models::lock::mutex::Call;
 use bisim_models::lock::ticket_lock::{Action, State, TicketLock};
 
-use super::TicketLockMapping;
+use super::mapping::{TicketLockAlgorithm, TicketLockMapping};
 use crate::lock::{REFUSED, excluded};
 use crate::threads::{Algorithm, Atomic, Group, Loom, Scenario, Shuttle, Std, System, Tell, pairs};
 
 use Call::{Lock, TryLock};
-
-/// The conformance check of the ticket lock against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct TicketLockAlgorithm;
 
 impl Algorithm for TicketLockAlgorithm {
     type Model = TicketLock;

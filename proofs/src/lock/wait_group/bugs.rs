@@ -5,7 +5,8 @@ use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use bisim_models::common::Disabled;
 use bisim_models::lock::wait_group::{Action, Pc, WaitGroup};
 
-use super::scenarios::{Call, WaitGroupAlgorithm, Waits, Working};
+use super::mapping::{Call, WaitGroupAlgorithm};
+use super::scenarios::{Waits, Working};
 use crate::checker::Mutation;
 use crate::evidence::{Bug, explored, known};
 use crate::threads::{Loom, Runtime, Scenario, Word, interleaved, relaxed};

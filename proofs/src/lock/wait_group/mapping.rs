@@ -1,9 +1,24 @@
 //! The map from the steps of the shipped wait group to those of the model.
 
 use bisim_models::lock::wait_group::{Action, Pc, State};
+use serde::{Deserialize, Serialize};
 
-use super::{Call, WaitGroupAlgorithm};
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
+
+/// A call that a thread makes on a wait group.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Call {
+    /// Calls `add`, does some work, and calls `done`.
+    Work,
+    /// Blocks until the wait group's count is 0.
+    Wait,
+    /// Blocks until the wait group's count is 0 or a deadline passes.
+    TimedWait,
+}
+
+/// The conformance check of the wait group against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct WaitGroupAlgorithm;
 
 /// The mapping from `impls/src/lock/wait_group.rs` to `models/src/lock/wait_group.rs`: the one word
 /// is the count, and the futex's queue is the set of threads that are `Sleeping`.

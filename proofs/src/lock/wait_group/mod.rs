@@ -11,8 +11,8 @@ use crate::lock::timeouts;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::WaitGroupMapping;
-pub use scenarios::{Call, OnThreads, WaitGroupAlgorithm};
+pub use mapping::{Call, WaitGroupAlgorithm, WaitGroupMapping};
+pub use scenarios::OnThreads;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

@@ -5,29 +5,13 @@ use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;
 
 use bisim_models::lock::wait_group::WaitGroup;
-use serde::{Deserialize, Serialize};
 
-use super::WaitGroupMapping;
+use super::mapping::{Call, WaitGroupAlgorithm, WaitGroupMapping};
 use crate::threads::{
     Algorithm, Atomic, Group, Loom, Plain, Runtime, Scenario, Shuttle, Std, System, TIMEOUT, Tell,
 };
 
 use Call::{TimedWait, Wait, Work};
-
-/// A call that a thread makes on a wait group.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Call {
-    /// Calls `add`, does some work, and calls `done`.
-    Work,
-    /// Blocks until the wait group's count is 0.
-    Wait,
-    /// Blocks until the wait group's count is 0 or a deadline passes.
-    TimedWait,
-}
-
-/// The conformance check of the wait group against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct WaitGroupAlgorithm;
 
 impl Algorithm for WaitGroupAlgorithm {
     type Model = WaitGroup;

@@ -2,9 +2,12 @@
 
 use bisim_models::scheduler::executor::{Action, State, Status};
 
-use super::ExecutorAlgorithm;
 use crate::scheduler::tasks::{Call, Joined, Outcome, TaskStep};
 use crate::threads::{At, Mapping};
+
+/// The conformance check of the executor against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct ExecutorAlgorithm;
 
 /// The mapping from `impls/src/scheduler/executor` to `models/src/scheduler/executor.rs`.
 ///

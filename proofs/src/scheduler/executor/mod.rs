@@ -10,8 +10,7 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::ExecutorMapping;
-pub use scenarios::ExecutorAlgorithm;
+pub use mapping::{ExecutorAlgorithm, ExecutorMapping};
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

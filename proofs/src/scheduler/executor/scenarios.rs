@@ -8,13 +8,9 @@ use proptest::bool::weighted;
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
 
-use super::ExecutorMapping;
+use super::mapping::{ExecutorAlgorithm, ExecutorMapping};
 use crate::scheduler::tasks::{Call, Outcome, Pool, TaskStep, Tasks, lanes, with_shutdown};
 use crate::threads::{Absent, Algorithm, Loom, Samples, Scenario};
-
-/// The conformance check of the executor against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct ExecutorAlgorithm;
 
 /// The tasks that each task joins.
 fn graph(scenario: &Scenario<Call, Pool>) -> Vec<SmallSet> {

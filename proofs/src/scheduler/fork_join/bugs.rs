@@ -9,9 +9,8 @@ use bisim_loom::scheduler::{Executor, Sleep};
 use bisim_loom::sync::AtomicU32;
 use bisim_models::scheduler::fork_join::{Action, ForkJoin, Frame, State, Status};
 
-use super::scenarios::{
-    Call, Case, ForkJoinAlgorithm, InScope, Interpreter, Job, Op, blocked_client, single,
-};
+use super::mapping::ForkJoinAlgorithm;
+use super::scenarios::{Call, Case, InScope, Interpreter, Job, Op, blocked_client, single};
 use crate::evidence::{Bug, explored, known};
 use crate::threads::{CodeMutant, Loom, System, Tell, interleaved, relaxed};
 

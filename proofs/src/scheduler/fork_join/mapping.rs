@@ -4,8 +4,11 @@ use bisim_models::scheduler::fork_join::{Action, Kind};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::ForkJoinAlgorithm;
 use crate::threads::{At, Mapping, Observed, Step};
+
+/// The executor's joins and scopes, compared with their model.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ForkJoinAlgorithm;
 
 /// A step that a program reports. Calls and tasks are numbered in the order of these reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -10,7 +10,7 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-use scenarios::ForkJoinAlgorithm;
+use mapping::ForkJoinAlgorithm;
 pub use scenarios::on_real_threads;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);

@@ -1,10 +1,32 @@
 //! The map from the steps of the shipped `Sleep` to those of the model.
 
 use bisim_models::scheduler::sleep_protocol::{Action, Caller, State, Worker};
+use serde::{Deserialize, Serialize};
 
-use super::scenarios::{CALLERS, STOP};
-use super::{Call, SleepAlgorithm};
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
+
+/// The bit in the word of the tasks that says that no more will come.
+pub(super) const STOP: u32 = 1 << 16;
+
+/// The threads that come before the workers.
+pub(super) const CALLERS: usize = 2;
+
+/// A call that a thread makes in a scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Call {
+    /// Pushes a task, and notifies a worker.
+    Push,
+    /// Announces that there will be no more tasks.
+    Stop,
+    /// Runs tasks until a thread has called `Stop` and no task is left.
+    Serve,
+    /// Waits for one task, and runs it.
+    RunOne,
+}
+
+/// The conformance check of the workers' sleep protocol against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct SleepAlgorithm;
 
 /// The mapping from `Sleep` to `models/src/scheduler/sleep_protocol.rs`.
 #[derive(Clone, Copy, Debug, Default)]

@@ -10,8 +10,8 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::SleepMapping;
-pub use scenarios::{Call, SleepAlgorithm, SleepOnThreads};
+pub use mapping::{Call, SleepAlgorithm, SleepMapping};
+pub use scenarios::SleepOnThreads;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

@@ -6,36 +6,13 @@
 
 use bisim_models::scheduler::sleep_protocol::SleepProtocol;
 use proptest::prelude::Strategy;
-use serde::{Deserialize, Serialize};
 
-use super::SleepMapping;
+use super::mapping::{CALLERS, Call, STOP, SleepAlgorithm, SleepMapping};
 use crate::threads::{
     Algorithm, Atomic, Compared, Group, Loom, Samples, Scenario, Shuttle, Std, System, Tell,
 };
 
 use Call::{Push, RunOne, Serve, Stop};
-
-/// The bit in the word of the tasks that says that no more will come.
-pub(super) const STOP: u32 = 1 << 16;
-/// The threads that come before the workers.
-pub(super) const CALLERS: usize = 2;
-
-/// A call that a thread makes in a scenario.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Call {
-    /// Pushes a task, and notifies a worker.
-    Push,
-    /// Announces that there will be no more tasks.
-    Stop,
-    /// Runs tasks until a thread has called `Stop` and no task is left.
-    Serve,
-    /// Waits for one task, and runs it.
-    RunOne,
-}
-
-/// The conformance check of the workers' sleep protocol against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct SleepAlgorithm;
 
 impl Algorithm for SleepAlgorithm {
     type Model = SleepProtocol;

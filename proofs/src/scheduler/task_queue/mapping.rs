@@ -4,9 +4,12 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bisim_models::scheduler::task_queue::{self as model, Action, Executor, State};
 
-use super::QueueAlgorithm;
 use crate::scheduler::tasks::{Call, Joined, Outcome, SHUTS_DOWN, TaskStep};
 use crate::threads::{At, ChannelSeen, ChannelStep, Mapping, Noted, same};
+
+/// The conformance check of the task queue against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct QueueAlgorithm;
 
 /// The mapping from `impls/src/scheduler/task_queue` to `models/src/scheduler/task_queue.rs`.
 ///

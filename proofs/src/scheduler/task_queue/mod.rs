@@ -11,8 +11,7 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::QueueMapping;
-pub use scenarios::QueueAlgorithm;
+pub use mapping::{QueueAlgorithm, QueueMapping};
 
 pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
 

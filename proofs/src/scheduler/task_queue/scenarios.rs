@@ -7,15 +7,11 @@ use proptest::bool::weighted;
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
 
-use super::QueueMapping;
+use super::mapping::{QueueAlgorithm, QueueMapping};
 use crate::scheduler::tasks::{
     BLOCKS, Call, Outcome, Pool, SHUTS_DOWN, TaskStep, Tasks, lanes, with_shutdown,
 };
 use crate::threads::{Absent, Algorithm, Loom, Samples, Scenario};
-
-/// The conformance check of the task queue against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct QueueAlgorithm;
 
 impl Algorithm for QueueAlgorithm {
     type Model = TaskQueue;

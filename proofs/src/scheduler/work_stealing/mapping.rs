@@ -1,11 +1,26 @@
 //! The map from the steps of the shipped deque to those of the model.
 
 use bisim_models::scheduler::work_stealing::{Action, Owner, State, Thief};
+use serde::{Deserialize, Serialize};
 
-use super::{Call, DequeAlgorithm};
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
 use Call::{Push, Steal, Take};
+
+/// A call that a thread makes in a scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Call {
+    /// The owner pushes the next task.
+    Push,
+    /// The owner takes the newest task.
+    Take,
+    /// A thief steals the oldest task.
+    Steal,
+}
+
+/// The conformance check of the deque against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct DequeAlgorithm;
 
 /// The mapping from `impls/src/scheduler/deque` to `models/src/scheduler/work_stealing.rs`.
 #[derive(Clone, Copy, Debug, Default)]

@@ -10,8 +10,8 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 use crate::threads::Threads;
 
-pub use mapping::DequeMapping;
-pub use scenarios::{Call, DequeAlgorithm, DequeOnThreads};
+pub use mapping::{Call, DequeAlgorithm, DequeMapping};
+pub use scenarios::DequeOnThreads;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 

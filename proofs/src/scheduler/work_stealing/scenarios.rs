@@ -8,30 +8,14 @@ use bisim_models::scheduler::work_stealing::WorkStealing;
 use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy};
 use proptest::sample::select;
-use serde::{Deserialize, Serialize};
 
-use super::DequeMapping;
+use super::mapping::{Call, DequeAlgorithm, DequeMapping};
 use crate::threads::{
     Algorithm, Atomic, Compared, Group, Loom, Samples, Scenario, Shuttle, Std, Survivor, System,
     Tell,
 };
 
 use Call::{Push, Steal, Take};
-
-/// A call that a thread makes in a scenario.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Call {
-    /// The owner pushes the next task.
-    Push,
-    /// The owner takes the newest task.
-    Take,
-    /// A thief steals the oldest task.
-    Steal,
-}
-
-/// The conformance check of the deque against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct DequeAlgorithm;
 
 impl Algorithm for DequeAlgorithm {
     type Model = WorkStealing;

@@ -4,18 +4,15 @@ mod selects;
 pub(super) mod token_lock;
 mod values;
 
-use std::marker::PhantomData;
-
 use bisim_models::channel::channel::{Action, Channel, Outcome, Pc, State};
 use bisim_models::channel::rendezvous::Rendezvous;
-use bisim_models::common::Spec;
 use proptest::collection::vec;
 use proptest::option;
 use proptest::prelude::{BoxedStrategy, Just, Strategy, any, prop_oneof};
 use proptest::sample::select;
 use serde::{Deserialize, Serialize};
 
-use super::ChannelMapping;
+use super::mapping::{Buffered, ChannelAlgorithm, ChannelMapping};
 use crate::threads::{
     Algorithm, Group, Noted, Samples, Scenario, ScenarioOf, Setup, model_of, possible,
 };
@@ -71,18 +68,6 @@ pub fn on<const T: usize>(capacity: u8, calls: [&[Call]; T]) -> Scenario<Call, C
     Scenario::with(Capacity(Some(capacity)), calls)
 }
 
-/// A model of the library's channel: [`Channel`], or [`Rendezvous`] for an unbuffered one.
-pub trait Buffered: Spec<State = State, Action = Action> {
-    /// The capacity of the channel in the scenarios whose interleavings are explored.
-    const CAPACITY: u8;
-
-    /// Returns the name and value of the model's capacity parameter, or `None` if it has none.
-    fn capacity(capacity: usize) -> Option<(&'static str, usize)>;
-
-    /// Returns a strategy for the capacities of random scenarios. `None` means unbounded.
-    fn sampled() -> BoxedStrategy<Option<u8>>;
-}
-
 impl Buffered for Channel {
     const CAPACITY: u8 = 1;
 
@@ -106,10 +91,6 @@ impl Buffered for Rendezvous {
         Just(Some(0)).boxed()
     }
 }
-
-/// The conformance check of the channel against the model `M`.
-#[derive(Clone, Copy, Debug)]
-pub struct ChannelAlgorithm<M>(PhantomData<fn() -> M>);
 
 impl<M: Buffered> Algorithm for ChannelAlgorithm<M> {
     type Model = M;

@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 
 use bisim_models::channel::channel::{Outcome, State};
 
-use super::{Buffered, Call, Capacity, ChannelAlgorithm};
+use super::super::mapping::{Buffered, ChannelAlgorithm};
+use super::{Call, Capacity};
 use crate::threads::{Loom, Plain, Runtime, Scenario, Shuttle, Std, System, TIMEOUT, Tell};
 
 /// A value that counts its drops.

@@ -4,7 +4,8 @@ use std::sync::{Arc, Mutex};
 
 use bisim_models::channel::select::{Case, Cases, Outcome, Patience, Side, State};
 
-use super::{CHANNELS, Call, Capacities, Script, Selecting};
+use super::super::mapping::{CHANNELS, Call, Selecting};
+use super::{Capacities, Script};
 use crate::threads::{Loom, Runtime, Shuttle, Std, System, TIMEOUT, Tell};
 
 use Patience::{Forever, Never, Timed};

@@ -9,16 +9,13 @@ use proptest::prelude::{Just, Strategy, any, prop_oneof};
 use proptest::sample::{select, subsequence};
 use serde::{Deserialize, Serialize};
 
-use super::{SelectMapping, SelectStep};
+use super::mapping::{CHANNELS, Call, SelectMapping, SelectStep, Selecting};
 use crate::threads::{Algorithm, Compared, Group, Samples, Scenario, Setup};
 
 pub use handles::{Handles, StdHandles, Users};
 pub(super) use handles::{ShuttleHandles, Token};
 
 use Patience::{Forever, Never, Timed};
-
-/// The number of channels in a scenario.
-pub(super) const CHANNELS: u8 = 2;
 
 /// The capacities of the channels.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -30,60 +27,6 @@ impl Setup for Capacities {
         format!("capacities {:?}", self.0)
     }
 }
-
-/// A call of a thread. The thread leaves out the cases and calls for which it has no handle.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum Call {
-    /// Selects among the given cases, waiting as long as the `Patience` allows.
-    Select(Cases, Patience),
-    /// Selects like `Select`, with an extra disabled case: a send that has no value.
-    SelectWithOff(Cases, Patience),
-    /// A send or a receive without `select`.
-    Plain(Case, Patience),
-    /// Closes the channel with this index.
-    Close(u8),
-    /// Drops the thread's sender or receiver for this case.
-    Drop(Case),
-    /// Upgrades the weak sender of the channel with this index, after the sender was dropped.
-    Upgrade(u8),
-}
-
-impl Call {
-    /// The call as far as a thread with these handles can make it.
-    pub(super) fn with(self, handles: Cases) -> Option<Self> {
-        let held = |cases: Cases, patience| {
-            let held: Cases = cases.iter().filter(|case| handles.contains(*case)).collect();
-            (!held.is_empty() || patience != Forever).then_some(held)
-        };
-        match self {
-            Self::Select(cases, patience) => Some(Self::Select(held(cases, patience)?, patience)),
-            Self::SelectWithOff(cases, patience) => {
-                Some(Self::SelectWithOff(held(cases, patience)?, patience))
-            }
-            Self::Plain(case, _) | Self::Drop(case) => handles.contains(case).then_some(self),
-            Self::Close(channel) => handles.iter().any(|of| of.channel == channel).then_some(self),
-            Self::Upgrade(channel) => {
-                (channel < CHANNELS && !handles.contains(Case::send(channel))).then_some(self)
-            }
-        }
-    }
-
-    /// The cases and the patience of a call that sends or receives.
-    pub(super) fn selection(self) -> Option<(Cases, Patience)> {
-        match self {
-            Self::Select(cases, patience) | Self::SelectWithOff(cases, patience) => {
-                Some((cases, patience))
-            }
-            Self::Plain(case, patience) => Some((Cases::NONE.with(case), patience)),
-            Self::Close(_) | Self::Drop(_) | Self::Upgrade(_) => None,
-        }
-    }
-}
-
-/// The conformance check of `select` against its model.
-#[derive(Clone, Copy, Debug)]
-pub struct Selecting;
 
 type Script = Scenario<Call, Capacities>;
 

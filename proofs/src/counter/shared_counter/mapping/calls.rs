@@ -5,10 +5,9 @@ use bisim_models::counter::shared::{Call, SharedCounter, State};
 use proptest::prelude::{Strategy, prop_oneof};
 use serde::{Deserialize, Serialize};
 
+use super::counters::{Counter, Kind, Wrapper, calls, shipped};
 use super::whole;
 use crate::counter::edges::{LAST_UNIT, UNITS};
-use crate::counter::shared_counter::bugs::Wrapper;
-use crate::counter::shared_counter::scenarios::{Counter, Kind, calls, shipped};
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
 /// The check of every call.

@@ -9,9 +9,9 @@ use std::sync::atomic::Ordering::SeqCst;
 use bisim_models::common::Spec;
 use bisim_models::counter::shared::{Call, Reply, SharedCounter};
 
+use super::counters::{Kind, calls, shipped};
 use super::whole;
 use crate::counter::edges::UNITS;
-use crate::counter::shared_counter::scenarios::{Kind, calls, shipped};
 use crate::shared::real_threads::{RealThreads, together};
 use crate::simulation::Rng;
 

@@ -2,6 +2,7 @@
 //! calls in the production build, and of histories on real threads.
 
 mod calls;
+pub(super) mod counters;
 mod histories;
 mod steps;
 
@@ -10,7 +11,7 @@ use bisim_models::counter::shared::{Action, Call, Reply, SharedCounter, State};
 
 pub(super) use calls::{Calls, REPLY};
 pub(super) use histories::HISTORIES;
-pub(super) use steps::SharedMapping;
+pub(super) use steps::{SharedAlgorithm, SharedMapping};
 
 /// Takes the three steps of a call that no other call overlaps.
 fn whole(

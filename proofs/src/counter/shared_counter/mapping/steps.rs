@@ -2,11 +2,14 @@
 
 use bisim_models::counter::shared::{Action, Call, Reply};
 
-use crate::counter::shared_counter::scenarios::{BOUND, Kind, SharedAlgorithm};
+use super::counters::{BOUND, Kind};
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
 /// The bits of an explored read-write lock that count its holders: the writer and the readers.
 const HOLDERS: u32 = 1 << 31 | ((1 << 17) - 1);
+
+/// The counters under shuttle. The actor is not among them, because it starts a real thread.
+pub(in super::super) struct SharedAlgorithm;
 
 /// A call takes effect when it changes the number, when it sees the number that decides its reply,
 /// or when it takes the lock.

@@ -1,7 +1,5 @@
 //! The counters as systems under test, and the calls that are sampled on them.
 
-mod counters;
-
 use std::marker::PhantomData;
 
 use bisim_models::counter::shared::{Call, Reply, SharedCounter};
@@ -9,24 +7,12 @@ use proptest::collection::vec;
 use proptest::prelude::Strategy;
 use proptest::sample::select;
 
-use super::mapping::SharedMapping;
+use super::mapping::counters::{self, BOUND, Counter, Kind, calls};
+use super::mapping::{SharedAlgorithm, SharedMapping};
 use crate::threads::{Absent, Algorithm, Atomic, Loom, Samples, Scenario, Shuttle, System, Tell};
 
-pub(super) use counters::{Counter, Kind, shipped};
-
-/// The bound of a bounded counter under shuttle.
-pub(super) const BOUND: u64 = 3;
 /// The largest count of the model for the other counters. No scenario reaches it.
 const UNREACHED: usize = 100;
-
-/// Returns the calls that a counter has, with an amount.
-pub(super) fn calls(kind: Kind, amount: u64) -> [Call; 4] {
-    let other = if kind.wraps() { Call::Add(amount) } else { Call::Subtract(amount) };
-    [Call::Get, Call::Add(amount), Call::Add(amount), other]
-}
-
-/// The counters under shuttle. The actor is not among them, because it starts a real thread.
-pub(super) struct SharedAlgorithm;
 
 impl Algorithm for SharedAlgorithm {
     type Model = SharedCounter;

@@ -4,12 +4,25 @@ mod production;
 mod sums;
 
 use bisim_models::counter::striped::{Action, Look, State};
+use serde::{Deserialize, Serialize};
 
-use super::{Call, StripedAlgorithm};
 use crate::threads::{At, Atomic, Mapping, Operation};
 
 pub(super) use production::{Production, SUM, stripes};
 pub(super) use sums::SUMS;
+
+/// A call that a thread makes in a scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Call {
+    /// Adds a power of two that no other call adds, so that a sum shows which calls it includes.
+    Increment,
+    /// Reads the sum of all stripes.
+    Get,
+}
+
+/// The conformance check of the striped counter against its model.
+#[derive(Clone, Copy, Debug)]
+pub struct StripedAlgorithm;
 
 /// The refinement mapping from `impls/src/counter/striped.rs` to `models/src/counter/striped.rs`.
 /// Each atomic of the code is one stripe of the model.

@@ -3,7 +3,8 @@
 use std::marker::PhantomData;
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 
-use super::super::scenarios::{Call, RwLockAlgorithm, written};
+use super::super::mapping::{Call, RwLockAlgorithm};
+use super::super::scenarios::written;
 use crate::threads::{Plain, Runtime, Scenario, System, Tell, Word};
 
 pub(super) const READER: u32 = 1;

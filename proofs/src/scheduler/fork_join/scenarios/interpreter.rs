@@ -6,10 +6,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bisim_models::scheduler::fork_join::Kind;
 
-use super::ForkJoinAlgorithm;
 use super::executors::{Forks, InScope};
 use super::program::{Call, Case, FLAGS, Op, Program, Script};
-use crate::scheduler::fork_join::mapping::ForkStep;
+use crate::scheduler::fork_join::mapping::{ForkJoinAlgorithm, ForkStep};
 use crate::threads::{Plain as _, Runtime, System, Tell, Word as _};
 
 /// The payload of a panic that a script asks for: the number of its task.

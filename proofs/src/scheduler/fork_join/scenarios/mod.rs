@@ -7,7 +7,7 @@ mod real;
 
 use bisim_models::scheduler::fork_join::ForkJoin;
 
-use super::mapping::{ForkJoinMapping, ForkStep};
+use super::mapping::{ForkJoinAlgorithm, ForkJoinMapping, ForkStep};
 use crate::threads::{Algorithm, Compared, Group, Samples, Survivor};
 
 pub(super) use executors::InScope;
@@ -15,10 +15,6 @@ pub(super) use interpreter::{Interpreter, Job};
 pub(super) use program::{Call, Case, Op, blocked_client, single};
 use program::{Program, cases, helping_owner, rare_cases, stolen_half, stolen_task};
 pub use real::on_real_threads;
-
-/// The executor's joins and scopes, compared with their model.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct ForkJoinAlgorithm;
 
 impl Algorithm for ForkJoinAlgorithm {
     type Model = ForkJoin;

@@ -7,7 +7,8 @@ use proptest::strategy::{Strategy as _, ValueTree as _};
 use proptest::test_runner::TestRunner;
 
 use super::program::cases;
-use super::{Case, ForkJoinAlgorithm, Interpreter};
+use super::{Case, Interpreter};
+use crate::scheduler::fork_join::mapping::ForkJoinAlgorithm;
 use crate::threads::{
     Algorithm as _, Event, EventOf, Lockstep, Observer as _, System as _, Tell, What, model_of,
 };

@@ -8,6 +8,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::threads::Setup;
 
+/// The bound of a bounded counter under shuttle.
+pub(in super::super) const BOUND: u64 = 3;
+
+/// Returns the calls that a counter has, with an amount.
+pub(in super::super) fn calls(kind: Kind, amount: u64) -> [Call; 4] {
+    let other = if kind.wraps() { Call::Add(amount) } else { Call::Subtract(amount) };
+    [Call::Get, Call::Add(amount), Call::Add(amount), other]
+}
+
+/// Makes a counter of the production build with a bug, given its kind and its bound.
+pub(in super::super) type Wrapper = fn(Kind, u64) -> Box<dyn Counter>;
+
 /// The shipped counters of one number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Kind {
@@ -129,6 +141,6 @@ pub(in super::super) fn shipped(kind: Kind, bound: u64) -> Box<dyn Counter> {
 }
 
 /// A counter on shuttle's types.
-pub(super) fn explored(kind: Kind, bound: u64) -> Box<dyn Counter> {
+pub(in super::super) fn explored(kind: Kind, bound: u64) -> Box<dyn Counter> {
     make!(bisim_shuttle, kind, bound, panic!("the actor does not run under shuttle"))
 }
