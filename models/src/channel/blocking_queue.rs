@@ -168,7 +168,7 @@ impl Spec for BlockingQueue {
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("producers", "threads that put", (1, 8), [2, 4, 5]),
         Parameter::count("consumers", "threads that get", (1, 8), [2, 3, 4]),
-        Parameter::count("capacity", "places in the buffer (BufCapacity)", (1, 6), [1, 3, 4]),
+        Parameter::count("capacity", "size of the buffer (BufCapacity)", (1, 6), [1, 3, 4]),
     ];
 
     crate::action_classes! {

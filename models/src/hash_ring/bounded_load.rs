@@ -196,8 +196,8 @@ impl Spec for BoundedLoad {
 
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("slots", "slots of the circle", (1, 64), [3, 4, 6]),
-        Parameter::count("bins", "bins that come and go", (1, 6), [2, 3, 3]),
-        Parameter::count("balls", "balls that come and go", (1, 8), [3, 3, 3]),
+        Parameter::count("bins", "bins that are added and removed", (1, 6), [2, 3, 3]),
+        Parameter::count("balls", "balls that are added and removed", (1, 8), [3, 3, 3]),
         Parameter::count("percent", "the factor c, in percent", (100, 1000), [125, 125, 125]),
         Parameter::flag("requests", "balls are requests, which stay where they are", false),
     ];

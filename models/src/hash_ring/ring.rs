@@ -207,7 +207,7 @@ impl Spec for HashRing {
 
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("slots", "slots of the circle", (1, 64), [8, 8, 8]),
-        Parameter::count("nodes", "nodes that come and go", (1, 6), [2, 3, 3]),
+        Parameter::count("nodes", "nodes that join and leave", (1, 6), [2, 3, 3]),
         Parameter::count("virtual_nodes", "points for each unit of weight", (1, 8), [1, 1, 1]),
         Parameter::count("heavy", "nodes that may have weight 2", (0, 6), [1, 1, 2]),
     ];

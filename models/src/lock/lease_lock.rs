@@ -159,7 +159,7 @@ impl Spec for LeaseLock {
 
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("clients", "clients of the lock", (1, 4), [2, 2, 3]),
-        Parameter::count("max_revision", "changes of the store", (1, 100), [4, 6, 6]),
+        Parameter::count("max_revision", "the store's largest revision", (1, 100), [4, 6, 6]),
     ];
 
     crate::action_classes! {

@@ -104,13 +104,13 @@ impl Spec for Rpc {
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::choice(
             "semantics",
-            "the promise of the server",
+            "the server's delivery guarantee",
             &["all", "at-least-once", "at-most-once", "exactly-once"],
             [0, 0, 3],
         ),
         Parameter::count("clients", "clients", (1, 4), [1, 1, 2]),
         Parameter::count("calls", "calls of each client between its crashes", (1, 60), [2, 2, 2]),
-        Parameter::count("crashes", "crashes in all", (0, 100), [1, 1, 1]),
+        Parameter::count("crashes", "total number of crashes", (0, 100), [1, 1, 1]),
     ];
 
     crate::action_classes! {

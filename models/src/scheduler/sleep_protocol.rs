@@ -164,7 +164,7 @@ impl Spec for SleepProtocol {
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("workers", "threads that run tasks", (1, 4), [2, 3, 3]),
         Parameter::count("producers", "threads that push tasks", (1, 3), [1, 1, 1]),
-        Parameter::count("rounds", "tasks that each of them pushes", (1, 4), [2, 2, 3]),
+        Parameter::count("rounds", "tasks that each producer pushes", (1, 4), [2, 2, 3]),
     ];
 
     crate::action_classes! {

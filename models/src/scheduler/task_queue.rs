@@ -126,7 +126,7 @@ impl Spec for TaskQueue {
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("tasks", "tasks that are submitted", (1, 8), [2, 4, 6]),
         Parameter::count("executors", "threads that run tasks", (1, 4), [2, 3, 3]),
-        Parameter::count("capacity", "places in the queue", (1, 8), [1, 2, 3]),
+        Parameter::count("capacity", "size of the queue", (1, 8), [1, 2, 3]),
     ];
 
     crate::action_classes! {

@@ -166,9 +166,9 @@ impl Spec for Timers {
 
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("timers", "tasks that are scheduled", (1, 4), [2, 2, 3]),
-        Parameter::count("periodic", "the first tasks, which may be periodic", (1, 4), [1, 2, 1]),
+        Parameter::count("periodic", "how many of the tasks may be periodic", (1, 4), [1, 2, 1]),
         Parameter::count("delay", "the longest delay or period, in half ticks", (0, 16), [2, 3, 3]),
-        Parameter::count("horizon", "the end of time, in half ticks", (4, 16), [4, 6, 6]),
+        Parameter::count("horizon", "the last time explored, in half ticks", (4, 16), [4, 6, 6]),
     ];
 
     crate::action_classes! {

@@ -175,7 +175,7 @@ impl Spec for WorkStealing {
     const PARAMETERS: &'static [Parameter] = &[
         Parameter::count("tasks", "tasks that are pushed", (1, 8), [2, 3, 4]),
         Parameter::count("thieves", "threads that steal", (1, 4), [1, 2, 2]),
-        Parameter::count("capacity", "places in the first buffer", (1, 8), [1, 1, 2]),
+        Parameter::count("capacity", "initial size of the buffer", (1, 8), [1, 1, 2]),
     ];
 
     crate::action_classes! {

@@ -121,7 +121,7 @@ impl Spec for ReadIndex {
         Parameter::count("clients", "clients that read", (1, 32), [1, 1, 1]),
         Parameter::count("max_leaders", "elections, and the last term", (1, 100), [2, 2, 2]),
         Parameter::count("max_entries", "decided entries", (1, 100), [1, 2, 3]),
-        Parameter::count("max_stops", "stops among them", (0, 100), [0, 1, 1]),
+        Parameter::count("max_stops", "stop entries among the decided ones", (0, 100), [0, 1, 1]),
         Parameter::flag("rotation", "the terms belong to the voters in turn", true),
         Parameter { presets: [0, 1, 1], ..Parameter::flag("crashes", "nodes crash", true) },
     ];

@@ -130,8 +130,8 @@ impl Spec for Reconfiguration {
         Parameter::count("nodes", "nodes", (2, 6), [2, 3, 3]),
         Parameter::count("founders", "voters of the first configuration", (1, 6), [1, 2, 2]),
         Parameter::count("commands", "different commands", (1, 100), [1, 1, 2]),
-        Parameter::count("max_entries", "decided entries in all", (2, 100), [3, 3, 3]),
-        Parameter::count("max_stops", "stops among them", (1, 100), [2, 2, 3]),
+        Parameter::count("max_entries", "total number of decided entries", (2, 100), [3, 3, 3]),
+        Parameter::count("max_stops", "stop entries among the decided ones", (1, 100), [2, 2, 3]),
     ];
 
     crate::action_classes! {
