@@ -114,9 +114,9 @@ pub(super) fn difference(known: &Known, report: &CheckReport) -> Option<String> 
     (!agrees(known, report)).then(|| {
         let (verdict, states, depth) = (known.verdict, count(known.distinct), known.depth);
         format!(
-"baseline changed: expected the verdict \"{verdict}\", {states} states and depth {depth}; \
-             if the change is intended, record it with `bisim check --bless`"
-)
+            "baseline changed: expected the verdict \"{verdict}\", {states} states and depth \
+             {depth}; if the change is intended, record it with `bisim check --bless`"
+        )
     })
 }
 

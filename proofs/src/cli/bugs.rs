@@ -71,7 +71,7 @@ fn print_deferred(deferred: &[(&str, &Deferred)]) {
     let terminal = std::io::stdout().is_terminal();
     let (dim, plain) = if terminal { ("\x1b[2m", "\x1b[0m") } else { ("", "") };
     for (target, Deferred { row, title, source, with, reason }) in deferred {
-        println!("{dim}  {row:<4} {target} · not seeded, needs {with} · {title} ({source})");
+        println!("{dim}  {row:<4} {target} · not injected, needs {with} · {title} ({source})");
         println!("       {reason}{plain}");
     }
 }
@@ -83,8 +83,8 @@ fn waiting(deferred: &[(&str, &Deferred)]) -> String {
     with.dedup();
     match deferred.len() {
         0 => String::new(),
-        1 => format!(" · 1 more known bug cannot be seeded without {}", with.join(", ")),
-        rows => format!(" · {rows} more known bugs cannot be seeded without {}", with.join(", ")),
+        1 => format!(" · 1 more known bug cannot be injected without {}", with.join(", ")),
+        rows => format!(" · {rows} more known bugs cannot be injected without {}", with.join(", ")),
     }
 }
 
@@ -104,7 +104,7 @@ impl Matrix {
         let mut summary = format!("{} of {seen} bugs killed", self.killed);
         for (count, what) in [
             (self.survived, "survived"),
-            (self.absent, "that cannot occur in this design"),
+            (self.absent, "that cannot be injected here"),
             (self.larger, "that need larger bounds"),
         ] {
             if count > 0 {

@@ -155,7 +155,7 @@ fn print(report: &ConformReport, file: Option<&Path>) {
     let bounds = if report.exhaustive {
         "in all runs within these bounds"
     } else {
-        "only in the runs that were tried"
+        "in the runs that were tried"
     };
     println!(
         "{} {} {}: {} ({bounds})\n",

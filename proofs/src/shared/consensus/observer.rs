@@ -146,20 +146,26 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
                 _ => {}
             }
         }
-        let ends = |(term, log): (Term, &Log<_>)| {
-            (term, log.discarded(), log.last_index(), log.last_term())
-        };
-        let stored = ends(C::stored(scene.disk(scene.id)));
-        let is_written = writes > 0 || core.memory().is_none_or(|memory| ends(memory) == stored);
-        require(
-            is_written,
-            "Durability: the node's term or log differs from its disk, but no write is pending",
-        )?;
+        Self::check_writes(scene, writes > 0)?;
         self.answers.check(scene, effects, &self.decisions, before.decided)?;
         if restarts {
             self.check_recovery(scene)?;
         }
         self.timers.entry(scene.id).or_default().check(scene, effects)
+    }
+
+    /// Checks that a node that is not writing has the same term and log in memory as on disk.
+    fn check_writes(scene: &Scene<'_, Replica<C, Store>>, is_writing: bool) -> Result<(), String> {
+        let core = scene.node.core();
+        let ends = |(term, log): (Term, &Log<_>)| {
+            (term, log.discarded(), log.last_index(), log.last_term())
+        };
+        let stored = ends(C::stored(scene.disk(scene.id)));
+        let is_written = is_writing || core.memory().is_none_or(|memory| ends(memory) == stored);
+        require(
+            is_written,
+            "Durability: the node's term or log differs from its disk, but no write is pending",
+        )
     }
 
     /// Checks that a replica which has run recovers like a new one. A driver may use either, and
