@@ -12,7 +12,7 @@ Exit codes:
     1  invalid arguments, or an error in a file
     2  an invariant is not inductive, the specification diverges from its model or code,
        or --drop-guards found a guard that is marked wrongly
-    3  vacuous: the proof says nothing, for example because there is no initial state
+    3  vacuous: the proof says nothing, for example because a transition is never enabled
     4  the solver could not decide, or the time ran out
    69  z3 is missing or has failed
   130  interrupted by a signal")]
