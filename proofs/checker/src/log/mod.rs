@@ -3,11 +3,12 @@
 mod compare;
 mod explain;
 mod follow;
+mod outcome;
 mod places;
 mod project;
 mod read;
 mod steps;
 
-pub use follow::{Followed, LoggedStep, Refusal};
+pub use outcome::{Followed, LoggedStep, Refusal};
 pub use read::{Line, Log, Reader};
 pub(crate) use steps::Steps;

@@ -2,7 +2,8 @@
 
 use std::collections::HashMap;
 
-use super::recording::{BLOCK, Block, Label, Log, OUTSIDE};
+use super::recording::{BLOCK, Block, Label, Log};
+use super::shortcut::OUTSIDE;
 use crate::ByFingerprint;
 use crate::liveness::Conditions;
 use crate::search::memory;

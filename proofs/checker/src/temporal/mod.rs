@@ -31,8 +31,8 @@ use crate::{
 use builder::{Builder, Instance, PathAndCycle};
 use linked::Linked;
 use recording::Property;
-pub(crate) use recording::{OUTSIDE, Recorder, Recording};
-pub(crate) use shortcut::Shortcut;
+pub(crate) use recording::{Recorder, Recording};
+pub(crate) use shortcut::{OUTSIDE, Shortcut};
 
 type Decided = PropertyOutcome<Untyped, UntypedAction>;
 

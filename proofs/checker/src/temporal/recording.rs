@@ -15,9 +15,6 @@ pub(super) type Property = TemporalProperty<UntypedModel>;
 /// The key of a step for each declared fairness.
 pub(super) type Label = Vec<Option<usize>>;
 
-/// Stands for the fingerprint of a state outside the boundary. No fingerprint is 0.
-pub(crate) const OUTSIDE: u64 = 0;
-
 /// The most states of a block.
 pub(super) const BLOCK: usize = 1 << 12;
 

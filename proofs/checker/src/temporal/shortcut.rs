@@ -9,7 +9,8 @@
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
-use super::OUTSIDE;
+/// Stands for the fingerprint of a state outside the boundary. No fingerprint is 0.
+pub(crate) const OUTSIDE: u64 = 0;
 
 /// The state of the shortcut that all workers share.
 #[derive(Default)]

@@ -4,7 +4,8 @@ use bisim_models::common::{Plain, Spec};
 use serde::Serialize;
 use stateright::Model;
 
-use super::Failure;
+use super::{Failure, Refined};
+use crate::checker::Path;
 
 /// A state of the concrete system, which the refinement `R` checks against a model.
 pub type ConcreteState<R> = <<R as Refinement>::Concrete as Model>::State;
@@ -17,6 +18,12 @@ pub type AbstractAction<R> = <<R as Refinement>::Abstract as Model>::Action;
 
 /// The state after a concrete transition, and the model actions that the transition maps to.
 pub type LabelledEnd<R> = (ConcreteState<R>, Vec<AbstractAction<R>>);
+
+/// A sequence of states and actions of the concrete system of the refinement `R`.
+pub type RefinedPath<R> = Path<ConcreteState<R>, ConcreteAction<R>>;
+
+/// The outcome of [`refine`](super::refine) for a refinement `R`.
+pub type RefinedOf<R> = Refined<ConcreteState<R>, ConcreteAction<R>>;
 
 /// A refinement mapping from a concrete system to an abstract model. Each concrete transition maps
 /// to a sequence of model actions, or to none (a stutter).

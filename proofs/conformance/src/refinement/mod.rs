@@ -24,9 +24,9 @@ pub(crate) use evidence::replayed;
 pub use evidence::{Edges, concrete};
 pub use mapping::{
     AbstractAction, AbstractState, ConcreteAction, ConcreteState, Exception, LabelledEnd,
-    MOST_EXCEPTIONS, Mismatch, Refinement,
+    MOST_EXCEPTIONS, Mismatch, RefinedOf, RefinedPath, Refinement,
 };
-pub use outcome::{Coverage, Divergence, ExceptionCount, Failure, Refined, RefinedOf, RefinedPath};
+pub use outcome::{Coverage, Divergence, ExceptionCount, Failure, Refined};
 pub use replay::replay_refinement;
 pub use report::Claim;
 pub use search::{MOST_STATES, refine};

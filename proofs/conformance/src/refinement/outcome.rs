@@ -3,7 +3,6 @@
 use std::fmt;
 use std::time::Duration;
 
-use super::{ConcreteAction, ConcreteState};
 use crate::checker::{ActionCount, Cut, Path, Verdict};
 
 /// A way in which a concrete system fails its refinement check against a model.
@@ -164,12 +163,6 @@ pub struct Refined<S, A> {
     /// The duration of the check.
     pub elapsed: Duration,
 }
-
-/// A sequence of states and actions of the concrete system of the refinement `R`.
-pub type RefinedPath<R> = Path<ConcreteState<R>, ConcreteAction<R>>;
-
-/// The outcome of [`refine`](super::refine) for a refinement `R`.
-pub type RefinedOf<R> = Refined<ConcreteState<R>, ConcreteAction<R>>;
 
 impl<S, A> Refined<S, A> {
     /// Nothing seen yet, of these classes of abstract actions.

@@ -21,7 +21,8 @@ mod walk;
 
 pub use evidence::{Schedules, schedules};
 pub use prepared::Prepared;
-pub use run::{Choice, Failed, Sampled, Sampling, sample};
+pub use run::{Failed, Sampled, Sampling, sample};
+pub use swarm::Choice;
 pub(crate) use visit::visit;
 pub use walk::Walk;
 

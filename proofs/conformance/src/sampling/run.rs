@@ -19,16 +19,6 @@ use crate::cluster::Situation;
 use crate::refinement::{ConcreteAction, ConcreteState, Divergence, Failure};
 use crate::rng::Rng;
 
-/// One element of a random schedule, which selects the next action among the enabled ones. It is
-/// skipped if no action of its kind is enabled.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Choice {
-    /// The kind of action to take, as an index into [`Scheduled::KINDS`].
-    pub kind: usize,
-    /// The index of the action among the enabled actions of that kind, modulo their number.
-    pub which: u16,
-}
-
 /// The options of a check on random schedules.
 #[derive(Clone, Debug)]
 pub struct Sampling {

@@ -5,9 +5,18 @@ use std::collections::BTreeMap;
 
 use bisim::protocol::NodeId;
 
-use super::Choice;
 use crate::cluster::{Checked, ClusterAction, Envelope, Move};
 use crate::rng::Rng;
+
+/// One element of a random schedule, which selects the next action among the enabled ones. It is
+/// skipped if no action of its kind is enabled.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Choice {
+    /// The kind of action to take, as an index into [`KINDS`](super::Scheduled::KINDS).
+    pub kind: usize,
+    /// The index of the action among the enabled actions of that kind, modulo their number.
+    pub which: u16,
+}
 
 /// The part of the cluster that stands still during a phase.
 #[derive(Clone, Copy)]

@@ -6,15 +6,9 @@ use bisim::replica::Reply;
 use bisim::session::{ClientId, SequenceNumber};
 use bisim::state_machine::{Applied, Command, KeyValueCommand};
 
-use super::history::History;
+use super::history::{History, Operation, Outcome};
 use super::{Rng, Workload};
 use crate::cluster::Checked;
-
-/// An operation on the simulated key-value store. No two operations write the same value.
-pub type Operation = KeyValueCommand<u32, u64>;
-
-/// The result of an [`Operation`]: the value of the key before it, or `None` if the key was absent.
-pub type Outcome = Option<u64>;
 
 /// A client with its session.
 #[derive(Clone, Copy, Default)]

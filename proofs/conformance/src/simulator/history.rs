@@ -5,7 +5,11 @@ use std::collections::BTreeMap;
 use bisim::state_machine::{KeyValue, KeyValueCommand, StateMachine};
 use bisim_history::{Answer, Limits, Specification, search, smallest_part};
 
-use super::{Operation, Outcome};
+/// An operation on the simulated key-value store. No two operations write the same value.
+pub type Operation = KeyValueCommand<u32, u64>;
+
+/// The result of an [`Operation`]: the value of the key before it, or `None` if the key was absent.
+pub type Outcome = Option<u64>;
 
 /// One operation of a client, with its outcome if there is one.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -36,11 +36,12 @@ use crate::panics::guarded;
 use crate::rng::Rng;
 
 pub use agreement::{Agreement, Store};
-pub use clients::{Clients, Operation, Outcome};
+pub use clients::Clients;
 pub use clock::Clock;
 pub use event::Moment;
 pub use hardware::{Hardware, Usage};
 pub use healed::Healed;
+pub use history::{Operation, Outcome};
 pub use local::{Answers, FROM_SLEEPERS, Follows, Local, Turn, lease_timer};
 pub use mutant::simulated;
 pub use observer::Observer;

@@ -57,7 +57,8 @@ impl Book {
         let of_target = |target| rules::read(target, &catalogue, &mut sources, &mut errors);
         let rules: Vec<_> = catalogue.targets.iter().map(of_target).collect();
         if errors.is_empty() {
-            errors.extend(seeded::without_rule(&rules));
+            let claimed = rules.iter().flatten().flat_map(|rule| rule.seeded.iter().copied());
+            errors.extend(seeded::without_rule(claimed.collect()));
         }
         if !errors.is_empty() {
             return Err(errors.join("\n"));

@@ -1,6 +1,5 @@
 //! The seeded edits of the one-file implementations, each under the rule that it breaks.
 
-use crate::Rule;
 use crate::edits::{Edit, FILES};
 
 /// A seeded edit, and its file.
@@ -27,10 +26,9 @@ pub(crate) fn of_rule(path: Option<&str>, title: &str) -> Vec<Seeded> {
     all().filter(|seeded| path == Some(&seeded.path()) && seeded.edit.rule == title).collect()
 }
 
-/// Returns one line for each edit that no rule of any target has claimed.
-pub(crate) fn without_rule(targets: &[Vec<Rule>]) -> impl Iterator<Item = String> {
-    let is_claimed = |it: &Seeded| targets.iter().flatten().any(|rule| rule.seeded.contains(it));
-    all().filter(move |seeded| !is_claimed(seeded)).map(|seeded| {
+/// Returns one line for each edit that is not among those `claimed` by a rule.
+pub(crate) fn without_rule(claimed: Vec<Seeded>) -> impl Iterator<Item = String> {
+    all().filter(move |seeded| !claimed.contains(seeded)).map(|seeded| {
         let (Edit { slug, rule, .. }, path) = (seeded.edit, seeded.path());
         format!("the seeded edit {slug}: no rules.toml has `small = {path:?}` and a rule {rule:?}")
     })

@@ -10,6 +10,7 @@ mod lockstep;
 mod network;
 mod node;
 mod restart;
+mod turn;
 mod users;
 mod world;
 
@@ -22,8 +23,8 @@ pub(super) use bounds::{Bounds, READERS, WRITERS};
 pub(super) use lockstep::{Follower, Members};
 pub(super) use network::Wires;
 pub(super) use node::{Message, Node, Of, Record, each};
+pub(super) use turn::Turn;
 pub(super) use users::{ORDER, STALE};
-pub(super) use world::Turn;
 
 /// A bug of the code.
 pub(super) type Code = NodeMutation<Node>;

@@ -2,7 +2,7 @@
 
 use bisim::consensus::Timeout;
 use bisim::protocol::NodeId;
-use bisim::service::{Bytes, Membership, Reply, Request, RequestId, Step, Timer};
+use bisim::service::{Bytes, Membership, Request, RequestId, Timer};
 use bisim::session::{ClientId, SequenceNumber};
 use bisim::state_machine::Command;
 use bisim_models::common::SmallSet;
@@ -12,7 +12,7 @@ use super::action::Action;
 use super::bounds::STEPS;
 use super::network::Wires;
 use super::users::Users;
-use super::{Bounds, Message, Node, Of, READERS, Record, WRITERS};
+use super::{Bounds, Node, Of, READERS, Turn, WRITERS};
 use crate::cluster::{Cluster, ClusterAction, ClusterState, Move, Shared, Site, Transition};
 
 /// The most exchanges in one [`Action::Settle`].
@@ -25,36 +25,6 @@ pub(super) struct World {
     pub(super) partition: SmallSet,
     /// The nodes whose machines have stalled. A restart also ends a stall.
     pub(super) stalled: SmallSet,
-}
-
-/// One event at one node.
-pub(crate) struct Turn<'a> {
-    pub(crate) id: usize,
-    pub(crate) event: &'a ClusterAction<Node>,
-    pub(crate) before: &'a Site<Node>,
-    pub(crate) after: &'a Site<Node>,
-    /// The node after the event, unless that is a crash.
-    pub(crate) node: Option<&'a Node>,
-    pub(crate) steps: &'a [Step<()>],
-    pub(crate) replies: &'a [Reply],
-}
-
-impl Turn<'_> {
-    /// Returns the record that becomes durable.
-    pub(crate) fn durable(&self) -> Option<&Record> {
-        let oldest = self.before.pending.first().map(|pending| &pending.record);
-        oldest.filter(|_| matches!(self.event, ClusterAction::Durable { .. }))
-    }
-
-    /// Returns the message that arrives, after its sender.
-    pub(crate) fn message(&self) -> Option<(NodeId, &Message)> {
-        match self.event {
-            ClusterAction::Network(Move::Deliver(it) | Move::Duplicate(it)) => {
-                Some((it.from, &it.message))
-            }
-            _ => None,
-        }
-    }
 }
 
 impl World {
