@@ -57,7 +57,7 @@ fn write_pages(folder: PathBuf, look: impl Fn(&Path, &str, &str)) {
     std::fs::write(folder.join("history.jsonl"), history).expect("written");
     for (args, ends, at, says) in [
         ("check mutex --bug lock/late-sleeper", 2, "1.6", "Violated: no lost wake-up"),
-        ("check mutex --preset quick", 0, "1.0", "The state at the beginning"),
+        ("check mutex --preset quick", 0, "1.0", "The initial state"),
         ("bugs raft/commits-old-term", 0, "1.10", "Violated: LeaderCompleteness"),
         ("simulate raft --seeds 1 --nodes 3", 0, "1.60", "60 of 60"),
         ("simulate zab-service --seed 1", 0, "1", "s: configuration 2: n"),

@@ -56,14 +56,14 @@ fn a_violation_is_shrunk_and_its_printed_command_repeats_it() {
 fn a_child_that_never_saves_is_told_so() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_bisim-blackbox-under-test"));
     command.args(["--servers", "1", "--", "sh", "-c", SERVER]);
-    ends(&mut command, 2, &["server 0 restarts", "agreement", "No reply has had a `disk`"]);
+    ends(&mut command, 2, &["server 0 restarts", "agreement", "No reply had a `disk` field"]);
 }
 
 #[test]
 fn a_crash_shows_the_end_of_standard_error() {
     let crash = r"seq 1000 >&2; printf 'KeyError\033[2J' >&2; exit 7";
     let parts =
-        ["crashed: server 0 ends (exit status: 7)", "\n    970\n", "1000\n    KeyError\\u{1b}"];
+        ["crashed: server 0 exited (exit status: 7)", "\n    970\n", "1000\n    KeyError\\u{1b}"];
     assert!(!ends(&mut command("", crash), 2, &parts).contains("900"));
 }
 
@@ -75,7 +75,10 @@ fn a_bad_line_is_named_with_its_request() {
         ("yes | tr -d '\\n'", "a line of over 16 MiB"),
         (r#"echo '{"sent": []}'; read -r _"#, "unknown field `sent`"),
         (r#"echo '{"leads": true, "commit": -1}'; read -r _"#, r#"`{"commit": -1}`: invalid"#),
-        (r#"echo '{"send": [[1, 0]]}'; read -r _"#, "the receiver 1, but the ids are 0 to 0"),
+        (
+            r#"echo '{"send": [[1, 0]]}'; read -r _"#,
+            "a message for server 1, but the ids are 0 to 0",
+        ),
         (r#"echo '{"term": 1}'; read -r _"#, "either `committed`, or `term`, `log` and `commit`"),
     ] {
         let request = r#"error: server 0 has replied to {"type":"propose","command":1} with "#;
@@ -88,7 +91,7 @@ fn a_bad_line_is_named_with_its_request() {
 fn a_program_that_cannot_run_gets_one_message() {
     let program = || Command::new(env!("CARGO_BIN_EXE_bisim-blackbox-under-test"));
     ends(program().args(["--", "no-such-program"]), 69, &["cannot start no-such-program"]);
-    ends(program().args(["--", "false"]), 1, &["ends (exit status: 1) before its first reply"]);
+    ends(program().args(["--", "false"]), 1, &["exited (exit status: 1) before its first reply"]);
     ends(program().args(["--servers", "6", "--", "true"]), 1, &["a number from 1 to 5"]);
     ends(program().args(["true", "--runs", "2"]), 1, &["-- <PROGRAM>"]);
     ends(&mut command("--runs 0", ""), 3, &["vacuous"]);

@@ -36,7 +36,7 @@ fn each_log_gets_its_verdict() {
         ("term", 4, "there is no larger term"),
         ("times", 0, "1 line"),
         ("two-heads", 0, "8 lines"),
-        ("value", 1, "line 10: the model's parameters leave no room"),
+        ("value", 1, "line 10: the model's parameters do not allow"),
     ] {
         let output = bisim(&fixture("inputs"), &format!("conform raft --log raft-{name}.jsonl"));
         let said = stdout(&output) + &stderr(&output);
@@ -92,8 +92,8 @@ fn hosts_are_read_however_they_were_saved() {
     }
     for (text, says) in [
         ("\n", "hosts: the file has no address"),
-        ("127.0.0.1", "line 1: `127.0.0.1` is no address"),
-        ("\u{1b}[2J:0", r"`\u001b[2J:0` is no address"),
+        ("127.0.0.1", "line 1: `127.0.0.1` is not an address"),
+        ("\u{1b}[2J:0", r"`\u001b[2J:0` is not an address"),
         ("127.0.0.1:0 slots=2", "line 1: `slots=2` follows the address"),
         ("127.0.0.1:0\n\n127.0.0.1:0", "line 3: 127.0.0.1:0 is also on line 1"),
     ] {

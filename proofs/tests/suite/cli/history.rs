@@ -34,7 +34,7 @@ fn each_case_has_its_exit_code_and_a_short_reason() {
 fn a_drain_shows_a_lost_element() {
     let output = bisim(&cases(), "history ../queue-drain.edn");
     assert_eq!(exit(&output), 2);
-    assert!(stdout(&output).contains("no drain answers 2"), "{}", stdout(&output));
+    assert!(stdout(&output).contains("enqueued element 2"), "{}", stdout(&output));
 }
 
 /// Returns a folder with a history that calls `f` for each number and then reads.

@@ -155,5 +155,5 @@ fn a_missing_process_ends_the_search() {
     let folder = folder("hosts-missing");
     hosts(&folder, 2);
     let said = stderr(&end(start(&folder, "paxos", 0)));
-    assert!(said.contains("is missing after 25 seconds") && said.lines().count() == 1, "{said}");
+    assert!(said.contains("not connected after 25 seconds") && said.lines().count() == 1, "{said}");
 }

@@ -73,10 +73,14 @@ fn long_a_broken_promise_needs_one_acceptor_and_two_ballots() {
 fn long_proved_is_no_accident() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../prover/tests/specifications");
     for (name, code, words) in [
-        ("derived-free-variable", 1, ":4:18: `C` is no argument of `busy`"),
-        ("trace-hides-transition", 1, ":13:1: `transition` cannot stand within the trace"),
+        (
+            "derived-free-variable",
+            1,
+            ":4:18: `C` is not an argument of the derived relation `busy`",
+        ),
+        ("trace-hides-transition", 1, ":13:1: `transition` is not allowed inside the trace"),
         ("one-element-axiom", 0, "No model of the axioms has two elements"),
-        ("monitor-never-fires", 0, "detect is dead"),
+        ("monitor-never-fires", 0, "detect is never enabled"),
         ("successor", 0, "proved, vacuity undecided"),
         ("assumes-hides-axiom", 0, "!faulty(N)"),
     ] {

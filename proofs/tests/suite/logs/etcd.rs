@@ -68,7 +68,7 @@ fn a_wrong_number_is_refused_at_its_line() {
         ("SendRequestVoteRequest", "/msg/index", "msg.index is"),
         ("SendAppendEntriesRequest", "/msg/commit", "msg.commit is"),
         ("SendAppendEntriesResponse", "/msg/index", "msg.index is"),
-        ("ReceiveAppendEntriesResponse", "/msg/index", "sends the nearest: index is"),
+        ("ReceiveAppendEntriesResponse", "/msg/index", ", differs: index is"),
     ] {
         let mut events = until(name);
         let number = events.last_mut().unwrap().pointer_mut(field).unwrap();

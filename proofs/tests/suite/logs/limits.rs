@@ -33,7 +33,7 @@ fn a_parameter_that_is_too_small_is_no_violation() {
     ] {
         let log = Log::parse(&format!("{before}\n{}", json!({ "action": action }))).unwrap();
         let why = model(&target(name), &[]).follow(&log, 0, &AtomicBool::new(false)).unwrap_err();
-        assert!(why.contains("parameters leave no room"), "{action}: {why}");
+        assert!(why.contains("parameters do not allow"), "{action}: {why}");
     }
     let missing = r#"{"action":{"AppendEntries":{"i":0,"j":1,"entries":3}}}"#;
     assert!(!refusal("raft", &format!("{leader}\n{missing}")).cut, "the leader has two entries");

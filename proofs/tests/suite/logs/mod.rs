@@ -90,7 +90,7 @@ fn raft_rs_sends_entries_that_are_known_to_be_there() {
 #[test]
 fn a_refusal_names_the_nearest_message_and_its_differences() {
     let why = refusal("raft", &changed(110, "\"mmatch_index\":3", "\"mmatch_index\":4")).why;
-    assert!(why.contains("the nearest is Receive(m=AppendEntriesResponse("), "{why}");
+    assert!(why.contains("the closest match is Receive(m=AppendEntriesResponse("), "{why}");
     assert!(why.ends_with("): mmatch_index is 4 in the log, and 3 in flight"), "{why}");
 }
 
@@ -179,9 +179,9 @@ fn a_line_that_is_wrong_is_named() {
         ("{\"action\"", "line 1 is cut off"),
         ("{\"step\": 1}", "line 1: missing field `action`"),
         (r#"{"action": 1, "stat": {}}"#, "line 1: unknown field `stat`: did you mean `state`?"),
-        ("{\"set\": {\"n\": 1}}\r{\"set\": {\"n\": 2}}", "line 2: n is 1 already"),
+        ("{\"set\": {\"n\": 1}}\r{\"set\": {\"n\": 2}}", "line 2: n is already 1"),
         ("{\"action\": 1}\r\n\r\n{\"set\": {}}", "line 3: write `set` and `insert` on a line"),
-        ("[{\"action\": 1}]", "line 1 is no JSON object"),
+        ("[{\"action\": 1}]", "line 1 is not a JSON object"),
         ("{\"set\": {}}\n{\"state\": 1}", "line 2: missing field `action`"),
         ("{\"set\": {}, \"inserts\": []}\n", "line 1: unknown field `inserts`"),
     ] {
@@ -198,9 +198,12 @@ fn a_line_that_is_wrong_is_named() {
         ),
         (
             r#"{"action": {"Acquire": {"thread": 0}}, "state": {"wrod": "Locked"}}"#,
-            "line 1: the model has no wrod: it has word, threads",
+            "line 1: the model's state has no field wrod, only word, threads",
         ),
-        ("{\"insert\": [\"Wak\"]}\n{\"action\": {\"Acquire\": {\"thread\": 0}}}", "insert Wak: "),
+        (
+            "{\"insert\": [\"Wak\"]}\n{\"action\": {\"Acquire\": {\"thread\": 0}}}",
+            "cannot insert Wak: ",
+        ),
     ] {
         let log = Log::parse(text).expect("the log can be read");
         let why = mutex.follow(&log, 0, &AtomicBool::new(false)).expect_err("no such action");

@@ -106,7 +106,7 @@ fn a_lost_wake_up_is_a_call_without_end() {
     shorter.steps.pop();
     shorter.last = trace.stem[trace.stem.len() - 2].state.clone();
     let why = gone(shorter);
-    assert!(why.contains("not fair"), "the thread is about to sleep: {why}");
+    assert!(why.contains("now violates"), "the thread is about to sleep: {why}");
 }
 
 #[test]

@@ -300,7 +300,7 @@ fn what_local_users_see_is_judged() {
         }
     });
     let why = failure::<SimulatedQueue>(done);
-    assert!(why.contains("has another result than nothing"), "{why}");
+    assert!(why.contains("is not the reported nothing"), "{why}");
     let replaced = NodeMutation::on_write(|disk: &mut GCounter, copy| disk.clone_from(copy));
     let why = failure::<Counting<GossipNodes<GCounter>>>(replaced);
     assert!(why.contains("a count was forgotten"), "{why}");

@@ -186,7 +186,7 @@ fn a_survivor_that_is_no_ordering_any_more_is_reported() {
     let violated: Vec<_> = violated.map(|report| report.scope.as_str()).collect();
     assert_eq!(violated, [format!("--weaken: {}", survivors[0].0)]);
     let why = reports[0].divergence.as_deref();
-    assert_eq!(why, Some("is listed as a survivor, and is no ordering"));
+    assert_eq!(why, Some("`SURVIVORS` lists an ordering that the code does not use"));
     assert!(reports.len() > 1, "the orderings that there are have reports as well");
     // An interrupted run does not know all orderings, and so accuses no survivor.
     let interrupted = weaken::<MutexAlgorithm>(&survivors, &Arc::new(AtomicBool::new(true)));

@@ -36,7 +36,7 @@ fn a_trace_of_other_code_no_longer_applies() {
     assert_eq!(gone(&other), "mutex has no system another system any more");
     let mut swapped = file.clone();
     swapped.steps.swap(0, 1);
-    assert_eq!(gone(&swapped), "step 1 is another one now");
+    assert_eq!(gone(&swapped), "step 1 differs from the recorded step");
     let otherwise = TraceFile { last: json!("another failure"), ..file };
     assert!(gone(&otherwise).starts_with("the run now fails in another way"));
 }
@@ -49,20 +49,26 @@ fn no_explorer_runs_what_a_damaged_trace_asks_for() {
         change(&mut file.initial);
         gone(&file)
     };
-    assert!(damaged(&|run| *run = json!({ "calls": 3 })).starts_with("the run cannot be read"));
+    assert!(
+        damaged(&|run| *run = json!({ "calls": 3 }))
+            .starts_with("the recorded run cannot be parsed")
+    );
     let calls = |calls: Value| damaged(&|run| run["scenario"]["calls"] = calls.clone());
-    assert_eq!(calls(json!([[], []])), "no explorer runs such a scenario");
-    assert_eq!(calls(json!(vec![["Lock"]; 9])), "no explorer runs such a scenario");
+    assert_eq!(calls(json!([[], []])), "the recorded scenario has no calls, or too many threads");
+    assert_eq!(
+        calls(json!(vec![["Lock"]; 9])),
+        "the recorded scenario has no calls, or too many threads"
+    );
     let many = calls(json!(vec![vec!["Lock"; 32]; 2]));
-    assert!(many.starts_with("the model has no room for the run"), "{many}");
+    assert!(many.starts_with("the scenario exceeds the model's limits"), "{many}");
     for number in [0, 1_000_001, u64::MAX] {
         let why = damaged(&|run| run["schedule"]["Explored"]["execution"] = json!(number));
-        assert_eq!(why, format!("no exploration comes to execution {number}"));
+        assert_eq!(why, format!("the recorded execution number {number} is out of range"));
     }
     let why = damaged(&|run| run["schedule"]["Explored"]["preemptions"] = json!(usize::MAX));
-    assert_eq!(why, "loom does not bound preemptions so high");
+    assert_eq!(why, "the recorded preemption bound exceeds loom's maximum of 255");
     let why = damaged(&|run| run["schedule"] = json!({ "Chosen": [] }));
-    assert_eq!(why, "code with a bug is explored, not sampled");
+    assert_eq!(why, "the trace is from shuttle, but this mutant runs under loom");
 }
 
 #[test]
@@ -72,10 +78,10 @@ fn a_sampled_trace_is_read_with_the_same_care() {
     let mut explored = file.clone();
     explored.initial["schedule"] =
         json!({ "Explored": { "preemptions": null, "execution": 1, "compared": true } });
-    assert_eq!(gone(&explored), "this code with a bug is sampled, not explored");
+    assert_eq!(gone(&explored), "the trace is from loom, but this mutant runs under shuttle");
     let mut crowded = file;
     crowded.initial["scenario"]["calls"][0][0]["client"] = json!(200);
-    assert!(gone(&crowded).starts_with("the model has no room for the run"));
+    assert!(gone(&crowded).starts_with("the scenario exceeds the model's limits"));
 }
 
 /// The trace of a counter says which of the counters it is.
@@ -89,5 +95,5 @@ fn every_counter_is_right_where_a_mutant_is_wrong() {
     }
     let mut unknown = file;
     unknown.initial["scenario"]["setup"] = json!("Abacus");
-    assert!(gone(&unknown).starts_with("the run cannot be read"));
+    assert!(gone(&unknown).starts_with("the recorded run cannot be parsed"));
 }
