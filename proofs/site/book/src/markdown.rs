@@ -86,6 +86,7 @@ fn edit(rule: &Rule, Edit { from, to, fails, .. }: &Edit, function: &str) -> Opt
 
 /// Returns the table of the targets' evidence, and the commands that run it.
 pub(crate) fn checks<'a>(targets: impl Iterator<Item = &'a Target>) -> String {
+    const FIRST_BUILD: &str = "about 5 minutes at first";
     let (mut rows, mut commands) = (String::new(), String::new());
     let (mut sampled, mut proved) = (None, Vec::new());
     for target in targets {
@@ -94,14 +95,16 @@ pub(crate) fn checks<'a>(targets: impl Iterator<Item = &'a Target>) -> String {
         let kinds = listed(tests.iter().map(|test| test.trim_start_matches(&prefix).to_owned()));
         let theorem = target.specification().map(|path| format!("[yes]({ROOT}/{path})"));
         rows += &format!("| {name} | {kinds} | {} |\n", theorem.as_deref().unwrap_or("no"));
-        commands += &format!("{}  # slow\n", target.test_command(&prefix));
+        commands += &format!("{}  # {FIRST_BUILD}\n", target.test_command(&prefix));
         let test = tests.iter().find(|test| test.ends_with("::sampled"));
         sampled = sampled.or(test.map(|test| target.test_command(test)));
         proved.extend(target.proved.then_some(name.as_str()));
     }
-    commands.extend(sampled.map(|command| format!("PROPTEST_CASES=5000 {command}  # slow\n")));
+    if let Some(command) = sampled {
+        commands += &format!("PROPTEST_CASES=5000 {command}  # {FIRST_BUILD}\n");
+    }
     if !proved.is_empty() {
-        commands += &format!("bisim prove {}  # slow\n", proved.join(" "));
+        commands += &format!("bisim prove {}  # under a minute\n", proved.join(" "));
     }
     let head = "| target | [tests](../property-tests.md) | [proved](../proofs.md) |\n|---|---|---|";
     if rows.contains("one_step") || rows.contains("recovers") {
