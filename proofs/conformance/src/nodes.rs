@@ -86,7 +86,8 @@ pub trait NodeMapping: Sized + Send + Sync + 'static {
         Vec::new()
     }
 
-    /// Returns the classes of model actions that the nodes need not offer. Defaults to none.
+    /// Returns the classes of model actions that the nodes omit on purpose, and that the coverage
+    /// check therefore does not require. Defaults to none.
     fn exceptions(_scope: &Self::Scope) -> Vec<Exception<Nodes<Self>>> {
         Vec::new()
     }
@@ -115,13 +116,15 @@ pub struct Nodes<M: NodeMapping> {
 }
 
 impl<M: NodeMapping> Nodes<M> {
-    /// Creates the model's target in the family `folder`, with a random and an exhaustive check.
+    /// Creates the suite's entry for this algorithm, with a random and an exhaustive refinement
+    /// check. `folder` is the directory that it shares with related algorithms, such as `lock`.
     pub fn target(folder: &'static str) -> Target {
         let systems = vec![Schedules::<Self>::boxed(), Edges::<Self>::boxed()];
         Target { systems, ..Target::of::<M::Model>(folder) }
     }
 
-    /// Creates a mutant with `bug` that must fail `check` in the first cluster of `M::EXPLORED`.
+    /// Creates a mutant with `bug` that must fail `check` in an exhaustive search of the first
+    /// cluster of `M::EXPLORED`.
     pub fn explored(bug: NodeMutation<M::Node>, check: Failure) -> Mutant {
         Edges::<Self>::mutant(bug, Some(M::EXPLORED[0].params()), check)
     }

@@ -8,7 +8,8 @@ pub use crate::simulator::Simulate;
 
 /// One algorithm of the suite: its model, the checks of its implementations, and its known bugs.
 pub struct Target {
-    /// The algorithm's family, such as `lock`: its folder in `models`, `impls` and `proofs`.
+    /// The directory, such as `lock`, that holds this algorithm and related ones in each of
+    /// `models`, `impls` and `proofs`.
     pub folder: &'static str,
     /// A short description of the algorithm.
     pub title: &'static str,
@@ -29,7 +30,8 @@ pub struct Target {
 }
 
 impl Target {
-    /// Creates a target for the model `S` in the family `folder`, with all other fields empty.
+    /// Creates the suite's entry for the algorithm that `S` models, with no checks or bugs yet.
+    /// `folder` is the directory that it shares with related algorithms, such as `lock`.
     pub fn of<S: Spec>(folder: &'static str) -> Self {
         Self {
             folder,
@@ -44,17 +46,18 @@ impl Target {
         }
     }
 
-    /// Returns the target's name on the command line.
+    /// Returns the algorithm's name on the command line.
     pub fn name(&self) -> &'static str {
         self.model.name
     }
 
-    /// Returns the folder of the target's mapping, scenarios and bugs, relative to the repository.
+    /// Returns the directory of the algorithm's refinement mapping, test scenarios and seeded bugs,
+    /// relative to the repository's root.
     pub fn proofs(&self) -> String {
         format!("proofs/src/{}/{}", self.folder, self.name().replace('-', "_"))
     }
 
-    /// Returns the kinds of checks that this target has, without duplicates.
+    /// Returns the kinds of checks that this algorithm has, without duplicates.
     pub fn evidence(&self) -> Vec<Evidence> {
         let mut kinds = vec![Evidence::Explored];
         for &kind in self.systems.iter().flat_map(|system| system.evidence()) {
@@ -66,7 +69,7 @@ impl Target {
         kinds
     }
 
-    /// Returns whether the target has an implementation, but `bug` is seeded only in its model.
+    /// Returns whether the algorithm has an implementation, but `bug` is seeded only in its model.
     /// Killing such a mutant says nothing about the implementation.
     pub fn is_model_only(&self, bug: &Bug) -> bool {
         self.files.iter().any(|file| file.starts_with("impls/"))
@@ -77,7 +80,7 @@ impl Target {
     /// Replays a trace file on the model, implementation or mutant that it was recorded on.
     ///
     /// # Errors
-    /// If the target has changed so that the trace no longer applies.
+    /// If the model or the code has changed so that the trace no longer applies.
     pub fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let gone = |what: &str| stale(format!("{} has no {what} any more", self.name()));
         if let Some(slug) = &file.bug {

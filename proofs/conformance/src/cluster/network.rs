@@ -62,7 +62,8 @@ pub trait Network<M>: Value + Default {
     /// Fails if the move is not possible now, such as the delivery of a message not in flight.
     fn make(&mut self, of: &Move<M>) -> Result<Option<Envelope<M>>, NoSuchMessage>;
 
-    /// Closes the link from one node to a peer. Does nothing by default, for lack of links.
+    /// Closes the link from one node to a peer. The default, for a network without links, does
+    /// nothing.
     fn end_link(&mut self, _by: NodeId, _peer: NodeId) {}
 
     /// Drops the messages in flight that the predicate rejects. The default keeps all messages.

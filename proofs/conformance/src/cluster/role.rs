@@ -17,7 +17,7 @@ pub enum Role<C, S> {
     Server(S),
 }
 
-/// The event as a node of one role knows it; `None` if it is for the other role.
+/// Converts a cluster's event to that of one role, or to `None` if it is for the other role.
 macro_rules! event_of {
     ($role:ident, $disk:tt, $event:expr) => {
         match $event {
@@ -32,7 +32,7 @@ macro_rules! event_of {
     };
 }
 
-/// The buffer of a cluster, as the nodes of one role see it.
+/// Adapts a cluster's output buffer so that the nodes of one role can emit effects into it.
 macro_rules! out_of {
     ($role:ident, $node:ident, $other:ident, $out:ident) => {
         struct $out<'o, Other, O>(&'o mut O, PhantomData<Other>);

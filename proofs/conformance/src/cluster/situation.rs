@@ -4,7 +4,7 @@ use bisim::protocol::{Event, NodeId, Protocol};
 
 use super::{Checked, ClusterAction, Move, Shared, Site};
 
-/// The prefix that marks a count in a report as that of a [`Situation`], a coverage goal.
+/// The prefix of a counter's name in a report if it counts the runs that reach a coverage goal.
 pub const SITUATION: &str = "situation: ";
 
 /// A coverage goal: a rare case that random testing must reach, such as "a follower overwrites an
@@ -17,7 +17,8 @@ pub struct Situation<P: Protocol> {
     pub name: &'static str,
     /// Returns whether the event or crash that is about to happen reaches this coverage goal.
     pub holds: fn(&Scene<'_, P>) -> bool,
-    /// Whether some runs inject a fault right after this case: see [`critical`](Self::critical).
+    /// Whether some runs inject a fault right after they reach this coverage goal: see
+    /// [`critical`](Self::critical).
     pub is_critical: bool,
 }
 
@@ -27,7 +28,8 @@ impl<P: Protocol> Situation<P> {
         Self { name, holds, is_critical: false }
     }
 
-    /// Marks this case as critical: some runs inject a fault at the node right after the event.
+    /// Marks this coverage goal as critical: some runs inject a fault at a node right after an
+    /// event at that node has reached the goal.
     #[must_use]
     pub fn critical(self) -> Self {
         Self { is_critical: true, ..self }

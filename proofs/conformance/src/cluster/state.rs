@@ -24,7 +24,7 @@ pub struct ClusterState<P: Checked, N> {
     pub counted: u32,
     /// The distinct replies sent to clients so far, sorted. A history variable: no node reads it.
     pub replies: Vec<P::Reply>,
-    /// The steps recorded so far, or empty without
+    /// The steps that the nodes have recorded so far. It is empty unless the cluster uses
     /// [`keeping_steps`](super::Cluster::keeping_steps).
     #[serde(default, skip_serializing_if = "SortedSet::is_empty")]
     pub taken: SortedSet<P::Step>,
@@ -61,7 +61,7 @@ pub struct Pending<P: Checked> {
     pub replies: Vec<P::Reply>,
     /// The recorded steps that take effect once the write is durable.
     pub steps: Vec<P::Step>,
-    /// The node before the write, or `None` without
+    /// The node's state before the write. It is `None` unless the cluster uses
     /// [`keeping_before`](super::Cluster::keeping_before).
     #[serde(default = "none", skip_serializing_if = "Option::is_none")]
     pub before: Option<Before<P>>,

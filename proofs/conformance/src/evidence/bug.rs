@@ -22,8 +22,8 @@ pub struct Known {
 }
 
 /// Starts the description of a published or textbook bug. `slug` is its name on the command line,
-/// in the form `family/name`. `row` is its id in the catalogue of known bugs, such as `L12`, or
-/// `own` if it has none.
+/// which starts with its group of algorithms, as in `lock/name`. `row` is its id in the catalogue
+/// of known bugs, such as `L12`, or `own` if it has none.
 #[track_caller]
 pub fn known(slug: &'static str, row: &'static str) -> Known {
     Known { slug, row, title: "", source: "", record: Location::caller() }
@@ -44,11 +44,11 @@ impl Known {
 
     /// Finishes the bug with the mutants that seed it, each of which a check must detect (kill).
     pub fn killed_by<const N: usize>(self, mutants: [Mutant; N]) -> Bug {
-        const { assert!(N > 0, "a bug that nothing kills needs a reason: see cannot_show") };
+        const { assert!(N > 0, "the bug has no mutant: add one, or call `cannot_show`") };
         self.with(mutants.into(), "")
     }
 
-    /// Finishes a bug that has no mutant. `reason` explains why it cannot occur in this target.
+    /// Finishes a bug that has no mutant. `reason` explains why it cannot occur in this algorithm.
     pub fn cannot_show(self, reason: &'static str) -> Bug {
         self.with(Vec::new(), reason)
     }
@@ -61,7 +61,8 @@ impl Known {
 
 /// A known bug of an algorithm, with the mutants that seed it into the model or the code.
 pub struct Bug {
-    /// The bug's name on the command line, in the form `family/name`.
+    /// The bug's name on the command line: its group of algorithms, such as `lock`, a slash, and
+    /// its own name.
     pub slug: &'static str,
     /// The bug's id in the catalogue of known bugs, such as `L12`, or `own` if it has none.
     pub row: &'static str,
@@ -72,7 +73,7 @@ pub struct Bug {
     /// The source location of the call to [`known()`] that declares this bug.
     pub record: &'static Location<'static>,
     /// The models and implementations with this bug seeded, each with the check that must fail.
-    /// Empty if the bug cannot occur in this target.
+    /// Empty if the bug cannot occur in this algorithm.
     pub mutants: Vec<Mutant>,
     /// A remark for the reader, or, if there is no mutant, the reason why the bug cannot occur.
     pub note: &'static str,
@@ -103,7 +104,7 @@ pub struct Deferred {
     pub source: &'static str,
     /// The missing feature that the bug needs, such as `snapshots` or `reads`.
     pub with: &'static str,
-    /// The reason why the bug cannot occur without that feature.
+    /// The reason why the bug cannot occur until the algorithm gains the feature named in `with`.
     pub reason: &'static str,
 }
 
@@ -119,7 +120,8 @@ impl Deferred {
         Self { source, ..self }
     }
 
-    /// Sets the missing feature, and the reason why the bug cannot occur without it.
+    /// Sets the feature that the algorithm lacks, and the reason why the bug cannot occur without
+    /// it.
     #[must_use]
     pub const fn needs(self, feature: &'static str, reason: &'static str) -> Self {
         Self { with: feature, reason, ..self }
@@ -132,7 +134,8 @@ pub struct Mutant {
     pub evidence: Evidence,
     /// The name of the property or check that must fail. Any other failure counts as survival.
     pub check: &'static str,
-    /// The smallest preset whose bounds expose the bug. At smaller bounds the mutant survives.
+    /// The smallest preset of search bounds that exposes the bug. At smaller bounds the mutant
+    /// survives.
     pub from: Preset,
     /// The model or implementation that contains the bug.
     pub system: Box<dyn Seeded>,
@@ -152,7 +155,7 @@ pub trait Seeded: Send + Sync {
     /// If the mutant has changed so that the trace no longer applies.
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError>;
 
-    /// Returns the mutated model, or `None` if the bug is not seeded in the target's model.
+    /// Returns the mutated model, or `None` if the bug is not seeded in the algorithm's model.
     fn model(&self) -> Option<&MutatedModel> {
         None
     }

@@ -60,7 +60,7 @@ pub struct ConformOptions {
 
 impl ConformOptions {
     /// The default number of random cases of `bisim conform`. A run of at least this size must
-    /// reach every coverage goal (situation), or it is vacuous.
+    /// reach every rare case that is declared as a coverage goal, or it is vacuous.
     pub const FULL_SAMPLE: u32 = 1_000;
 }
 
@@ -76,7 +76,7 @@ pub struct Figure {
 /// The result of one conformance check of one implementation.
 #[derive(Clone, Debug, Serialize)]
 pub struct ConformReport {
-    /// The name of the checked target.
+    /// The name of the checked algorithm.
     pub target: &'static str,
     /// The kind of check that ran.
     pub evidence: Evidence,

@@ -34,7 +34,7 @@ pub fn explored_at<S: Spec>(
 /// within the named bounds `scope` must violate `invariant`.
 ///
 /// # Panics
-/// If the model has no random-walk scope named `scope`.
+/// If the model has no bounds for random walks that are named `scope`.
 pub fn walked<S: Scopes>(mutation: Mutation<S>, invariant: &'static str, scope: &str) -> Mutant {
     let mut walked = S::SCOPES.iter().filter(|known| WalkOptions::of_scope(known).is_some());
     let scope = walked.find(|known| known.name == scope).expect("the model has the scope of walks");
@@ -100,7 +100,7 @@ impl MutatedModel {
     }
 
     /// Returns the model parameters for checking this mutant: those of `preset` with the mutant's
-    /// overrides, or those of its random-walk scope.
+    /// overrides, or the bounds of its random walks if it has any.
     pub fn params(&self, preset: Preset) -> Params {
         if let Some(scope) = self.scope() {
             return scope.params(self.parameters);

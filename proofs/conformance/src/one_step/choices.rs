@@ -112,7 +112,7 @@ impl Choices {
     /// and an exhaustive enumeration tries them all.
     #[track_caller]
     pub fn weighted<const N: usize>(&mut self, weights: [u32; N]) -> u64 {
-        const { assert!(N > 0, "there is an index to choose") };
+        const { assert!(N > 0, "`weights` must not be empty") };
         self.choose(N as u64, |rng| rng.weighted(&weights.map(u64::from)) as u64)
     }
 

@@ -14,8 +14,9 @@ use crate::report::{Replayed, TraceError, TraceFile, brief, to_value};
 use crate::sampling::{Scheduled, visit};
 use crate::target::Target;
 
-/// Adds the check `one-step`, which tests single steps from generated states, to `target`. It also
-/// tests the local invariant and the assumption on random schedules of the cluster `R`.
+/// Adds the check `one-step`, which tests single steps from generated states, to the algorithm
+/// `target`. It also tests [`OneStep::invariant`] and [`OneStep::assumption`] on random schedules
+/// of the cluster `R`.
 ///
 /// Each seeded bug of the implementation gains a [`mutant`], unless the check `recovery` covers it,
 /// or `cannot_show` lists its slug with the reason why one step cannot detect it. The check is

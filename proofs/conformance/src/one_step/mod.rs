@@ -91,7 +91,8 @@ pub trait OneStep: 'static {
         outcome: &Outcome<Self::Node>,
     ) -> Result<Vec<&'static str>, String>;
 
-    /// Returns the names of the transitions that some case must fire, or else the run is vacuous.
+    /// Returns the names of the model's transitions. Each must fire in some test case, or else the
+    /// check is vacuous.
     fn transitions() -> Vec<&'static str>;
 
     /// Returns whether a message must wait until the latest write is durable. Defaults to `true`.
@@ -99,7 +100,8 @@ pub trait OneStep: 'static {
         true
     }
 
-    /// Returns whether a step must wait until the latest write is durable. Defaults to `true`.
+    /// Returns whether a step that the node records may take effect only once the node's latest
+    /// write is durable. Defaults to `true`.
     fn step_waits(_step: &<Self::Node as Protocol>::Step) -> bool {
         true
     }

@@ -213,8 +213,8 @@ pub(super) fn replay(cases: &dyn Cases, file: &TraceFile) -> Result<Replayed, Tr
     let choices = || Choices::listed(initial.choices.clone(), initial.enumerated);
     let is_same = |trace: &Trace| trace.initial == initial.state && actions(trace) == file.steps;
     let trace = cases.trace(&mut choices()).filter(is_same);
-    let trace = trace
-        .ok_or_else(|| stale("the trace's choices now generate a different state or input"))?;
+    let trace =
+        trace.ok_or_else(|| stale("the generator no longer builds the trace file's test case"))?;
     let why = cases.attempt(&mut choices()).and_then(Result::err);
     let verdict = if why.is_some() { Verdict::Violated } else { Verdict::Holds };
     Ok(Replayed { why, ..Replayed::new(verdict, trace) })

@@ -111,7 +111,7 @@ impl<P: Checked> State<P> {
         Self { node, disk, waits: false, behind: Vec::new() }
     }
 
-    /// Converts one node of a cluster to this form. Returns `None` if the node is crashed.
+    /// Returns the single-step state of a cluster's node. Returns `None` if the node is crashed.
     pub fn of(site: &Site<P>) -> Option<Self> {
         let mut state = Self::new(site.node.clone()?, site.disk.clone());
         let held = site.pending.iter().rposition(|write| !write.behind).map_or(0, |last| last + 1);

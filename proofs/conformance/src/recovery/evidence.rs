@@ -26,7 +26,8 @@ const QUICK: u64 = 8;
 /// The most explored states of one cluster, whatever the cases: the search keeps a level in memory.
 const MOST_EXPLORED: u64 = 200_000;
 
-/// The configuration of a target's recovery check: which clusters to test, and how much.
+/// The configuration of the check that a protocol recovers once faults stop: the clusters to test,
+/// and the numbers of states and schedules.
 pub trait Recovers: 'static {
     /// The protocol that each node runs.
     type Node: Checked;
@@ -35,16 +36,16 @@ pub trait Recovers: 'static {
     /// The sizes and settings of a cluster.
     type Scope: Scope;
 
-    /// The name of the target.
+    /// The name of the checked algorithm.
     const TARGET: &'static str;
     /// The claim as reports print it, such as "each bare majority commits a new command".
     const CLAIM: &'static str;
     /// The maximum number of fault-free rounds that a group of nodes may need to recover.
     const ROUNDS: u32;
-    /// The number of states to explore in each cluster in a run of 1,000 cases. Other runs scale
-    /// it.
+    /// The number of states to explore in each cluster in a run of 1,000 cases. It scales with the
+    /// number of cases.
     const STATES: u64;
-    /// The number of random schedules in a run of 1,000 cases. Other runs scale it.
+    /// The number of random schedules in a run of 1,000 cases. It scales with the number of cases.
     const SCHEDULES: u64;
     /// The maximum number of steps in one random schedule.
     const STEPS: usize;
@@ -55,7 +56,8 @@ pub trait Recovers: 'static {
     /// Chooses random sizes and settings for the cluster of one random schedule.
     fn draw(rng: &mut Rng) -> Self::Scope;
 
-    /// Builds the recovery check for the cluster `scope`, with the limit [`ROUNDS`](Self::ROUNDS).
+    /// Builds the recovery check for a cluster with the sizes and settings `scope`. The cluster
+    /// must recover within [`ROUNDS`](Self::ROUNDS) fault-free rounds.
     fn recovery(scope: Self::Scope) -> Recovery<Self::Node, Self::Network>;
 }
 
@@ -70,7 +72,7 @@ struct Dead {
 }
 
 impl<R: Recovers> Recoveries<R> {
-    /// Returns the recovery check of the unmodified implementation, to add to a target.
+    /// Returns the recovery check of the unmodified implementation, for `Target::systems`.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self(None, PhantomData))
     }

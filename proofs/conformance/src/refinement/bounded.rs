@@ -10,7 +10,7 @@ pub trait BoundedRefinement: Refinement {
     /// A bug that can be seeded in the concrete system.
     type Bug: Clone + Send + Sync + 'static;
 
-    /// The name of the target that this check belongs to.
+    /// The name of the algorithm that this check belongs to.
     const TARGET: &'static str;
     /// The name that identifies the concrete system in trace files.
     const SYSTEM: &'static str;

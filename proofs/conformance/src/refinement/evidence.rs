@@ -34,7 +34,7 @@ struct Bugged<R: BoundedRefinement> {
 }
 
 impl<R: BoundedRefinement> Edges<R> {
-    /// Returns the check of the unmodified system, to add to a target.
+    /// Returns the check of the system without seeded bugs, to list in `Target::systems`.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self(None))
     }
@@ -59,7 +59,7 @@ pub(crate) fn replayed<R: BoundedRefinement>(
     file: &TraceFile,
 ) -> Result<Replayed, TraceError> {
     let system = R::within(&params_of(R::PARAMETERS, file)?, bug);
-    replay_refinement(&system.ok_or_else(|| stale("the recorded bounds are invalid"))?, file)
+    replay_refinement(&system.ok_or_else(|| stale("the trace's bounds are invalid"))?, file)
 }
 
 impl<R: BoundedRefinement> Conformance for Edges<R> {

@@ -141,14 +141,15 @@ impl Mismatch {
 /// An exemption from the coverage check: a class of model actions that the concrete system omits on
 /// purpose.
 pub struct Exception<R: Refinement> {
-    /// The name of this exemption in reports.
+    /// The name, in reports, of this class of model actions that the concrete system may omit.
     pub name: &'static str,
-    /// The reason why the concrete system may omit these actions.
+    /// The reason why the concrete system may omit this class of model actions.
     pub reason: &'static str,
-    /// Returns whether this exemption applies to a model action that the model enables, but that
-    /// the concrete system cannot take from the given state.
+    /// Returns whether the concrete system may omit the given model action, which the model enables
+    /// but the system cannot take from the given state.
     pub applies: fn(&R, &ConcreteState<R>, &AbstractAction<R>) -> bool,
 }
 
-/// The maximum number of coverage exemptions ([`Exception`]) that a refinement may declare.
+/// The maximum number of [`Exception`]s (classes of model actions that the concrete system may
+/// omit) in one refinement.
 pub const MOST_EXCEPTIONS: usize = 100;

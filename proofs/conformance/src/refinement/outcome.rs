@@ -20,11 +20,14 @@ pub enum Failure {
     StutterCycle,
     /// The invariant or output check with this name fails in the concrete system.
     Property(&'static str),
-    /// The model enables an action that the concrete system cannot take, and no exemption applies.
+    /// The model enables an action that the concrete system cannot take, and the refinement does
+    /// not declare that the system may omit it.
     Missing,
-    /// Several coverage exemptions apply to one model action that the concrete system cannot take.
+    /// The concrete system cannot take a model action, and that action is in more than one of the
+    /// classes of actions that the system may omit.
     Ambiguous,
-    /// A declared coverage exemption applies to no missing action, so it is unnecessary.
+    /// The refinement declares a class of model actions that the system may omit, but the system
+    /// omits none of them.
     IdleException,
 }
 
@@ -59,7 +62,8 @@ impl Failure {
     }
 
     /// Returns whether this is a failure of coverage (a model action that the system lacks, or a
-    /// faulty exemption), as opposed to a step that the model forbids.
+    /// faulty declaration of the actions that it may omit), as opposed to a step that the model
+    /// forbids.
     pub fn is_gap(self) -> bool {
         matches!(self, Self::Missing | Self::Ambiguous | Self::IdleException)
     }
@@ -78,21 +82,21 @@ pub struct Divergence<S, A> {
     pub failure: Failure,
     /// A description of the failure, such as the offending step and the actions that were allowed.
     pub explanation: String,
-    /// A shortest path to the failure. If a transition fails, it is the last step. `None` for an
-    /// unused coverage exemption.
+    /// A shortest path to the failure. If a transition fails, it is the last step. `None` for
+    /// [`Failure::IdleException`], which no single run shows.
     pub path: Option<Path<S, A>>,
     /// The steps that repeat forever after `path`. Empty unless the failure is a stutter cycle.
     pub cycle: Vec<(A, S)>,
 }
 
-/// The number of times that one coverage exemption excused a missing model action.
+/// A class of model actions that the concrete system may omit, and how often it omitted one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExceptionCount {
-    /// The name of the exemption.
+    /// The name of the class of model actions that the concrete system may omit.
     pub name: &'static str,
-    /// The reason why the concrete system may omit these actions.
+    /// The reason why the concrete system may omit this class of model actions.
     pub reason: &'static str,
-    /// The number of (concrete state, missing model action) pairs that only this exemption excuses.
+    /// The number of (concrete state, omitted model action) pairs that fall in this class alone.
     pub pairs: u64,
 }
 
@@ -109,12 +113,13 @@ pub struct Coverage {
     /// The number of (state, model action) pairs in which the system can take the action only after
     /// internal steps that map to no model action (stutters).
     pub after_stutters: u64,
-    /// For each exemption, the number of model actions that the system lacks and that it excuses.
+    /// For each class of model actions that the system may omit, how often the system omitted one.
     pub excepted: Vec<ExceptionCount>,
-    /// The number of (state, model action) pairs that the system lacks and no exemption excuses.
+    /// The number of (state, model action) pairs in which the system cannot take the action, and
+    /// the refinement does not declare that it may omit the action.
     pub unexplained: u64,
-    /// The number of (state, model action) pairs that the system lacks and several exemptions
-    /// match.
+    /// The number of (state, model action) pairs in which the system cannot take the action, and
+    /// the action is in several of the classes that the system may omit.
     pub ambiguous: u64,
 }
 
@@ -194,7 +199,8 @@ impl<S, A> Refined<S, A> {
     }
 
     /// Returns the verdict on coverage: whether the concrete system can take every action that the
-    /// model enables, apart from exemptions. It is `Truncated` if the search ended early.
+    /// model enables, apart from those that it may omit. It is `Truncated` if the search ended
+    /// early.
     pub fn covered(&self) -> Verdict {
         self.verdict_with(self.gap.is_some())
     }

@@ -16,7 +16,7 @@ use crate::report::{Trace, TraceFile, count, taken, to_value};
 
 /// A refinement at fixed bounds, with the names needed to write its reports and trace files.
 pub struct Claim<'a, R> {
-    /// The name of the target that the check belongs to.
+    /// The name of the algorithm that the check belongs to.
     pub target: &'static str,
     /// The name that identifies the concrete system in trace files.
     pub system: &'static str,
@@ -49,7 +49,8 @@ impl<R: Refinement> Claim<'_, R> {
     }
 
     /// Checks a system with a seeded bug, and returns whether the bug was detected: by coverage if
-    /// `evidence` is `Covered`, otherwise by refinement. An unused exemption does not count.
+    /// `evidence` is `Covered`, otherwise by refinement. An unused [`Exception`](super::Exception)
+    /// does not count as detection.
     pub fn mutant(&self, evidence: Evidence, options: &Options) -> Fate {
         let outcome = refine(self.refinement, &on_all_cores(options));
         let failed = match evidence {
@@ -62,7 +63,7 @@ impl<R: Refinement> Claim<'_, R> {
         }
     }
 
-    /// Returns the result for a mutant that `failed` has killed, with its trace and trace file.
+    /// Returns the result for a mutant that the counterexample `failed` has killed, with its trace.
     pub fn killed(&self, failed: &Found<R>) -> Fate {
         let by = format!("{}: {}", self.refinement.name(), failed.failure);
         Fate::killed(by, self.trace(failed), self.file(failed))

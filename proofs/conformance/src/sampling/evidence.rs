@@ -35,7 +35,7 @@ pub struct Schedules<I: Scheduled>(
 impl<I: Scheduled> Schedules<I> {
     const NAME: &'static str = I::TRACED_AS;
 
-    /// Returns the random-schedule check of the unmodified implementation, to add to a target.
+    /// Returns the random-schedule check of the unmodified implementation, for `Target::systems`.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self(None, PhantomData))
     }

@@ -44,7 +44,7 @@ pub trait Scheduled: NodeRefinement {
     const KINDS: &'static [(&'static str, u32)];
     /// The maximum length of a schedule, in choices of an action. A quick run caps it at 500.
     const LONGEST: usize = LONGEST;
-    /// The name of this check in trace files. It must be unique among the checks of a target.
+    /// The name of this check in trace files. It must be unique among the checks of an algorithm.
     const TRACED_AS: &'static str = "nodes on schedules";
 
     /// Returns the kind of `action`, as an index into [`KINDS`](Scheduled::KINDS).

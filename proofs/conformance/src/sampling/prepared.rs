@@ -25,7 +25,8 @@ enum Cue<I: Scheduled> {
     LoseAll,
 }
 
-/// An exhaustive refinement check that starts from a state to which a script leads the cluster.
+/// An exhaustive refinement check that starts from the state that a setup script reaches. The
+/// script is a fixed sequence of steps of the cluster.
 ///
 /// The search tries the deliveries, the writes and the [given events](Self::exploring) in every
 /// order. Each message arrives at most once. Every step, including those of the script, is checked
@@ -63,8 +64,9 @@ impl<I: Scheduled> Prepared<I> {
     /// The most actions of a script: nodes that never become quiet must not hang it.
     const LONGEST: usize = 10_000;
 
-    /// Creates a check with an empty script for the cluster bounds `scope`. Reports call it
-    /// `title`. The check is vacuous unless the search reaches a state that satisfies `goal`.
+    /// Creates an exhaustive check of a cluster with the bounds `scope`, with no setup steps yet.
+    /// Reports call it `title`. The check is vacuous unless the search reaches a state that
+    /// satisfies `goal`.
     pub fn new(title: &'static str, scope: I::Scope, goal: fn(&ConcreteState<I>) -> bool) -> Self {
         Self {
             name: Self::NAME,
@@ -77,14 +79,14 @@ impl<I: Scheduled> Prepared<I> {
         }
     }
 
-    /// Appends an action of the cluster, such as a timeout or a request, to the script.
+    /// Adds a cluster action, such as a timeout, to the setup steps that run before the search.
     #[must_use]
     pub fn take(mut self, action: ClusterAction<I::Node>) -> Self {
         self.script.push(Cue::Take(action));
         self
     }
 
-    /// Appends to the script an action of the checked system that is not a [`ClusterAction`].
+    /// Adds an action that is not a [`ClusterAction`] to the setup steps before the search.
     #[must_use]
     pub fn take_own(mut self, action: ConcreteAction<I>) -> Self {
         self.script.push(Cue::TakeOwn(action));
@@ -97,14 +99,15 @@ impl<I: Scheduled> Prepared<I> {
         Self { name, ..self }
     }
 
-    /// Extends the script: `nodes` complete writes and exchange messages until none is left.
+    /// Adds setup steps before the search, in which `nodes` complete their writes and exchange
+    /// messages until none is left.
     #[must_use]
     pub fn settle(mut self, nodes: &[NodeId]) -> Self {
         self.script.push(Cue::Settle(nodes.to_vec()));
         self
     }
 
-    /// Extends the script: the network drops all messages in flight.
+    /// Adds a setup step before the search, in which the network drops all messages in flight.
     #[must_use]
     pub fn lose_all(mut self) -> Self {
         self.script.push(Cue::LoseAll);
@@ -117,7 +120,7 @@ impl<I: Scheduled> Prepared<I> {
         Self { events: events.into_iter().collect(), ..self }
     }
 
-    /// Seeds `bug` in every node, for both the script and the search.
+    /// Seeds `bug` in every node, during both the fixed setup steps and the search after them.
     #[must_use]
     pub fn mutated(self, bug: NodeMutation<I::Node>) -> Self {
         Self { bug: Some(bug), ..self }

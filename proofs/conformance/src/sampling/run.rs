@@ -42,8 +42,8 @@ pub struct Sampled<C, R: Scheduled> {
     pub steps: u64,
     /// The number of steps that the model took, for each class of its actions.
     pub actions: Vec<ActionCount>,
-    /// For each element of `actions`, whether the model has that class in some tested
-    /// configuration.
+    /// For each class of model actions in `actions`, whether the model has that class in some
+    /// tested configuration.
     pub has: Vec<bool>,
     /// The name of each kind of action, such as "crashes", and how often the schedules took it.
     pub kinds: Vec<(&'static str, u64)>,

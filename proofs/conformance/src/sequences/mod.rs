@@ -56,7 +56,7 @@ pub trait Sequential: Sized + 'static {
     const SAMPLED: &'static str;
     /// The names of the checks that [`take`](Self::take) can fail.
     const CHECKS: &'static [&'static str];
-    /// The name of the system in trace files. The systems of one target need different names.
+    /// The name of the system in trace files. It must be unique among an algorithm's systems.
     const SYSTEM_NAME: &'static str = "implementation";
 
     /// Returns whether the implementation supports the model's action with this name. The test is
@@ -111,7 +111,7 @@ pub struct Sequences<S: Sequential> {
 }
 
 impl<S: Sequential> Sequences<S> {
-    /// Returns the check of the unmodified implementation, to add to a target.
+    /// Returns the check of the unmodified implementation, for `Target::systems`.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self { bug: None, system: PhantomData })
     }
@@ -126,17 +126,17 @@ impl<S: Sequential> Sequences<S> {
     fn replayed(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let only = S::CHECKS.iter().copied().find(|check| *check == file.property);
         if only.is_none() && file.property != panics::CHECK {
-            return Err(stale("the recorded check no longer exists"));
+            return Err(stale("the check that the trace file names no longer exists"));
         }
         let operations = file.steps.iter().map(|step| serde_json::from_value(step.clone()));
         let operations = operations.collect::<Result<Vec<S::Operation>, _>>();
         let operations = operations.map_err(|why| stale(why.to_string()))?;
         let case = (file.params.clone(), operations);
         let run = run::<S>(&case, self.bug.map(|(bug, _)| bug), only);
-        let (path, _, failed) =
-            run.ok_or_else(|| stale("the recorded bounds are not valid for this implementation"))?;
+        let (path, _, failed) = run
+            .ok_or_else(|| stale("the implementation rejects the trace file's parameter values"))?;
         if to_value(&path.initial) != file.initial || to_value(path.last()) != file.last {
-            return Err(stale("the model's states differ from the recorded ones"));
+            return Err(stale("the model's states differ from those in the trace file"));
         }
         let verdict = if failed.is_some() { Verdict::Violated } else { Verdict::Holds };
         let why = failed.map(|failed| failed.why);

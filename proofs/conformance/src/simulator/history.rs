@@ -58,7 +58,7 @@ impl History {
                 Answer::Yes(_) => {}
                 Answer::Unknown(_) => {
                     return Err(format!(
-                        "the linearizability check of key {key} hit its search limit undecided"
+                        "the linearizability check of key {key} gave up at its search limit"
                     ));
                 }
                 Answer::No(end) => {

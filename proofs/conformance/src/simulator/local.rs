@@ -21,7 +21,7 @@ pub fn lease_timer(timer: &Role<Timer, LeaseId>) -> RangeInclusive<Micros> {
     }
 }
 
-/// The key in `Summary::counts` of the locks or tasks acquired while their last holder was paused.
+/// The name of the counter of locks or tasks that were acquired while their last holder was paused.
 pub const FROM_SLEEPERS: &str = "taken from a node that stood still";
 
 type Durable<L> = <<L as Local>::Node as Protocol>::Durable;
@@ -31,7 +31,8 @@ type Reply<L> = <<L as Local>::Node as Protocol>::Reply;
 /// The replies that the users have received, as pairs of the user's last request and the reply.
 pub type Answers<L> = [(Request<L>, Reply<L>)];
 
-/// An error message, and a test of whether a disk may go from the first state to the second.
+/// An invariant on changes of a node's durable state: the error message for a violation, and a
+/// function that returns whether the old state may be followed by the new one.
 pub type Follows<P> =
     (&'static str, fn(&<P as Protocol>::Durable, &<P as Protocol>::Durable) -> bool);
 
@@ -72,7 +73,8 @@ pub trait Local: Clone {
         None
     }
 
-    /// Returns whether the healed nodes agree at the end of a run. Defaults to `true`.
+    /// Returns whether the nodes that are connected once faults stop agree at the end of a run.
+    /// Defaults to `true`.
     fn agree(_nodes: &[&Self::Node]) -> bool {
         true
     }
@@ -82,7 +84,8 @@ pub trait Local: Clone {
         None
     }
 
-    /// Checks the replies that the users received against the healed nodes at the end of a run.
+    /// Checks the replies that the users received against the final states of the nodes that are
+    /// connected once faults stop.
     ///
     /// # Errors
     /// Describes the replies that violate the protocol's guarantees.

@@ -86,7 +86,8 @@ pub trait Simulated {
     const STRAGGLERS: u64 = 5;
 
     /// Whether safety is independent of timing, as in consensus but not with leases. If so, the
-    /// simulator also fires timers early, and some seeds heal more than the smallest majority.
+    /// simulator also fires timers early, and some seeds reconnect more than the smallest majority
+    /// once faults stop.
     const ASYNCHRONOUS: bool = false;
 
     /// Creates a cluster of `nodes` nodes, with features and settings chosen at random from `rng`.
@@ -153,14 +154,14 @@ pub trait Workload<P: Checked> {
         rng: &mut Rng,
     ) -> Option<P::Request>;
 
-    /// Chooses the node that gets an outside user's next request. With `None`, the default, the
-    /// user keeps its node, or picks a random one when it retries after a timeout.
+    /// Chooses the node that gets the next request of a user outside the cluster. With `None`, the
+    /// default, the user keeps its node, or picks a random one when it retries after a timeout.
     fn route(&mut self, _user: usize, _again: bool, _rng: &mut Rng) -> Option<NodeId> {
         None
     }
 
-    /// Chooses the nodes that [`Healed::Majority`] heals, for a protocol whose membership changes.
-    /// With `None`, the default, the simulator picks a random majority.
+    /// Chooses the majority of nodes that is running and connected once faults stop, for a protocol
+    /// whose membership changes. With `None`, the default, the simulator picks a random majority.
     fn survivors(&mut self, _rng: &mut Rng) -> Option<Vec<NodeId>> {
         None
     }
@@ -173,7 +174,7 @@ pub trait Workload<P: Checked> {
     /// Handles a reply from the node `from`. Returns the user whose request it completes, if any.
     fn reply(&mut self, from: NodeId, reply: P::Reply) -> Option<usize>;
 
-    /// Checks the users' history at the end of a run, given the healed nodes that are running.
+    /// Checks the users' history at the end of a run, given the running, connected nodes.
     ///
     /// # Errors
     /// Describes the replies that violate the protocol's guarantees.

@@ -10,7 +10,7 @@ use crate::cluster::Scene;
 /// [`Invariants`](super::Invariants) see one node's state at a time. An observer also sees events,
 /// effects, and the other nodes and disks. Each method returns the violation as its error.
 pub trait Observer<P: Protocol> {
-    /// Checks a node right before it handles the scene's event.
+    /// Checks a node right before it handles an event.
     ///
     /// # Errors
     /// Describes the property that is violated.
@@ -18,7 +18,7 @@ pub trait Observer<P: Protocol> {
         Ok(())
     }
 
-    /// Checks a node right after it has handled the scene's event, before any effect happens.
+    /// Checks a node right after it has handled an event, before any effect happens.
     ///
     /// # Errors
     /// Describes the property that is violated.
@@ -46,8 +46,9 @@ pub trait Observer<P: Protocol> {
         None
     }
 
-    /// Checks that the cluster is stable, given the healed nodes and the other running ones. It is
-    /// called after each event once all users have had a reply, and must pass for a whole second.
+    /// Checks that the cluster is stable, given the nodes that are connected once faults stop and
+    /// the other running ones. It is called after each event once all users have had a reply, and
+    /// must pass for a whole second.
     ///
     /// # Errors
     /// Describes why the cluster is not stable. The run fails only if that persists too long.

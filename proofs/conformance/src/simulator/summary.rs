@@ -28,7 +28,7 @@ pub struct Summary {
 }
 
 impl Summary {
-    /// Returns the name of each coverage goal (situation), with the number of runs that reached it.
+    /// Returns the name of each coverage goal, with the number of runs that reached it.
     pub fn situations(&self) -> impl Iterator<Item = (&'static str, u64)> {
         self.counts.iter().filter_map(|(name, runs)| Some((name.strip_prefix(SITUATION)?, *runs)))
     }

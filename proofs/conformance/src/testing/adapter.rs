@@ -77,7 +77,7 @@ impl<T: Debug, const IS_STATE: bool> Serialize for Shown<T, IS_STATE> {
 
 impl<'de, T, const IS_STATE: bool> Deserialize<'de> for Shown<T, IS_STATE> {
     fn deserialize<D: Deserializer<'de>>(_: D) -> Result<Self, D::Error> {
-        Err(de::Error::custom("a plain model replays from a seed, not from a file"))
+        Err(de::Error::custom("replay this test from its seed, not from a trace file"))
     }
 }
 
@@ -92,7 +92,7 @@ impl<M: PlainModel> Spec for Adapter<M> {
     const ACTIONS: &'static [ActionClass] = &[ActionClass::new("an action", "the model")];
 
     fn new(_: &Params) -> Result<Self, ParameterError> {
-        Err(ParameterError("a plain model has no parameters: build it in the test".to_owned()))
+        Err(ParameterError("this model has no parameters: build it in the test".to_owned()))
     }
 
     fn initial(&self) -> Vec<Self::State> {

@@ -102,7 +102,7 @@ pub trait Algorithm: Sized + Send + Sync + 'static {
     }
 
     /// Returns why the implementation never takes this model action in this state, which exempts it
-    /// from the coverage check. Returns `None` if there is no exemption.
+    /// from the coverage check. Returns `None` if the implementation must be able to take it.
     fn reason(
         _group: &Group<Self>,
         _state: &StateOf<Self>,

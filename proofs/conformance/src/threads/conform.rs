@@ -29,7 +29,7 @@ impl<A> Default for Threads<A> {
 }
 
 impl<A: Algorithm> Threads<A> {
-    /// Returns the checks of the unmodified implementation, to add to a target.
+    /// Returns the checks of the unmodified implementation, for `Target::systems`.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self::default())
     }

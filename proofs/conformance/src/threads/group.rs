@@ -35,8 +35,9 @@ impl<A: Algorithm> Group<A> {
         Self { name, scenarios, preemptions: None, compared: Compared::Coverage }
     }
 
-    /// Returns the usual groups for a lock: all [`pairs`] of calls, the scenarios in `rounds`, and
-    /// all [`trios`] with at most 3 preemptions. `quick` omits `rounds`, and allows 2 preemptions.
+    /// Returns the usual groups of scenarios for a lock: all [`pairs`] of calls, the scenarios in
+    /// `rounds`, and all [`trios`] with at most 3 preemptions. `quick` omits `rounds`, and allows 2
+    /// preemptions.
     pub fn usual(rounds: Vec<ScenarioOf<A>>, quick: bool) -> Vec<Self> {
         let trios = Self::new("trios", trios(A::CALLS)).bounded(if quick { 2 } else { 3 });
         let rounds = (!quick).then(|| Self::new("rounds", rounds));

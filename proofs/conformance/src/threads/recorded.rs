@@ -68,11 +68,11 @@ pub(super) type Runnable<A> = (Recorded<ScenarioOf<A>>, Arc<<A as Algorithm>::Mo
 /// When the file holds no run, or one that no explorer would make.
 pub(super) fn read<A: Algorithm>(file: &TraceFile) -> Result<Runnable<A>, TraceError> {
     let recorded: Recorded<ScenarioOf<A>> = serde_json::from_value(file.initial.clone())
-        .map_err(|why| stale(format!("the recorded run cannot be parsed: {why}")))?;
+        .map_err(|why| stale(format!("the trace file's run cannot be parsed: {why}")))?;
     let scenario = &recorded.scenario;
     let threads = A::lanes(scenario).len();
     if scenario.rounds() == 0 || threads >= loom::MAX_THREADS + 4 {
-        return Err(stale("the recorded scenario has no calls, or too many threads"));
+        return Err(stale("the trace file's scenario has no calls, or too many threads"));
     }
     if let Schedule::Explored { preemptions, execution, .. } = recorded.schedule {
         if threads >= loom::MAX_THREADS {
@@ -82,12 +82,12 @@ pub(super) fn read<A: Algorithm>(file: &TraceFile) -> Result<Runnable<A>, TraceE
         }
         if execution == 0 || execution > Bounds::default().executions {
             return Err(stale(format!(
-                "the recorded execution number {execution} is out of range"
+                "the trace file's loom execution number {execution} is out of range"
             )));
         }
         // The type in which loom counts.
         if preemptions.is_some_and(|most| u8::try_from(most).is_err()) {
-            return Err(stale("the recorded preemption bound exceeds loom's maximum of 255"));
+            return Err(stale("the trace file's preemption bound exceeds loom's maximum of 255"));
         }
     }
     let model = model_of::<A>(std::slice::from_ref(scenario));

@@ -15,7 +15,7 @@ const NAME: &str = "shipped constants";
 pub struct ShippedConstants<A>(Threads<A>);
 
 impl<A: Algorithm> ShippedConstants<A> {
-    /// Returns this check of the unmodified implementation, to add to a target.
+    /// Returns this check of the unmodified implementation, for `Target::systems`.
     pub fn boxed() -> Box<dyn Conformance> {
         Box::new(Self(Threads::default()))
     }

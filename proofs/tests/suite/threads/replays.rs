@@ -51,22 +51,25 @@ fn no_explorer_runs_what_a_damaged_trace_asks_for() {
     };
     assert!(
         damaged(&|run| *run = json!({ "calls": 3 }))
-            .starts_with("the recorded run cannot be parsed")
+            .starts_with("the trace file's run cannot be parsed")
     );
     let calls = |calls: Value| damaged(&|run| run["scenario"]["calls"] = calls.clone());
-    assert_eq!(calls(json!([[], []])), "the recorded scenario has no calls, or too many threads");
+    assert_eq!(
+        calls(json!([[], []])),
+        "the trace file's scenario has no calls, or too many threads"
+    );
     assert_eq!(
         calls(json!(vec![["Lock"]; 9])),
-        "the recorded scenario has no calls, or too many threads"
+        "the trace file's scenario has no calls, or too many threads"
     );
     let many = calls(json!(vec![vec!["Lock"; 32]; 2]));
     assert!(many.starts_with("the scenario exceeds the model's limits"), "{many}");
     for number in [0, 1_000_001, u64::MAX] {
         let why = damaged(&|run| run["schedule"]["Explored"]["execution"] = json!(number));
-        assert_eq!(why, format!("the recorded execution number {number} is out of range"));
+        assert_eq!(why, format!("the trace file's loom execution number {number} is out of range"));
     }
     let why = damaged(&|run| run["schedule"]["Explored"]["preemptions"] = json!(usize::MAX));
-    assert_eq!(why, "the recorded preemption bound exceeds loom's maximum of 255");
+    assert_eq!(why, "the trace file's preemption bound exceeds loom's maximum of 255");
     let why = damaged(&|run| run["schedule"] = json!({ "Chosen": [] }));
     assert_eq!(why, "the trace is from shuttle, but this mutant runs under loom");
 }
@@ -95,5 +98,5 @@ fn every_counter_is_right_where_a_mutant_is_wrong() {
     }
     let mut unknown = file;
     unknown.initial["scenario"]["setup"] = json!("Abacus");
-    assert!(gone(&unknown).starts_with("the recorded run cannot be parsed"));
+    assert!(gone(&unknown).starts_with("the trace file's run cannot be parsed"));
 }
