@@ -25,7 +25,7 @@ pub(super) fn run(args: &BugsArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, 
     let all: usize = chosen.iter().map(|target| target.bugs.len()).sum();
     if all == 0 {
         return Err(format!(
-            "{}: no known bug can be injected there; `bisim list all` shows the bugs",
+            "no known bug can be injected into {}; `bisim list all` shows the bugs",
             args.targets.join(" ")
         ));
     }
@@ -173,7 +173,9 @@ fn line(mutant: &Mutant, fate: &Fate, expected: bool, file: Option<&PathBuf>) ->
     match (fate.killed, expected) {
         (true, true) => format!("{evidence}: {by}"),
         (true, false) => {
-            format!("{evidence}: SURVIVED the check \"{check}\", but failed another one: {by}")
+            format!(
+                "{evidence}: SURVIVED: \"{check}\" missed the bug; another check found it: {by}"
+            )
         }
         (false, true) => format!("{evidence}: {by}; detecting it needs --preset {}", from.name()),
         (false, false) => format!("{evidence}: SURVIVED: {by}"),

@@ -96,11 +96,11 @@ fn applies(args: &ConformArgs, chosen: &[Target]) -> Result<(), String> {
         ));
     }
     if args.exhaustive && !with(Evidence::Refined) {
-        let why = "--exhaustive is for protocols that are small enough to explore";
+        let why = "--exhaustive needs a protocol implementation that is small enough to explore";
         return Err(format!("{why}, and {words} has none: try paxos"));
     }
     if args.weaken && !with(Evidence::Interleaved) {
-        return Err(format!("--weaken is for code on atomics, and {words} has none: try mutex"));
+        return Err(format!("--weaken needs code that uses atomics; {words} has none: try mutex"));
     }
     Ok(())
 }
@@ -153,9 +153,9 @@ fn print(report: &ConformReport, file: Option<&Path>) {
         println!("  replay   bisim replay {}", file.display());
     }
     let bounds = if report.exhaustive {
-        "in all runs within these bounds"
+        "all runs within these bounds were checked"
     } else {
-        "in the runs that were tried"
+        "only some of the possible runs were checked"
     };
     println!(
         "{} {} {}: {} ({bounds})\n",

@@ -66,7 +66,7 @@ fn hidden(bug: &Bug) -> Option<(Trace, TraceFile)> {
 fn ask(answers: &[&Bug], right: &Bug, hints: &[String]) -> Result<(), String> {
     let mut hints = hints.iter();
     loop {
-        print!("1 to {}, h for a hint, q for the answer: ", answers.len());
+        print!("type 1 to {} to name the bug, h for a hint, q for the answer: ", answers.len());
         std::io::stdout().flush().map_err(|why| why.to_string())?;
         let mut line = String::new();
         let read = std::io::stdin().read_line(&mut line).map_err(|why| why.to_string())?;
@@ -115,6 +115,9 @@ fn departure(target: &Target, trace: &Trace, file: &TraceFile) -> String {
             };
             format!("look at step {number}, {step}: in the correct model, {instead}")
         }
-        None => "the correct model allows every step; look for a step that is missing".to_owned(),
+        None => {
+            "the correct model allows every step of this trace; look for a step that is missing"
+                .to_owned()
+        }
     }
 }

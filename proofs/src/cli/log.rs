@@ -132,7 +132,9 @@ fn print(name: &str, Checked { lines, lanes, bounds, followed }: &Checked) {
     let mark = if *cut { '!' } else { '✗' };
     println!("{}", fold(&format!("          {mark} {why}"), 12));
     if let Some(bounds) = bounds {
-        let text = format!("          parameters: {bounds}; the log's first line can set others");
+        let text = format!(
+            "          the model's parameters are {bounds}; the log's first line can change them"
+        );
         println!("{}", fold(&text, 12));
     }
 }

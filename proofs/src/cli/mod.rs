@@ -63,7 +63,7 @@ fn run(args: Args, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     match args.command {
         None => Ok(quick::run(args.verbose, interrupt)),
         Some(_) if args.verbose => {
-            let cure = "leave it out, or put it after check, conform, replay or exercise";
+            let cure = "leave the flag out, or put it after check, conform, replay or exercise";
             Err(format!("--verbose is for `bisim` without a command: {cure}"))
         }
         Some(Command::List(list)) => list::run(&list),

@@ -95,7 +95,7 @@ pub(super) fn quick_ties(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     }
     if exit == Exit::Holds && !interrupt.load(Ordering::Relaxed) {
         println!(
-            "✓ {all} specifications match model and code within bounds; `bisim prove` runs z3"
+            "✓ {all} specifications match model and code within bounds; `bisim prove` proves them"
         );
     }
     exit

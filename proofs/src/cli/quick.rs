@@ -66,9 +66,11 @@ impl Check {
     /// The title of its section under `--verbose`.
     fn section(self) -> &'static str {
         match self {
-            Self::Model(_) => "models, every state within the bounds:",
-            Self::System(_) => "\nimplementations, step by step against the models:",
-            Self::Simulation(..) => "\nimplementations in virtual time, with faults and clients:",
+            Self::Model(_) => "each model is checked in every state within its bounds:",
+            Self::System(_) => "\neach implementation is compared with its model, step by step:",
+            Self::Simulation(..) => {
+                "\nclusters are simulated in virtual time, with faults and clients:"
+            }
         }
     }
 
@@ -208,9 +210,10 @@ fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Entry {
 fn against_baseline(report: &CheckReport) -> Option<String> {
     let name = report.target;
     match Baseline::read(name).map(Option::unwrap_or_default) {
-        Ok(baseline) if baseline.known(Preset::Quick).is_none() => {
-            Some(format!("no baseline: run `bisim check {name} --preset quick --bless`"))
-        }
+        Ok(baseline) if baseline.known(Preset::Quick).is_none() => Some(format!(
+            "no baseline (expected result) is recorded: run `bisim check {name} --preset \
+                 quick --bless`"
+        )),
         _ => baseline::change(Preset::Quick, report),
     }
 }

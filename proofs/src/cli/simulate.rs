@@ -109,7 +109,7 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
     println!("{} · simulated · {nodes} nodes · seeds {first}..{last}", args.protocol);
     if *nodes == NODES && is_default_of_consensus(args) {
         println!(
-            "  clusters of 1 to {} nodes passed {SMALLER_SEEDS} seeds each before this",
+            "  smaller clusters, of 1 to {} nodes, ran first and passed {SMALLER_SEEDS} seeds each",
             NODES - 1
         );
     }

@@ -49,7 +49,7 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) max_states: Option<u64>,
     /// Do not explore states deeper than N; an initial state has depth 1. Random walks allow at
-    /// most 100000 [default: no limit for a search; for walks, the scope's depth or 400].
+    /// most 100000 [default: no limit for a search; for walks, 400 or the depth that --scope sets].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) max_depth: Option<u32>,
     /// Continue the search after a violation, instead of stopping at the first one.

@@ -34,9 +34,11 @@ pub(super) struct Args {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Command {
-    /// List the targets, or show a target's papers, parameters, properties, known bugs and files.
+    /// List the targets (algorithms), or show a target's papers, parameters, properties, known bugs
+    /// and files.
     List(ListArgs),
-    /// Model-check targets: explore every state of a model within bounds, and check its properties.
+    /// Model-check algorithms: explore every state of a model within bounds, and check its
+    /// properties.
     Check(CheckArgs),
     /// Check that implementations conform to their models, step by step.
     Conform(ConformArgs),
@@ -122,8 +124,8 @@ pub(super) struct ExploreArgs {
 
 #[derive(Debug, ClapArgs)]
 pub(super) struct ExerciseArgs {
-    /// The targets (algorithms) or families from which to pick the bug. A name of both, such as
-    /// `counter`, selects the whole family [default: all].
+    /// The targets (algorithms), or families of targets such as `lock`, from which to pick the bug.
+    /// A name of both, such as `counter`, selects the whole family [default: all].
     pub(super) targets: Vec<String>,
     /// The seed that picks the bug. The same seed repeats an exercise [default: random].
     #[arg(long, value_name = "S")]

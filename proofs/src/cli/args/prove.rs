@@ -23,7 +23,7 @@ pub(crate) struct ProveArgs {
     #[arg(value_name = "TARGET | FILE.pyv")]
     pub(crate) subjects: Vec<String>,
     /// The time limit for the whole run, in seconds [default: 300 for each specification and each
-    /// dropped guard].
+    /// guard that --drop-guards removes].
     #[arg(long, value_name = "SECONDS")]
     pub(crate) timeout: Option<NonZeroU64>,
     /// The name or path of the z3 executable.
@@ -32,8 +32,8 @@ pub(crate) struct ProveArgs {
     /// The number of solver processes that run in parallel [default: one for each core].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     pub(crate) workers: Option<u8>,
-    /// The number of steps on which a target's specification is compared with its model and its
-    /// code, from fewest to most. It does not affect the proof.
+    /// How thoroughly each specification is tested against the algorithm's model and code. Larger
+    /// presets compare more steps. The preset does not affect the proof.
     #[arg(long, value_enum, default_value_t = PresetArg::Standard)]
     pub(crate) preset: PresetArg,
     /// Also remove each guard (precondition of a transition) in turn, and check that the proof then

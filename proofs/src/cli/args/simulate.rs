@@ -8,8 +8,8 @@ use crate::simulation::{Healed, LINES, PATIENCE, SECOND, Simulation};
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct SimulateArgs {
-    /// The protocol to simulate: a target such as raft, or one of raft-service, zab-service and
-    /// multi-paxos-service.
+    /// The protocol to simulate: a consensus protocol such as raft, or a replicated service built
+    /// on one (raft-service, zab-service or multi-paxos-service).
     pub(crate) protocol: String,
     /// The random seed of the first run. A seed always repeats the same run [default: 0].
     #[arg(long, value_name = "S")]
@@ -17,7 +17,8 @@ pub(crate) struct SimulateArgs {
     /// The number of runs, which use consecutive seeds [default: 1 with --seed, otherwise 500].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) seeds: Option<u64>,
-    /// The number of nodes in the cluster. A service has up to 4 spare nodes, which may join it.
+    /// The number of nodes in the cluster. A replicated service, such as raft-service, also has up
+    /// to 4 spare nodes, which may join the cluster.
     #[arg(long, default_value_t = Simulation::NODES, value_name = "N",
           value_parser = clap::value_parser!(u32).range(1..=15))]
     pub(crate) nodes: u32,

@@ -19,14 +19,16 @@ pub(super) fn run(args: &CheckArgs, plan: &Plan<'_>, options: &WalkOptions) -> C
     let situations = Situations::of_walks(plan, &mut report);
     let missed = match subject.slug() {
         Some(slug) => {
-            Some(format!("finds the bug; to see it, run bisim check {target} --bug {slug}"))
+            Some(format!("no walk finds the bug; to see it, run bisim check {target} --bug {slug}"))
         }
-        None => situations.missed().map(|name| format!("reaches \"{name}\"; try another --seed")),
+        None => situations
+            .missed()
+            .map(|name| format!("no walk reaches \"{name}\"; try another --seed")),
     };
     let mut conclusion = report.conclusion();
     if let Some(missed) = missed.filter(|_| report.verdict == WalkVerdict::Sampled) {
         report.verdict = WalkVerdict::Vacuous;
-        conclusion = format!("! {target}: vacuous: no walk {missed}");
+        conclusion = format!("! {target}: vacuous: {missed}");
     }
     let file = report.violated().and_then(|property| property.file.as_ref()).and_then(write);
     if !args.json {

@@ -37,7 +37,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     let bug = known("counter/looks-at-value", "own")
         .title(
             "a node allows a decrement because its local value is positive, without checking its \
-             own rights",
+             own escrow share",
         )
         .source("O'Neil 1986, section 1")
         .killed_by([

@@ -77,7 +77,7 @@ fn closes_gap_up() -> Bug {
         })
     }
     known("paxos/closes-gap-up", "X14")
-        .title("an acceptor stores proposals that follow a gap in the slots of that gap")
+        .title("an acceptor that has missed some slots stores later proposals in the missed slots")
         .source("MultiPaxos-SMR; Lamport 2001, section 3")
         .killed_by([
             simulated::<SimulatedMultiPaxos>(code(), OTHER_DECISION),

@@ -20,7 +20,8 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![
         known("rpc/late-acknowledgment", "P5")
             .title(
-                "the sender takes a duplicate of the last acknowledgment for that of a new message",
+                "the sender treats a duplicate of an old acknowledgment as acknowledging a new \
+                 message",
             )
             .source("Bartlett, Scantlebury, Wilkinson 1969: the reason for the bit")
             .killed_by([explored(late, "CRcvAck")]),

@@ -146,8 +146,8 @@ fn relaxed_scope() -> Bug {
     let code = relaxed::<ForkJoinAlgorithm>("leave", || blocked_client(1)).within(2);
     known("scheduler/relaxed-scope", "own")
         .title(
-            "a task leaves its scope with relaxed ordering, so the caller can miss the task's \
-             writes",
+            "a scoped task signals its completion with relaxed ordering, so the caller can miss \
+             the task's writes",
         )
         .source("textbook: message passing needs a release and an acquire")
         .killed_by([code.failing("work unseen")])

@@ -144,7 +144,7 @@ fn joins_a_round() -> Bug {
         });
     });
     known("service/joins-a-round", "own")
-        .title("a read uses the index of a confirmation round that began before the read")
+        .title("a read reuses the read index of a heartbeat round that began before the read")
         .source(ONGARO)
         .killed_by([explored(model, FRESH), sampled(code, Disabled)])
 }

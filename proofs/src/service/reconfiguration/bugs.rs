@@ -123,7 +123,7 @@ fn applies_after_stop() -> Bug {
         effects.extend(reply.map(|reply| Effect::Reply { reply, after: None }));
     });
     known("service/applies-after-stop", "own")
-        .title("a member applies a command that follows the stop entry of its configuration")
+        .title("a member applies a command that follows the log entry that ends its configuration")
         .source(STOP)
         .killed_by([
             explored(passing_the_stop(|entry| entry.stop().is_none()), AGREEMENT),
@@ -192,7 +192,9 @@ fn announces_early() -> Bug {
         });
     });
     known("service/announces-early", "own")
-        .title("old members may shut down before a majority of the new ones has stored the state")
+        .title(
+            "old members may shut down before a majority of the new members has stored the state",
+        )
         .source(SMART)
         .killed_by([explored(model, HANDOVER), sampled(code, Disabled)])
 }

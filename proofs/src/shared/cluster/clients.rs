@@ -14,9 +14,9 @@ scope! {
     /// The limits that keep the state space of a cluster finite, where each node serves one user.
     Bounds {
         nodes: count("nodes that serve a user", (1, 8), [2; 3]),
-        max: count("most updates per node, or most tasks or changes", (1, 250), [1; 3]),
-        calls: count("most requests that each node sends to the store", (0, 10_000), [4; 3]),
-        timeouts: count("most firings of retry and periodic timers, in total", (0, 10_000), [2; 3]),
+        max: count("maximum number of updates per node, or of tasks or changes", (1, 250), [1; 3]),
+        calls: count("maximum number of requests per node to the store", (0, 10_000), [4; 3]),
+        timeouts: count("maximum total of retry and periodic timeouts", (0, 10_000), [2; 3]),
         crashes: count("most crashes, in total", (0, 1_000), [1; 3]),
         faulty: flag("messages may be lost or duplicated, and disk writes take time", false),
     }

@@ -54,7 +54,8 @@ impl Answers {
             let (client, sequence) = command_of(reply);
             if matches!(reply, Reply::NotLeader { .. }) && scene.node.knows(client, sequence) {
                 return Err(format!(
-                    "the node replies NotLeader to {client} {sequence}, but would ignore a retry"
+                    "the node replies NotLeader to command {sequence} of client {client}, but \
+                     would ignore a retry"
                 ));
             }
             self.open.remove(&(scene.id, client, sequence));
@@ -73,7 +74,7 @@ impl Answers {
         let mut open = self.open.iter().filter(|(node, ..)| *node == scene.id);
         match open.find(|(_, client, number)| is_due(*client, *number)) {
             Some((_, client, number)) => {
-                Err(format!("the node leaves the command {client} {number} unanswered"))
+                Err(format!("the node leaves command {number} of client {client} unanswered"))
             }
             None => Ok(()),
         }

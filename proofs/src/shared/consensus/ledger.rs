@@ -44,8 +44,8 @@ impl Ledger {
             let expected = self.seen(client, sequence);
             if seen != expected {
                 return Err(format!(
-                    "Exactly Once: the sessions report {client} {sequence} as {seen:?}, not \
-                     {expected:?}"
+                    "Exactly Once: the session table reports command {sequence} of client \
+                     {client} as {seen:?}, not {expected:?}"
                 ));
             }
         }

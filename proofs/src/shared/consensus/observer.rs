@@ -181,7 +181,8 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
         }
         require(
             both[0] == both[1],
-            "a used replica and a new one differ after they recover from the same disk",
+            "a restarted replica and a newly created one differ after recovering from the same \
+             disk",
         )
     }
 

@@ -28,7 +28,8 @@ pub(crate) struct Timed {
 
 impl Timed {
     /// The cases in words.
-    pub(crate) const SCOPE: &str = "each timed call with timeouts from zero to Duration::MAX";
+    pub(crate) const SCOPE: &str =
+        "each timed call is tested with timeouts from zero to Duration::MAX";
 
     /// Returns the case with this number. The cases give each of `calls` calls each timeout.
     pub(crate) fn case(number: u32, calls: usize) -> Self {

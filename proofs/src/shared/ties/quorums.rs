@@ -26,7 +26,7 @@ impl Quorums {
     pub(crate) fn of(&self, counts: &dyn Fn(usize) -> bool) -> Result<usize, String> {
         let quorum = self.0.iter().position(|quorum| quorum.iter().all(counts));
         quorum.ok_or_else(|| {
-            "the step needs a quorum, but no quorum of nodes satisfies its condition".into()
+            "the step needs a quorum, but too few nodes satisfy the step's precondition".into()
         })
     }
 }

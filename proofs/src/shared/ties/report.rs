@@ -83,7 +83,7 @@ impl fmt::Display for TieReport {
         if self.refined > 0 {
             write!(f, " · all {} with three servers", count(self.refined))?;
         }
-        write!(f, " · {walked} on random walks · {sampled} on runs of the code")?;
+        write!(f, " · {walked} steps of random walks · {sampled} steps of the code")?;
         match (self.verdict, self.unfired().as_slice()) {
             (Verdict::Truncated, _) => f.write_str(" · interrupted"),
             (_, []) => Ok(()),

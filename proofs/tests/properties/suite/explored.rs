@@ -65,7 +65,7 @@ fn first_scope(target: &Target) -> Result<(), Failure> {
         _ if !report.holds_within_boundary() => report.verdict.to_string(),
         Some(situation) => format!("\"{}\" is never reached", situation.info.name),
         None if known == Some((report.outcome.distinct, report.outcome.depth)) => return Ok(()),
-        None => "the states or the depth differ from the baseline".to_owned(),
+        None => "the state count or the search depth differs from the baseline".to_owned(),
     };
     let why = format!("in the scope {} of {}: {why}", scope.name, model.name);
     Err(Failure::of_model(&report).unwrap_or_else(|| why.into()))

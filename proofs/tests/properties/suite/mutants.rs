@@ -65,7 +65,10 @@ fn kill(target: &Target, slug: &'static str, mutant: &Mutant) -> Result<(), Stri
     // A value without a wording keeps its raw form, in which fields are written as `name=value`.
     let events = in_words(target.name(), &trace).map(|events| render(&events, "✗"));
     if let Some(events) = events.filter(|events| events.contains('=')) {
-        return Err(format!("add the missing pattern to {}/words.rs:\n{events}", target.proofs()));
+        return Err(format!(
+            "a step has no sentence; add one to {}/words.rs:\n{events}",
+            target.proofs()
+        ));
     }
     let replayed =
         target.replay(&file).map_err(|why| format!("the mutant's trace does not replay: {why}"))?;

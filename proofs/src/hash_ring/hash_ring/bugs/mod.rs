@@ -115,7 +115,7 @@ fn collision_overwrites() -> Bug {
         Some(next)
     });
     known("hash_ring/collision-overwrites", "K2")
-        .title("a point overwrites another with the same hash, and removing it loses both")
+        .title("a virtual node overwrites another with the same hash, so one removal loses both")
         .source("pragmaticalabs/pragmatica 1324; apache/pekko 3279; graphite-project/carbon 196")
         .killed_by([
             explored(model.clone(), FUNCTION),
@@ -234,7 +234,7 @@ fn replicas_repeat_nodes() -> Bug {
         actions.extend(model.keys().map(|key| repeated(state, key)));
     });
     known("hash_ring/replicas-repeat-nodes", "K11")
-        .title("a preference list takes the next points, so it can name the same node twice")
+        .title("a key's replica list takes the next virtual nodes, so it can name a node twice")
         .source("DeCandia et al., Dynamo, 2007, section 4.3")
         .killed_by([
             explored(model, "a preference list names each member once"),
@@ -267,7 +267,8 @@ fn weights_share_numbers() -> Bug {
     });
     known("hash_ring/weights-share-numbers", "K13")
         .title(
-            "the ring numbers points across all nodes, so one node's weight moves others' points",
+            "all nodes share one numbering of virtual nodes, so changing one node's weight moves \
+             the virtual nodes of others",
         )
         .source("textbook")
         .killed_by([

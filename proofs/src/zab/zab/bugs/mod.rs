@@ -200,7 +200,7 @@ fn proposal_in_between() -> Bug {
         }
     });
     known("zab/proposal-in-between", "Z12")
-        .title("a leader omits its uncommitted proposals from the history for a late follower")
+        .title("a leader omits its uncommitted proposals when it synchronizes a late follower")
         .source("ZOOKEEPER-4785")
         .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::WrongEnd)])
 }

@@ -131,7 +131,7 @@ impl Failure {
         let mut failure = Self::from(divergence.reason.clone());
         failure
             .context
-            .push("tied: the proved specification must be able to simulate this run".to_owned());
+            .push("the proved specification must allow every step of this run".to_owned());
         failure.last_step = divergence.steps.last().cloned().unwrap_or_default();
         failure.with_list(divergence.steps.clone())
     }

@@ -55,7 +55,7 @@ impl Failure {
         let file = match write_whole(&path, &(whole + "\n")) {
             Ok(()) => format!("  whole failure: {}", path.display()),
             Err(why) => {
-                format!("  the whole failure cannot be written to {}: {why}", path.display())
+                format!("  the failure report cannot be written to {}: {why}", path.display())
             }
         };
         // Two lines are empty, and two are the file and the command.
@@ -111,5 +111,5 @@ fn end_of(steps: &[Step], room: usize) -> String {
     }
     let shown = shown.into_iter().rev().map(String::as_str).collect::<String>() + &end;
     let omitted = counted(all.saturating_sub(lines(&shown)), "line");
-    format!("      … {omitted} of earlier steps and changes left out\n{shown}")
+    format!("      … {omitted} of the trace left out; its last steps follow\n{shown}")
 }
