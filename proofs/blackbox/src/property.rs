@@ -40,7 +40,7 @@ pub enum Property {
     /// while you use a debugger.
     NoHang,
     /// A server is deterministic: when a run is repeated with the same calls, the server reports
-    /// the same views and sends messages to the same receivers.
+    /// the same [state](crate::View) and sends messages to the same receivers.
     Determinism,
 }
 

@@ -155,7 +155,7 @@ impl<'a> History<'a> {
         let view = &self.views[id];
         if entry.command > self.proposed {
             let harm =
-                format!("server {id} commits {entry} at index {index}, which no client sent");
+                format!("server {id} commits {entry} at index {index}, but no client proposed it");
             self.test.fail(Property::Validity, Rule::APPEND, harm)?;
         }
         let commit = Commit { entry, by: id, term: view.term.unwrap_or(0) };

@@ -28,7 +28,7 @@ pub trait Server: Sized + 'static {
 
     /// Handles a client's command, which is never 0. The server may drop it.
     ///
-    /// The tests call this only while the server's view says that it leads.
+    /// The tests call this only while [`view`](Self::view) reports that the server is the leader.
     fn propose(&mut self, command: u64, out: &mut Outbox<Self::Message>);
 
     /// Simulates a crash and a restart: the server must discard all state that is not durable.

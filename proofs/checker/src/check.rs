@@ -85,8 +85,8 @@ impl<M: Model<State: 'static, Action: 'static> + 'static> Later<M> {
             classes = classes.with_fairness(model, fairness);
         }
         if !self.fairness.is_empty() && classes.own_temporal == 0 {
-            let note = "`fairness` applies to the model's own `eventually` properties, and there \
-                is none; leave it out, or give it to a `TemporalProperty` with `under`";
+            let note = "`fairness` applies to the model's own `eventually` properties, but the \
+                model has none; leave it out, or give it to a `TemporalProperty` with `under`";
             unused.push(note.to_owned());
         }
         Ok(match self.symmetry {
@@ -150,10 +150,10 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         self
     }
 
-    /// Stops the search once each property is reached or violated, as Stateright does. If all are
-    /// reached, the verdict is `Holds`, although the model may have more states. An invariant that
-    /// holds is decided only at the end; [`until_reached`](Self::until_reached) does not wait for
-    /// that.
+    /// Stops the search once each property has an example or a counterexample, as Stateright does.
+    /// If all have an example, the verdict is `Holds`, although the model may have more states. An
+    /// invariant that holds is decided only by a complete search; to stop without waiting for that,
+    /// use [`until_reached`](Self::until_reached).
     ///
     /// Temporal properties are examined after 2^10, 2^14 and 2^18 states, and at the end.
     pub fn until_decided(mut self) -> Self {
@@ -188,7 +188,7 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
     /// one path pass through much of the graph, it can take more memory than the default search.
     ///
     /// With [`max_depth`](Self::max_depth), the search can miss states within the bound. Temporal
-    /// properties need the graph of all states in memory, as in the other search.
+    /// properties need the graph of all states in memory, as in breadth-first search.
     pub fn depth_first(mut self) -> Self {
         self.strategy.depth_first = true;
         self
@@ -290,7 +290,7 @@ fn unused_by_walks(options: &Options, strategy: &Strategy) -> Vec<String> {
 }
 
 fn only_for_search(option: &str) -> String {
-    format!("`{option}` is for a search: leave it out, or call `run` in place of `walks`")
+    format!("`{option}` does not apply to random walks: leave it out, or call `run` instead")
 }
 
 /// The name of a type without its path and its parameters.

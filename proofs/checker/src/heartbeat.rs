@@ -10,8 +10,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::report::Trace;
 
-/// A callback that returns remarks on the current run and its steps so far. It returns `None`
-/// instead of blocking.
+/// A callback that returns a description of the running test case and the trace of its steps so
+/// far, for a watchdog to print. It returns `None` instead of blocking.
 pub type Describe = Box<dyn Fn() -> Option<(String, Trace)> + Send>;
 
 static HAS_BEATEN: AtomicBool = AtomicBool::new(false);
@@ -22,7 +22,7 @@ fn current() -> MutexGuard<'static, Option<Describe>> {
     CURRENT.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Notes that the check has made progress.
+/// Records that the running check has made progress, so that a watchdog does not report a hang.
 #[inline]
 pub fn beat() {
     // Workers share the flag's cache line as long as they only read it.
@@ -31,7 +31,7 @@ pub fn beat() {
     }
 }
 
-/// Returns whether the check has made progress since the last call.
+/// Returns whether the running check has called [`beat`] since the last call of this function.
 pub fn take_beat() -> bool {
     HAS_BEATEN.swap(false, Relaxed)
 }
@@ -61,8 +61,8 @@ impl Drop for Running {
     }
 }
 
-/// Returns remarks on the run in progress and its steps so far. Returns `None` if no callback is
-/// registered, or if the callback would block.
+/// Returns a description of the running test case and the trace of its steps so far. Returns `None`
+/// if no [`Describe`] callback is registered, or if the callback would block.
 pub fn current_run() -> Option<(String, Trace)> {
     current().as_ref()?()
 }

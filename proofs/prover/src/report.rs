@@ -161,14 +161,17 @@ impl fmt::Display for GuardReport {
         match (&self.breaks, self.verdict, self.listed) {
             (Some(name), _, false) => write!(f, "the guard is needed: \"{name}\" fails"),
             (Some(name), _, true) => {
-                write!(f, "\"{name}\" fails; remove the comment `# not needed for safety`")
+                write!(
+                    f,
+                    "the proof of \"{name}\" fails; remove the comment `# not needed for safety`"
+                )
             }
-            (None, Verdict::Proved, true) => {
-                f.write_str("still proved, as the comment `# not needed for safety` claims")
-            }
-            (None, Verdict::Proved, false) => {
-                f.write_str("still proved; remove the guard, or mark it `# not needed for safety`")
-            }
+            (None, Verdict::Proved, true) => f.write_str(
+                "the proof still succeeds, as the comment `# not needed for safety` claims",
+            ),
+            (None, Verdict::Proved, false) => f.write_str(
+                "the proof succeeds; remove the guard or mark it `# not needed for safety`",
+            ),
             (None, verdict, _) => verdict.fmt(f),
         }
     }

@@ -118,7 +118,7 @@ pub fn main() -> ExitCode {
     }
     if let Err(error) = child::begin(&arguments.program) {
         let program = quote(&arguments.program[0]);
-        let cure = "give its path or its interpreter, and pass each argument separately";
+        let cure = "give the program's path or interpreter, and pass each argument separately";
         _ = writeln!(io::stderr(), "error: cannot start {program}: {error}; {cure}");
         return 69.into();
     }

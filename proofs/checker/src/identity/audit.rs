@@ -315,7 +315,7 @@ impl Audit {
 }
 
 pub(crate) const ADJACENT_SETS: &str = "the hash does not tell which of two sets has a member";
-pub(crate) const OTHER_START: &str = "its initial states differ from call to call";
+pub(crate) const OTHER_START: &str = "`init_states` returns different states on different calls";
 pub(crate) const OTHER_STEPS: &str =
     "the steps from the last state of the trace differ from those during the search";
 

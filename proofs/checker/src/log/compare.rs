@@ -47,7 +47,7 @@ pub(super) fn compare(path: &str, told: &Value, state: &Value) -> Result<(), Dif
         (Value::String(text), Value::Number(_) | Value::Bool(_))
             if text.parse::<Value>().is_ok() =>
         {
-            let why = format!("{path} is the text {told} in the log: write it without quotes");
+            let why = format!("{path} is the string {told} in the log: write it without quotes");
             Err(Differs { why, unknown: true })
         }
         _ if path.is_empty() && state.is_object() => {

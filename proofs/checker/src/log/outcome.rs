@@ -23,7 +23,7 @@ pub struct Followed {
 pub struct LoggedStep {
     /// The number of the log's line, counted from 1; 0 for an inserted step, which the log omits.
     pub line: usize,
-    /// The model's action, with its next state and its changes.
+    /// The model's action, with the next state and the fields that the action changed.
     pub step: TraceStep,
 }
 

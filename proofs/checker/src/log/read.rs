@@ -27,10 +27,10 @@ pub struct Line {
     /// The action, in the JSON form of the model's action type.
     pub action: Value,
     /// The number of times that the model takes the action for this line. With `None`, the model
-    /// repeats the action until it is finished, as when it handles one message in several steps.
+    /// repeats the action as often as needed, for example to handle one message in several steps.
     #[serde(default)]
     pub times: Option<u32>,
-    /// The fields of the state after the step that the program logged; `null` if it logged none.
+    /// The logged fields of the state after this step; `null` if the program logged none.
     #[serde(default)]
     pub state: Value,
     /// A comment for human readers, which validation ignores.

@@ -78,7 +78,7 @@ impl Fault {
     }
 
     pub(crate) fn nondeterminism(what: &str) -> Self {
-        let cure = "keep all that the model depends on in its state";
+        let cure = "make the model's functions depend only on their arguments";
         let message = format!("the model is not deterministic: {what}; {cure}");
         Self::new(FaultKind::Nondeterminism, &message)
     }

@@ -148,8 +148,8 @@ impl Instance {
         (self.lane_of)(action)
     }
 
-    /// Checks the model, and returns the raw outcome. The outcome omits the classes of actions that
-    /// the parameter values rule out.
+    /// Checks the model, and returns the raw outcome. Its coverage counts omit the kinds of actions
+    /// that the parameter values disable.
     ///
     /// # Panics
     /// If the model panics or exceeds a limit of the checker, as [`Prepared::check`] does.

@@ -11,8 +11,8 @@ use crate::report::memory_of_bug::Layout;
 /// why the action is disabled. `None` means that the unchanged model takes the step.
 pub type Mutated<S> = Option<Result<(S, u64), Disabled>>;
 
-/// Takes the model's own step, and applies `change` to the next state. The result is always `Some`,
-/// in the form that the closure of [`Mutation::new`] returns.
+/// Takes `action` in the unmutated `model`, and applies `change` to the next state. The result is
+/// always `Some`, so that the closure of [`Mutation::new`] can return it directly.
 pub fn step_with<S: Spec>(
     model: &S,
     state: &S::State,

@@ -16,7 +16,7 @@ use crate::{Instance, Mutation, PropertyVerdict, Untyped, UntypedAction, Untyped
 
 type Make = fn(&Params, Option<&dyn Any>) -> Result<Instance, ParameterError>;
 
-/// A type-erased model with scopes (named bounds) and situations (rare states to be reached).
+/// A type-erased model with named sets of bounds (*scopes*) and coverage goals (*situations*).
 #[derive(Clone, Copy, Debug)]
 pub struct ScopedModel {
     /// The model's name on the command line.
@@ -42,7 +42,7 @@ impl ScopedModel {
         }
     }
 
-    /// Returns the names of the model's situations: the rare states that a check should reach.
+    /// Returns the names of the model's coverage goals: the rare states that a check should reach.
     pub fn situations(&self) -> Vec<&'static str> {
         (self.situations)()
     }
@@ -72,8 +72,8 @@ impl ScopedModel {
         instance.walk_by(&self.weight, params, bug, options)
     }
 
-    /// Removes the situations (rare states to be reached) from the properties of `report`, and
-    /// returns them. An unreached situation then no longer makes the verdict `Vacuous`.
+    /// Removes the coverage goals (rare states to be reached) from the properties of `report`, and
+    /// returns them. An unreached goal then no longer makes the verdict `Vacuous`.
     pub fn take_situations(&self, report: &mut CheckReport) -> Vec<PropertyReport> {
         let (names, violated) = (self.situations(), report.violated().map(|p| p.info.name));
         let own = &mut report.properties;

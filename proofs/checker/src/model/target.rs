@@ -32,7 +32,7 @@ impl TargetModel {
         (self.make)(params)
     }
 
-    /// Returns the properties that the model has with the standard preset.
+    /// Returns the properties of the model when its parameters have their `standard` preset values.
     ///
     /// # Panics
     /// If the model rejects the values of that preset.

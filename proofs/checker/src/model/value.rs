@@ -13,8 +13,8 @@ use crate::fingerprint;
 use crate::identity::{Key, by_hash};
 use crate::report::memory_of_bug::MEMORY_OF_BUG;
 
-/// The bounds that the checker puts on the actions of a model. Unlike a state, an action needs no
-/// `Hash`.
+/// The trait bounds that the checker requires of the actions of a model. Unlike a state, an action
+/// needs no `Hash`.
 pub trait PlainAction: Clone + Debug + Send + Sync + 'static {}
 
 impl<T: Clone + Debug + Send + Sync + 'static> PlainAction for T {}

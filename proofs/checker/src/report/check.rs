@@ -99,7 +99,7 @@ pub struct PropertyReport {
     /// The counterexample, or the path that reaches a `sometimes` property, if the search found
     /// one. For a temporal property it is an infinite trace.
     pub trace: Option<Trace>,
-    /// The same trace in the format that `bisim replay` reads.
+    /// The value of [`trace`](Self::trace) in the file format that `bisim replay` reads.
     pub file: Option<TraceFile>,
 }
 
@@ -130,7 +130,7 @@ pub struct CheckReport {
     pub bug: Option<&'static str>,
     /// The overall verdict.
     pub verdict: Verdict,
-    /// The result for each property, followed by any notes or fault.
+    /// The result for each property, followed by entries for any notes and for a [`Fault`].
     pub properties: Vec<PropertyReport>,
     /// The index in `properties` of the violated property with the shortest counterexample, if any.
     pub violated: Option<usize>,
@@ -210,7 +210,10 @@ impl CheckReport {
     #[track_caller]
     pub fn assert_reached(&self, goal: &str) {
         let is_clean = self.verdict != Verdict::Violated && self.fault().is_none();
-        assert!(self.has_reached(goal) && is_clean, "{goal:?} is to be reached safely:\n{self}");
+        assert!(
+            self.has_reached(goal) && is_clean,
+            "expected the search to reach {goal:?} without a violation or a fault:\n{self}"
+        );
     }
 
     pub(crate) fn has_reached(&self, goal: &str) -> bool {

@@ -54,8 +54,8 @@ impl CheckReport {
         lines.iter().map(|text| line(text)).collect::<Vec<_>>().join("\n")
     }
 
-    /// Formats the infinite trace of each temporal property that asks for such a behaviour to
-    /// exist, and was reached. Traces to a reached state are not included.
+    /// Formats the witness, an infinite trace, of each existential temporal property that the
+    /// search satisfied. The finite traces of `sometimes` properties are not included.
     pub fn endless(&self) -> Vec<String> {
         let reached = self.properties.iter().filter(|p| p.verdict == PropertyVerdict::Reached);
         let reached = reached.filter_map(|property| {
@@ -138,8 +138,10 @@ impl CheckReport {
                 let open = self.properties.iter().filter(|property| self.is_undecided(property));
                 let open = open.map(|property| property.info.name).collect::<Vec<_>>().join(", ");
                 let why = match self.outcome.graph {
-                    Some(_) => "no violation within the boundary, but behaviours leave it",
-                    None => "temporal properties need a search without symmetry",
+                    Some(_) => {
+                        "no violation was found, but some behaviours leave `within_boundary`"
+                    }
+                    None => "temporal properties need a search without symmetry reduction",
                 };
                 format!("! {target}: undecided: {open}: {why}")
             }

@@ -26,7 +26,7 @@ pub fn read_text(path: &Path) -> Result<String, String> {
         [0xff, 0xfe, rest @ ..] => from_utf16(rest, u16::from_le_bytes),
         [0xfe, 0xff, rest @ ..] => from_utf16(rest, u16::from_be_bytes),
         [0x1f, 0x8b, ..] => Err("the file is compressed: unpack it with gunzip".to_owned()),
-        [0, _, ..] | [_, 0, ..] => Err("the file has zero bytes: save it as UTF-8".to_owned()),
+        [0, _, ..] | [_, 0, ..] => Err("the file contains NUL bytes: save it as UTF-8".to_owned()),
         _ => String::from_utf8(bytes).map_err(|why| {
             let line = why.as_bytes()[..why.utf8_error().valid_up_to()].split(|b| *b == b'\n');
             format!("line {}: invalid UTF-8: save the file as UTF-8", line.count())

@@ -16,7 +16,7 @@ pub type UntypedOutcome = Outcome<Untyped, UntypedAction>;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
-    /// No violation within the bounds; everything was explored and every action was taken.
+    /// The search explored every state within the bounds, took every action and found no violation.
     Holds,
     /// No violation was found, but an action was never enabled, a `sometimes` property was never
     /// reached, or the model has no property.

@@ -18,7 +18,7 @@ const LARGEST: usize = 380_000;
 /// The longest label, in characters.
 const LABEL: usize = 30;
 
-/// A run as an HTML [`page`] draws it, with one column for each thread, node or process.
+/// A diagram of one run for an HTML [`page`], with one column for each thread, node or process.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Picture {
     /// The name of the run in the page's menu.

@@ -101,7 +101,7 @@ pub(crate) fn replay_cycle<
     let cycle = follow(model, from, steps, "step of the cycle")?;
     match cycle.last() {
         Some((_, back)) if back != from => {
-            Err(stale("the cycle does not come back to where it begins"))
+            Err(stale("the recorded cycle does not come back to its first state"))
         }
         _ => Ok(cycle),
     }

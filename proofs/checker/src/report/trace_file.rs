@@ -19,13 +19,14 @@ use crate::{Verdict, fingerprint};
 /// still ends with the same verdict.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct TraceFile {
-    /// The version of this format: 2, or 1 if it [has old internals](Self::has_old_internals).
+    /// The version of the file format: 2, or 1 if the trace stores node states or thread events in
+    /// [the old format](Self::has_old_internals).
     pub schema: u32,
-    /// The target's name on the command line.
+    /// The command-line name of the algorithm that was checked.
     pub target: String,
     /// The system that ran: [`MODEL`](Self::MODEL), or the name of a system under test.
     pub system: String,
-    /// The values of the target's parameters.
+    /// The parameter values of the run, such as the number of nodes, by name.
     pub params: BTreeMap<String, u32>,
     /// The slug of the seeded bug that was applied in the run, if any.
     #[serde(skip_serializing_if = "Option::is_none", default)]

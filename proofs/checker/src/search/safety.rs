@@ -191,7 +191,8 @@ impl Findings<'_> {
                 if holds == (property.expectation == Expectation::Sometimes) {
                     return Ok(path);
                 }
-                let what = format!("{:?} is both true and false in the last state", property.name);
+                let what =
+                    format!("the property {:?} gave two results for one state", property.name);
                 Err(Fault::nondeterminism(&what).at(Some(path)))
             });
             push(property.name, &property.expectation, path);

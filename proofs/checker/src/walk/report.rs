@@ -23,7 +23,7 @@ use crate::{ActionCount, Fault, PropertyOutcome, Verdict, fingerprint};
 pub enum WalkVerdict {
     /// No walk has violated a property. This does not show that the properties hold.
     Sampled,
-    /// The walks took no step, had no property to check, or missed a state that they had to reach.
+    /// The walks took no step, had no property to check, or missed a required coverage goal.
     Vacuous,
     /// An interrupt has ended the walks, or the checker has refused the model or an option.
     Truncated,
@@ -61,7 +61,7 @@ impl From<WalkVerdict> for ExitCode {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Finding {
-    /// No walk violated or reached the property.
+    /// No walk violated the property or, for a `sometimes` property, satisfied it.
     Undecided,
     /// A walk violated the property.
     Violated,
@@ -86,7 +86,7 @@ pub struct WalkedProperty {
     /// The shortened counterexample, or the [example](WalkOptions::examples) that reaches a
     /// `sometimes` property, if there is one.
     pub trace: Option<Trace>,
-    /// The same trace in the format that `bisim replay` reads.
+    /// The value of [`trace`](Self::trace) in the file format that `bisim replay` reads.
     #[serde(skip)]
     pub file: Option<TraceFile>,
 }
@@ -115,7 +115,7 @@ pub struct WalkReport {
     pub fault: Option<Fault>,
     /// The trace to the state in which the model has panicked.
     pub fault_trace: Option<Trace>,
-    /// The time that the walks and the shortening took.
+    /// The time that it took to run the random walks and to shrink the traces that they found.
     #[serde(skip)]
     pub elapsed: Duration,
     /// A note for each option of a [`Check`](crate::Check) that has had no effect.

@@ -46,8 +46,8 @@ pub(super) fn check(spec: &mut Specification, file: &File<'_>) -> Read<()> {
         }
         if reached.contains(&symbol) {
             let token = file.symbols[symbol].name;
-            let why = "depends on itself, so it may be undefined: remove the recursion";
-            return Err(token.error(format!("`{}` {why}", token.text)));
+            let why = "a recursive derived relation may be undefined: remove the recursion";
+            return Err(token.error(format!("`{}` depends on itself; {why}", token.text)));
         }
     }
     Ok(())

@@ -43,7 +43,7 @@ pub enum Start {
     Initial,
     /// All states, as in `[]<>goal` and `<>[]stays`.
     Anywhere,
-    /// The states in which this fact is true, as in `fact ~> goal`.
+    /// The states that satisfy the predicate `p` with this bit, as in `p ~> goal`.
     Where(Conditions),
 }
 
@@ -52,10 +52,10 @@ pub enum Start {
 pub struct Claim {
     /// The states from which the goal must be reached.
     pub start: Start,
-    /// The bit of the fact that must eventually become true; 0 for none.
+    /// The bit of the state predicate that must eventually become true; 0 for none.
     pub goal: Conditions,
-    /// The bit of the fact that must eventually stay true for ever; 0 for none. A behaviour
-    /// violates the claim if this fact is false infinitely often.
+    /// The bit of the state predicate that must eventually stay true for ever; 0 for none. A
+    /// behaviour violates the claim if this predicate is false infinitely often.
     pub stays: Conditions,
     /// The conditions (sets of steps) for which weak fairness is assumed.
     pub weak: Conditions,
@@ -76,10 +76,10 @@ pub struct Lasso {
 impl Graph {
     /// Stands for every step: where it is not enabled, nothing is.
     const STEP: Conditions = 1 << 127;
-    /// The maximum number of fairness conditions, and of facts, that a graph can distinguish.
+    /// The maximum number of fairness conditions, and of state predicates, in one graph.
     pub const MOST: usize = 127;
 
-    /// Adds an initial state in which `facts` are true, and returns its number.
+    /// Adds an initial state that satisfies the predicates in `facts`, and returns its number.
     ///
     /// # Panics
     /// If the number does not fit in 32 bits.
