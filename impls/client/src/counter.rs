@@ -124,8 +124,8 @@ impl Counter {
     }
 }
 
-const NOT_A_COUNTER: &str =
-    "the counter's key is empty or does not hold a counter; use another name";
+const NOT_A_COUNTER: &str = "the counter's name is an empty string, or its etcd key holds a \
+                             value that is not a counter; use another name";
 const DELETED: &str = "the counter was deleted";
 
 /// The time to live of a turn in seconds.

@@ -47,7 +47,9 @@ async fn another_value_is_not_a_counter() {
     etcd.execute(&put.into()).await.unwrap().unwrap();
     let mut counter = Counter::new(&etcd, "name");
     let refused = Error::Refused(
-        "the counter's key is empty or does not hold a counter; use another name".into(),
+        "the counter's name is an empty string, or its etcd key holds a value that is not a \
+         counter; use another name"
+            .into(),
     );
     assert_eq!(counter.add(1).await, Err(refused.clone()));
     assert_eq!(counter.add(1).await, Err(refused.clone()));

@@ -25,7 +25,7 @@ const STACK: usize = 64 << 20;
 /// killed. The drop blocks until the current state machine call and disk write have finished, so
 /// the port and the data folder are free afterwards.
 #[derive(Debug)]
-#[must_use = "a member stops when it is dropped"]
+#[must_use = "dropping a `Node` stops the cluster member that it runs, so keep it in a variable"]
 pub struct Node {
     stop: Option<oneshot::Sender<()>>,
     thread: Option<thread::JoinHandle<()>>,

@@ -21,7 +21,7 @@ use crate::{Error, Etcd, Watch, proto};
 const FEW: usize = 5;
 
 /// A durable task queue in etcd. If a worker crashes, another worker retries its task. A task may
-/// therefore run more than once, but its effect on etcd is applied at most once.
+/// therefore run more than once, but the etcd writes that complete it are applied at most once.
 #[derive(Clone, Debug)]
 pub struct Queue {
     pub(super) etcd: Etcd,
@@ -98,9 +98,10 @@ impl Queue {
         let [task, result, dead] = [&self.layout.tasks, &self.layout.results, &self.layout.dead]
             .map(|folder| RangeRequest::of(&folder.key(id)));
         let reads = proto::Request::reads([task.keys_only(), result, dead.keys_only()]);
-        let unknown = |why| Error::Unanswered(format!("the task was submitted, but {why}"));
         let response = match self.etcd.in_time(self.etcd.read(reads)).await {
-            Err(Error::Refused(why)) => Err(unknown(format!("its status cannot be read: {why}"))),
+            Err(Error::Refused(why)) => Err(Error::Unanswered(format!(
+                "the task was submitted, but its status cannot be read: {why}"
+            ))),
             response => response,
         }?;
         let Answer::Txn { answers, .. } = response.answer else { unreachable!("it is one") };
@@ -112,7 +113,9 @@ impl Queue {
             [_, Some(result), None] => Ok(Status::Done(result)),
             [_, Some(reason), Some(_)] => Ok(Status::Dead(reason)),
             [Some(_), None, _] => Ok(Status::Waiting),
-            [None, None, _] => Err(unknown("it was removed before its result was read".into())),
+            [None, None, _] => Err(Error::Unanswered(
+                "the task was submitted, but it was removed before its result was read".into(),
+            )),
         }
     }
 

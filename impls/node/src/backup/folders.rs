@@ -26,7 +26,7 @@ use crate::{Algorithm, Error, NodeId, StateMachine};
 /// [`Node::backup_folders`](crate::Node::backup_folders).
 #[derive(Clone, Debug)]
 #[non_exhaustive]
-#[must_use = "the warnings tell whether writes may be missing"]
+#[must_use = "check the field `warnings`, which tells whether the backup may lack some writes"]
 pub struct FolderBackup {
     /// The bytes of the backup, to pass to [`Node::restore_cluster`](crate::Node::restore_cluster).
     pub backup: Vec<u8>,

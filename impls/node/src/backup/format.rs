@@ -28,7 +28,8 @@ const NAME: &[u8] = b"bisim-node backup ";
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BackupInfo {
-    /// The name of the cluster that was backed up, or `None` if release a4f660c wrote the backup.
+    /// The name of the cluster that was backed up, or `None` if the backup comes from the old
+    /// release a4f660c, which did not record the name.
     pub cluster: Option<String>,
     /// An identifier of the cluster that was backed up. It distinguishes clusters that have the
     /// same name, such as a cluster and its restored copy.
@@ -109,7 +110,7 @@ pub(crate) fn decode(backup: &[u8]) -> Result<(BackupInfo, &[u8]), Error> {
     }
     let (content, stored) = split_checksum(backup);
     let Some(content) = content.strip_prefix(NAME).filter(|_| xxh3_64(content) == stored) else {
-        let cure = "copy it again in binary mode, or take a new backup";
+        let cure = "copy the backup again in binary mode, or take a new backup";
         return Err(Damaged.because(format!("the backup is truncated or corrupt: {cure}")));
     };
     parse(content).ok_or_else(|| {

@@ -83,7 +83,7 @@ fn seed<M: StateMachine>(
     let (info, state) = decode(backup)?;
     info.log_warnings();
     let machine = Encoded::<M>::decode_whole(state, Loss::AnyField).map_err(|why| {
-        let (name, cure) = (std::any::type_name::<M>(), "run the program that wrote it");
+        let (name, cure) = (std::any::type_name::<M>(), "run the program that wrote the backup");
         Refused.because(format!("cannot decode the backup as a {name} ({why}): {cure}"))
     })?;
     Ok(match algorithm {

@@ -85,8 +85,9 @@ impl<M: StateMachine> Client<M> {
         while (bytes.len() as u64) < size {
             let part = ask(Ask::Part { backup: name, offset: bytes.len() as u64 }).await?;
             let Answer::Value(part) = part else {
-                let why = "closed the connection during the backup: see that member's log";
-                return Err(Unavailable.because(format!("{at} {why}")));
+                return Err(Unavailable.because(format!(
+                    "{at} closed the connection during the backup: see that member's log"
+                )));
             };
             bytes.extend_from_slice(&part);
         }

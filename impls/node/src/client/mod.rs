@@ -182,7 +182,7 @@ impl<M: StateMachine> Client<M> {
             Err(why) if why.kind() == Refused => return Err(why),
             Err(_) => "no member responds at that address".into(),
         };
-        let cure = "keep its old address, or start it there first";
+        let cure = "keep the member's old address, or start the member at the new address first";
         Err(Refused.because(format!("member {} cannot move to {address} ({cause}): {cure}", id.0)))
     }
 

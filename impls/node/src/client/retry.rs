@@ -163,13 +163,15 @@ impl Search<'_> {
     async fn attempt(&self, at: String) -> Result<Answer, Error> {
         let line = self.router.line(&at).await?;
         if !line.knows(self.ask) {
-            let why = "runs an old version that does not support this request: upgrade the members";
-            return Err(Refused.because(format!("{at} {why}")));
+            return Err(Refused.because(format!(
+                "{at} runs an old version that does not support this request: upgrade the members"
+            )));
         }
         let patience = (self.deadline - Instant::now()).as_millis() as u64 + 1;
         let Some(answer) = line.ask(self.ask, patience, &self.doubts).await else {
-            let why = "closed the connection: check that the member is running, and see its log";
-            return Err(Unavailable.because(format!("{at} {why}")));
+            return Err(Unavailable.because(format!(
+                "{at} closed the connection: check that the member is running, and see its log"
+            )));
         };
         let may_have_effect = match answer {
             Answer::Again(_) => true,

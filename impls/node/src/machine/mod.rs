@@ -200,7 +200,7 @@ impl<M: StateMachine> Encoded<M> {
         Self::decode_whole(&parts.concat(), Loss::FieldWithValue).unwrap_or_else(|why| {
             halt(format!(
                 "cannot decode a snapshot ({why}): run the program that wrote it, or a later one; \
-                 {SERDE}, also in earlier versions"
+                 {SERDE}, including what earlier versions wrote"
             ))
         })
     }

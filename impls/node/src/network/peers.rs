@@ -53,7 +53,7 @@ impl Peers {
             open.id() == connection.id() && since.elapsed() > hub.election_timeout()
         };
         if !is_first && self.connections.iter().any(has_waited) {
-            let cure = "stop the one that runs on a copy of the data folder";
+            let cure = "stop the process that runs on a copy of the data folder";
             hub.warn(format!("two processes claim to be member {}: {cure}", peer.0));
         }
         is_first

@@ -18,7 +18,7 @@ pub(crate) fn create(path: &Path, identity: &Identity, seed: Option<Seed>) -> Re
     let mut names = fs::read_dir(path).map_err(io)?.flatten().map(|item| item.file_name());
     if names.any(|name| name != "lost+found" && !name.as_encoded_bytes().starts_with(b".")) {
         let cure = match path.join(IDENTITY).exists() {
-            true => "open the member that it already holds, or choose an empty folder",
+            true => "open the member whose data is already in this folder, or choose an empty one",
             false => "choose an empty folder",
         };
         return Err(Refused.because(format!("{} is not empty: {cure}", path.display())));

@@ -165,7 +165,7 @@ async fn a_member_gets_a_new_address_only_if_it_answers_there() {
     let second = open(&folders[1]).await.unwrap();
     let new = ports::free_address().unwrap();
     let moved = |all: Membership| all.with_voter(NodeId(2), &new);
-    fails(client.change_members(moved).await, Refused, "start it there first");
+    fails(client.change_members(moved).await, Refused, "at the new address first");
     let swapped = |all: Membership| {
         all.with_voter(NodeId(1), &addresses[1]).with_voter(NodeId(2), &addresses[0])
     };

@@ -55,7 +55,8 @@ fn refuse_other_keys(requests: &[Request]) -> Result<(), ReadError> {
     // With `--key-tuples false`, reads of different keys would give a false violation.
     let mut parts = read.input.members().iter().flat_map(|it| it.members().iter().chain([it]));
     let is_key = keys.contains(&read.input) || parts.any(|part| keys.contains(part));
-    let other = if is_key { "" } else { ", or pass --key-tuples false if this is not a key" };
+    let other =
+        if is_key { "" } else { ", or pass --key-tuples false if the read's value is not a key" };
     let why = format!("a read takes no argument: put the key in the field `key`{other}");
     Err(read.wrong_input(&why))
 }

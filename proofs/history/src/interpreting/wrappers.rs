@@ -60,11 +60,12 @@ pub(crate) fn refuse_other_shapes(
     };
     let mut all = plan.subhistories.iter().flat_map(|key| &key.requests);
     let cure = if has_writes {
-        "record it in the same form as the written values, or use the type info if it is an error"
+        "record the result in the same form as the written values, or use the event type info if \
+         the result is an error"
     } else if all.all(|it| it.function().reads() && it.answer == request.answer) {
-        "if it is the initial value, pass it with --initial, as JSON or EDN"
+        "if this is the initial value, pass it with --initial, as JSON or EDN"
     } else {
-        "record the operations that wrote it"
+        "record the operations that wrote this value"
     };
     let is_answer = request.answer.as_ref() == Some(value);
     let value = if is_answer { "this result".to_owned() } else { value.to_string() };

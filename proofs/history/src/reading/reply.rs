@@ -255,7 +255,7 @@ impl Reply {
         let unrecognized = self.says(Status::Unrecognized).filter(|_| !is_stated);
         let Some(field) = self.says(Status::Unclear).or(unrecognized) else { return Ok(()) };
         let other = match self.verb.function().answers() {
-            true => "; set `found` to false if it found no value",
+            true => "; set `found` to false if the operation found no value",
             false => "",
         };
         Err(format!("{} with {field} is ambiguous: instead, {CURE}{other}", self.verb))
@@ -270,9 +270,9 @@ impl Reply {
         let flags: Vec<_> = self.claims.extract_if(.., is_flag).collect();
         if let (None, [first, rest @ ..]) = (self.swapped, &flags[..]) {
             if let Some(other) = rest.iter().find(|other| other.status != first.status) {
-                return Err(
-                    conflict(&first.field, &other.field) + ", and set `swapped` to true or false"
-                );
+                return Err(conflict(&first.field, &other.field)
+                    + "; add the field `swapped` (true or false) to the output of cas to say \
+                       whether it wrote the new value");
             }
             self.swapped = Some(first.status == Status::Ok);
         }

@@ -290,12 +290,15 @@ fn time(value: &Datum) -> Option<Time> {
 }
 
 fn verb(function: Option<&Datum>, input: &Fields) -> Result<Verb, String> {
-    const FORMAT: &str = "a record with call and return times, like Porcupine's Operation,";
-    let function = function.ok_or_else(|| {
-        format!("{FORMAT} needs a function: add a field `op`, such as \"get\", to its input")
-    })?;
+    let function = function.ok_or(
+        "a record with call and return times, like Porcupine's Operation, needs a function name: \
+         add a field `op`, such as \"get\", to the record's `input`",
+    )?;
     let name = function.text().map(str::to_ascii_lowercase).ok_or_else(|| {
-        format!("{FORMAT} must name its function: replace {function} with a string such as \"get\"")
+        format!(
+            "a record with call and return times, like Porcupine's Operation, must name its \
+             function: replace {function} with a string such as \"get\""
+        )
     })?;
     let value = input.0.iter().find(|field| field.name == "value").map(|field| &field.value);
     workloads::refuse(&(&*name).into(), value.unwrap_or(&Datum::Nil))?;

@@ -18,10 +18,6 @@ use crate::value::Value;
 /// The most operations, and the most undecided keys, that the text lists.
 const LISTED: usize = 12;
 
-/// The condition on a verdict that depends on the default of `--strict-nil`.
-const NIL_CAVEAT: &str = "only if reads that return nil are ignored (the default for EDN; \
-                          --strict-nil true checks them)";
-
 impl Report {
     /// Returns the assumptions on which the verdict depends, one for each line of the report. The
     /// first names the format, the objects, their initial values and the number of keys. The list
@@ -96,6 +92,26 @@ impl Report {
         })
     }
 
+    /// Returns the verdict with which the report begins.
+    fn headline(&self) -> &'static str {
+        match self.outcome() {
+            Outcome::Linearizable => match self.with_strict_nil {
+                None => "linearizable",
+                Some(Outcome::Unknown) => {
+                    "linearizable, perhaps only if reads that return nil are ignored (the default \
+                     for EDN; --strict-nil true checks them)"
+                }
+                Some(_) => {
+                    "linearizable only if reads that return nil are ignored (the default for EDN; \
+                     --strict-nil true checks them)"
+                }
+            },
+            Outcome::NotLinearizable => "not linearizable",
+            Outcome::Vacuous => "vacuous: no operation succeeded",
+            Outcome::Unknown => "undecided: the check stopped early",
+        }
+    }
+
     /// Prints an operation with its place in the file, and with its process if it has one.
     fn row(&self, span: Span<'_>) -> String {
         let lines = match span.lines() {
@@ -121,16 +137,7 @@ impl Report {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let outcome = self.outcome();
-        f.write_str(match outcome {
-            Outcome::Linearizable => "linearizable",
-            Outcome::NotLinearizable => "not linearizable",
-            Outcome::Vacuous => "vacuous: no operation succeeded",
-            Outcome::Unknown => "undecided: the check stopped early",
-        })?;
-        if let Some(strict) = self.with_strict_nil {
-            let doubt = if strict == Outcome::Unknown { ", perhaps" } else { "" };
-            write!(f, "{doubt} {NIL_CAVEAT}")?;
-        }
+        f.write_str(self.headline())?;
         let mut operations = count(self.plan.successes, "operation");
         if self.plan.failures + self.unknown_outcomes() > 0 {
             operations += " succeeded";
@@ -158,8 +165,11 @@ impl fmt::Display for Report {
                     write!(f, "\n  {name}the search had found a valid order for {length}")?;
                 }
                 Decision::Conflict(ids) => {
-                    write!(f, "\n  {name}no sequential order explains these results, ")?;
-                    f.write_str("whether or not the other operations took effect")?;
+                    write!(
+                        f,
+                        "\n  {name}no sequential order explains these results, whether or not the \
+                         other operations took effect"
+                    )?;
                     if ids.len() > LISTED {
                         let more = count(ids.len() - LISTED, "earlier operation");
                         write!(f, "\n    {more} (listed by --json), and")?;
