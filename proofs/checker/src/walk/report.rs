@@ -23,7 +23,7 @@ use crate::{ActionCount, Fault, PropertyOutcome, Verdict, fingerprint};
 pub enum WalkVerdict {
     /// No walk has violated a property. This does not show that the properties hold.
     Sampled,
-    /// The walks took no step, had no property to check, or missed a required coverage goal.
+    /// The walks took no step, had no property to check, or missed a coverage goal or a seeded bug.
     Vacuous,
     /// An interrupt has ended the walks, or the checker has refused the model or an option.
     Truncated,
