@@ -23,8 +23,8 @@ use crate::{Algorithm, Error};
 /// The beginning of every backup.
 const NAME: &[u8] = b"bisim-node backup ";
 
-/// The metadata in a backup's header. `Display` prints the cluster's name, origin and log index on
-/// one line.
+/// The metadata in a backup's header. `Display` prints the cluster's name, its numeric
+/// identifier ([`origin`](Self::origin)) and the log index on one line.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct BackupInfo {

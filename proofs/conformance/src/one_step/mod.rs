@@ -100,8 +100,8 @@ pub trait OneStep: 'static {
         true
     }
 
-    /// Returns whether a step that the node records may take effect only once the node's latest
-    /// write is durable. Defaults to `true`.
+    /// Returns whether a step of the algorithm, which the node reports for the comparison with the
+    /// model, is held back until the node's latest write is durable. Defaults to `true`.
     fn step_waits(_step: &<Self::Node as Protocol>::Step) -> bool {
         true
     }

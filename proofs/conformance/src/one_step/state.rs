@@ -82,7 +82,8 @@ pub enum Input<P: Checked> {
 pub struct Stage<P: Checked> {
     /// The node's durable state when the output is released.
     pub disk: P::Durable,
-    /// The steps, messages and replies that the node releases in this stage.
+    /// The node's output that no longer waits for a disk write: its messages, its replies, and the
+    /// algorithm's steps that it reports for the comparison with the model.
     pub released: Released<P>,
 }
 

@@ -60,7 +60,7 @@ pub trait Sequential: Sized + 'static {
     const SYSTEM_NAME: &'static str = "implementation";
 
     /// Returns whether the implementation supports the model's action with this name. The test is
-    /// vacuous if no case takes a supported action.
+    /// vacuous unless each supported action occurs in at least one case.
     fn has_action(_class: &str) -> bool {
         true
     }

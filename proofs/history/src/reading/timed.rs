@@ -225,8 +225,8 @@ fn note(ending: &Ending, verb: Verb) -> Option<&'static str> {
              value)"
         }
         Ending::Unconfirmed => {
-            "an update has an unknown outcome if it lacks the field in which other updates report \
-             success"
+            "an update without a status field, such as `ok`, may or may not have taken effect, \
+             because other updates have that field"
         }
         Ending::EmptyOutput => {
             "an empty output means that the operation returned nil (omit the output if there was \
