@@ -212,6 +212,7 @@ fn walks_that_miss_a_goal_fail_a_test() {
 fn the_page_names_the_version_of_stateright() {
     let page = include_str!("../../README.md");
     let manifest = include_str!("../../../../Cargo.toml");
-    let version = manifest.lines().find(|line| line.starts_with("stateright = ")).unwrap();
+    let line = manifest.lines().find(|line| line.starts_with("stateright = ")).unwrap();
+    let version = line.split_once(" #").map_or(line, |(dependency, _reason)| dependency);
     assert!(page.contains(&format!("`{version}`")));
 }
