@@ -13,7 +13,7 @@ use super::exit::Exit;
 use super::select::select_bugs;
 use super::{pages, write};
 use crate::evidence::{Bug, BugOptions, Deferred, Fate, Mutant, Target};
-use crate::report::{Picture, Trace, fold, render};
+use crate::report::{Picture, Trace, counted, fold, render};
 
 /// Runs every mutant of the targets. The command ends as violated if a mutant survives that should
 /// be killed, or if another check kills it than the one that is meant for it.
@@ -101,7 +101,7 @@ struct Matrix {
 impl Matrix {
     fn summary(&self) -> String {
         let seen = self.results.len();
-        let mut summary = format!("{} of {seen} bugs killed", self.killed);
+        let mut summary = format!("{} of {} killed", self.killed, counted(seen, "bug"));
         for (count, what) in [
             (self.survived, "survived"),
             (self.absent, "that cannot be injected here"),

@@ -147,7 +147,7 @@ fn options(args: &ProveArgs, interrupt: &Arc<AtomicBool>) -> Options {
     let mut options = Options::default();
     options.solver.clone_from(&args.solver);
     if let Some(seconds) = args.timeout {
-        options.timeout = Duration::from_secs(seconds.get());
+        options.timeout = Duration::from_secs(seconds);
         options.deadline = Instant::now().checked_add(options.timeout);
     }
     options.workers =

@@ -57,5 +57,5 @@ fn show(args: &ReplayArgs, file: &TraceFile, replayed: &Replayed) {
     if let Some(why) = why {
         println!("{}", fold(&format!("  {}", escaped(why)), 4));
     }
-    println!("replayed: {} is {verdict}, as recorded", escaped(&file.property));
+    println!("replayed as recorded: \"{}\" · {verdict}", escaped(&file.property));
 }

@@ -86,9 +86,18 @@ fn position(all: &[Target], name: &str) -> Option<usize> {
     all.iter().position(|target| target.name() == name.replace('_', "-"))
 }
 
+/// Says which target has the bug that `word` names, with or without the family before the slash.
+fn bug_named(word: &str, all: &[Target]) -> Option<String> {
+    let is_named = |slug: &&str| *slug == word || slug.rsplit('/').next() == Some(word);
+    all.iter().find_map(|target| {
+        let slug = target.bugs.iter().map(|bug| bug.slug).find(is_named)?;
+        Some(format!("{word} is a bug of {}: run `bisim bugs {slug}`", target.name()))
+    })
+}
+
 fn unknown_target_or_folder(word: &str, all: &[Target]) -> String {
-    if let Some(target) = all.iter().find(|target| target.bugs.iter().any(|bug| bug.slug == word)) {
-        return format!("{word} is a bug of {}: run `bisim bugs {word}`", target.name());
+    if let Some(hint) = bug_named(word, all) {
+        return hint;
     }
     let mut names: Vec<_> = all.iter().map(|target| target.name().to_owned()).collect();
     let mut folders: Vec<_> = all.iter().map(|target| target.folder.replace('_', "-")).collect();
@@ -211,6 +220,11 @@ fn bug_of<'t>(
 ) -> Result<(&'static str, &'t MutatedModel, Preset), String> {
     let name = target.name();
     let Some(bug) = target.bugs.iter().find(|bug| bug.slug == slug) else {
+        if slug.contains('/')
+            && let Some(hint) = bug_named(slug, &targets())
+        {
+            return Err(format!("{name} has no such bug; {hint}"));
+        }
         let known = target.bugs.iter().filter(|bug| bug.model().is_some());
         let known: Vec<_> = known.map(|bug| bug.slug).collect();
         let all = if known.is_empty() { "none".to_owned() } else { known.join(", ") };

@@ -13,7 +13,7 @@ use super::pages;
 use super::select;
 use crate::cluster::SITUATION;
 use crate::evidence::Simulate;
-use crate::report::count;
+use crate::report::{count, counted};
 use crate::simulation::{Healed, SECOND, Simulation, Summary, Timeline, services};
 use crate::targets::{scoped, targets};
 
@@ -106,7 +106,10 @@ fn factor(summary: &Summary, took: f64) -> f64 {
 fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: f64) {
     let Simulation { first, nodes, .. } = simulation;
     let last = first + summary.runs.saturating_sub(1);
-    println!("{} · simulated · {nodes} nodes · seeds {first}..{last}", args.protocol);
+    let seeds =
+        if *first == last { format!("seed {first}") } else { format!("seeds {first} to {last}") };
+    println!("{} · simulated · {} · {seeds}", args.protocol, counted(*nodes as usize, "node"));
+    let runs = counted(summary.runs as usize, "seed");
     if *nodes == NODES && is_default_of_consensus(args) {
         println!(
             "  smaller clusters, of 1 to {} nodes, ran first and passed {SMALLER_SEEDS} seeds each",
@@ -145,10 +148,7 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
             );
         }
         None if summary.interrupted => {
-            println!(
-                "– {}: interrupted after {} seeds, without a violation",
-                args.protocol, summary.runs
-            );
+            println!("– {}: interrupted after {runs}, without a violation", args.protocol);
         }
         None if is_vacuous(simulation, summary) => {
             let missed = summary.situations().filter(|(_, runs)| *runs == 0);
@@ -156,7 +156,7 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
                 missed.map(|(name, _)| format!("\"{name}\"")).collect::<Vec<_>>().join(", ");
             println!("! {}: vacuous: no seed reaches {missed}; try more seeds", args.protocol);
         }
-        None => println!("✓ {}: no violation in {} seeds", args.protocol, summary.runs),
+        None => println!("✓ {}: no violation in {runs}", args.protocol),
     }
 }
 

@@ -1,6 +1,5 @@
 //! The arguments of `bisim prove`.
 
-use std::num::NonZeroU64;
 use std::path::PathBuf;
 
 use super::PresetArg;
@@ -24,8 +23,8 @@ pub(crate) struct ProveArgs {
     pub(crate) subjects: Vec<String>,
     /// The time limit for the whole run, in seconds [default: 300 for each specification and each
     /// guard that --drop-guards removes].
-    #[arg(long, value_name = "SECONDS")]
-    pub(crate) timeout: Option<NonZeroU64>,
+    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) timeout: Option<u64>,
     /// The name or path of the z3 executable.
     #[arg(long, value_name = "PROGRAM", default_value = "z3")]
     pub(crate) solver: PathBuf,

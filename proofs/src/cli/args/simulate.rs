@@ -8,8 +8,9 @@ use crate::simulation::{Healed, LINES, PATIENCE, SECOND, Simulation};
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct SimulateArgs {
-    /// The protocol to simulate: a consensus protocol such as raft, or a replicated service built
-    /// on one (raft-service, zab-service or multi-paxos-service).
+    /// The protocol to simulate: raft, zab or multi-paxos; a replicated service built on one of
+    /// them, such as raft-service; a distributed counter, such as g-counter; lease-lock,
+    /// lease-queue or rpc.
     pub(crate) protocol: String,
     /// The random seed of the first run. A seed always repeats the same run [default: 0].
     #[arg(long, value_name = "S")]

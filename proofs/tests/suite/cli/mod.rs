@@ -72,7 +72,8 @@ fn wrong_usage_is_one_clear_line() {
         ("bugs raft lock/late-sleeper", "a bug of mutex: run `bisim bugs lock/late-sleeper`"),
         ("bugs counter --preset deep", "[possible values: quick, standard]"),
         ("check mutex --bug lock/relaxed-unlock", "run `bisim bugs lock/relaxed-unlock`"),
-        ("check counter mutex --bug counter/no-wait-group", "unknown bug counter/no-wait-group"),
+        ("bugs late-sleeper", "a bug of mutex: run `bisim bugs lock/late-sleeper`"),
+        ("check counter mutex --bug counter/no-wait-group", "mutex has no such bug; counter/"),
         ("check counter --set =3", "write NAME=VALUE"),
         ("check counter --set goroutines=2 --set goroutines=3", "goroutines is set twice"),
         ("check rpc --safety --symmetry", "rpc declares no symmetry"),
@@ -84,13 +85,14 @@ fn wrong_usage_is_one_clear_line() {
         ("simulate paxos", "has no simulation: use one of g-counter, "),
         ("simulate raft --nodes 0", "0 is not in 1..=15"),
         ("simulate raft --seeds 0", "0 is not in 1.."),
+        ("prove mutex --timeout 0", "0 is not in 1.."),
         (
             "simulate raft --seed 18446744073709551615 --seeds 2",
             "from seed 18446744073709551615: pass at most 1",
         ),
         // Only `check` and its like take folders.
         ("explore lock", "unknown target lock: use one of counter, "),
-        ("check rw-lock --bug lock/two-upgrades", "cannot be injected: A reader cannot"),
+        ("check rw-lock --bug lock/two-upgrades", "cannot be injected: This lock has no upgrade"),
         ("replay nosuch.json", "nosuch.json: No such file"),
         ("replay .", "Is a directory"),
         ("replay damaged.json", "damaged.json: not a bisim trace"),
@@ -110,6 +112,19 @@ fn is_refused(folder: &Path, args: &str, says: &str) {
     assert!(said.contains(says), "{args} says: {said}");
     assert_eq!(said.lines().count(), 1, "{args} says: {said}");
     assert!(output.stdout.is_empty(), "{args} prints a result: {}", stdout(&output));
+}
+
+#[test]
+fn a_count_of_one_has_a_singular_noun() {
+    let folder = folder("singular");
+    for (args, says) in [
+        ("simulate raft --seeds 1 --nodes 1", "· 1 node · seed 0\n"),
+        ("simulate raft --seeds 1", "no violation in 1 seed\n"),
+        ("bugs counter/lost-update", "1 of 1 bug killed"),
+    ] {
+        let said = stdout(&bisim(&folder, args));
+        assert!(said.contains(says), "{args} says: {said}");
+    }
 }
 
 #[test]
@@ -190,7 +205,9 @@ fn the_trace_of_a_mutant_replays_to_its_verdict() {
             let Some(file) = mutant["file"].as_str() else { continue };
             let output = bisim(&folder, &format!("replay {file}"));
             assert_eq!(exit(&output), 2, "{file}: {}{}", stdout(&output), stderr(&output));
-            assert!(stdout(&output).contains("as recorded"), "{file}: {}", stdout(&output));
+            let said = stdout(&output);
+            assert!(said.contains("replayed as recorded: \""), "{file}: {said}");
+            assert!(said.ends_with("\" · violated\n"), "{file}: {said}");
             replayed += 1;
         }
     }
