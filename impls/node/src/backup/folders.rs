@@ -97,6 +97,7 @@ fn read<C: Undecided<Hard: DeserializeOwned>, M: StateMachine>(
     else {
         return Err(no_folder(unusable));
     };
+    warnings.extend(member.machine().warning.clone());
     warnings.extend(unusable.iter().map(|why| format!("the backup skipped a data folder: {why}")));
     let (cluster, algorithm, index) = (Some(cluster), Some(algorithm), member.applied());
     let info = BackupInfo { cluster, algorithm, origin, index, warnings: warnings.clone() };

@@ -73,8 +73,8 @@ impl<M: StateMachine> Client<M> {
         // The backup has a connection of its own, so no call waits behind it.
         let router = self.router.fork();
         let ask = async |ask| router.ask_once(at, &ask, Instant::now() + 10 * self.timeout).await;
-        let (name, size) = match ask(Ask::Backup).await? {
-            Answer::Backup { backup, size } => (backup, size),
+        let (name, size, warning) = match ask(Ask::Backup).await? {
+            Answer::Backup { backup, size, warning } => (backup, size, warning),
             other => return Err(refusal(other)),
         };
         let donor = match ask(Ask::Status { of_leader: false }).await? {
@@ -98,6 +98,7 @@ impl<M: StateMachine> Client<M> {
         if !others.is_empty() {
             info.warnings.push(mismatch_warning(&[donor.id].into(), &others));
         }
+        info.warnings.extend(warning);
         info.log_warnings();
         Ok(backup::encode(info, &[state]))
     }

@@ -5,7 +5,9 @@
 //! turn `Some(None)` into `None`. Here structs and enums have JSON's shapes, and `Some` is a token.
 
 pub(crate) mod compact;
+mod outline;
 mod read;
+mod trials;
 mod unknown;
 mod write;
 
@@ -13,7 +15,7 @@ use serde::de::value::Error;
 use serde::de::{DeserializeOwned, Error as _};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use unknown::{Loss, unknown_field};
+pub(crate) use unknown::{Loss, Unknown, unknown_field};
 
 /// The deepest nesting of a command, a query or an answer.
 pub(crate) const MAX_DEPTH: usize = 256;
@@ -59,7 +61,7 @@ pub(crate) fn decode_checked<T: DeserializeOwned>(
     depth: usize,
 ) -> Result<(T, bool), Error> {
     let mut reader = read::Reader::new(bytes, depth);
-    let value = T::deserialize(&mut reader)?;
+    let value = T::deserialize(&mut reader).map_err(Error::custom)?;
     if !reader.rest.is_empty() {
         return Err(Error::custom("unexpected bytes after the end of the value"));
     }

@@ -1,11 +1,44 @@
 //! Tokens to values.
 
+use std::cell::Cell;
+use std::fmt;
+
 use serde::de::value::{MapAccessDeserializer, StrDeserializer};
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 
-use super::{Error, MAX_DEPTH, Token};
+use super::{MAX_DEPTH, Token};
 
 type Result<T> = std::result::Result<T, Error>;
+
+thread_local! {
+    /// The number of [`Error`]s that this thread has created. serde creates them without a reader.
+    static ERRORS: Cell<u64> = const { Cell::new(0) };
+}
+
+/// Returns the result of `run`, and the number of decoding errors that it has created. These
+/// include the errors that an untagged enum discards when it tries its next variant.
+pub(super) fn count_errors<T>(run: impl FnOnce() -> T) -> (T, u64) {
+    let before = ERRORS.get();
+    (run(), ERRORS.get() - before)
+}
+
+#[derive(Debug)]
+pub(super) struct Error(Box<str>);
+
+impl serde::de::Error for Error {
+    fn custom<T: fmt::Display>(message: T) -> Self {
+        ERRORS.set(ERRORS.get() + 1);
+        Self(message.to_string().into())
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for Error {}
 
 pub(super) struct Reader<'de> {
     pub(super) rest: &'de [u8],

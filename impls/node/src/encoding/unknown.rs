@@ -1,28 +1,29 @@
-//! The search for a field that a type ignores.
+//! The search for a field that a type does not know.
 //!
 //! The reader cannot tell, because serde copies a tagged, untagged or flattened value whole before
-//! it drops a field. So a field is suspect if it is missing when the value is encoded again. An
-//! alias is missing too, so the suspect then gets a marked value of an odd shape: the field is
-//! ignored if the whole can still be decoded, and the mark is gone afterwards.
+//! it drops a field. A loss is shown if all of the following hold:
 //!
-//! A type may also write a field that it never reads, such as a cache with `skip_deserializing`. It
-//! knows that field, so nothing within the field counts as unknown.
+//! 1. The type does not write the field: it is missing when the value is encoded again.
+//! 2. The type does not read the field. A derived struct rejects a second entry for any field that
+//!    it declares, even an alias or one with `skip_serializing`, and here it ignores one.
+//! 3. Removing the field changes nothing, apart from order.
+//! 4. The type reads the enclosing struct, which is thus not within a `skip_deserializing` field.
+//!
+//! A loss is only suspected if the first or the second condition cannot be observed.
 
-use std::collections::HashSet;
-use std::ops::Range;
+use std::collections::{HashMap, HashSet};
+use std::hash::Hash;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::read::Reader;
+use super::outline::{Field, Map, Outline, Summary};
+use super::trials::{RoundTrip, Trials};
 use super::write::Writer;
 use super::{Token, decode, encode};
 
-/// The bytes that the trials of one value may decode, and the least number of trials.
-const TRIAL_BYTES: usize = 16 << 20;
-const TRIALS: usize = 8;
-const MARK: &str = "\0is this field read?";
+/// The most places at which a field is tried, among structs that have the same field names.
+const PLACES: usize = 4;
 
 /// The unknown fields that count as a loss.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -32,140 +33,176 @@ pub(crate) enum Loss {
     FieldWithValue,
 }
 
-/// A named field of a map.
-struct Field<'a> {
-    name: &'a str,
-    path: Path,
-    value: Range<usize>,
-    is_none: bool,
-    /// The position of the enclosing field in the list of fields.
-    parent: Option<usize>,
+/// The name of a lost field, and the certainty of the loss.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unknown<'a> {
+    Shown(&'a str),
+    Suspected(&'a str),
 }
 
-/// Two hashes of the way to a value.
-#[derive(Clone, Copy, Default)]
-struct Path {
-    /// Of the keys, and the positions in sequences.
-    exact: u64,
-    /// Of the keys alone. The elements of a sequence share it.
-    keys: u64,
-}
-
-impl Path {
-    fn element(self, position: u64) -> Self {
-        Self { exact: xxh3_64_with_seed(&position.to_le_bytes(), self.exact), ..self }
-    }
-
-    fn entry(self, key: &[u8]) -> Self {
-        Self { exact: xxh3_64_with_seed(key, self.exact), keys: xxh3_64_with_seed(key, self.keys) }
-    }
-}
-
-/// Returns the name of a field in `bytes` that the type of `value` does not know. `value` was
-/// decoded from these bytes.
+/// Returns a field in `bytes` that the type of `value` does not know. `value` was decoded from
+/// these bytes.
 pub(crate) fn unknown_field<'a, T: Serialize + DeserializeOwned>(
     bytes: &'a [u8],
     value: &T,
-    depth: usize,
     loss: Loss,
-) -> Option<&'a str> {
+) -> Option<Unknown<'a>> {
     let again = Writer { bytes: Vec::new(), lists_skipped_fields: true }.finish(value).ok()?;
-    let round_trip = |bytes: &[u8], depth| encode(&[], &decode::<T>(bytes, depth).ok()?).ok();
-    if again == bytes { None } else { find_ignored(bytes, again, depth, loss, round_trip) }
+    let round_trip = |bytes: &[u8]| encode(&[], &decode::<T>(bytes, usize::MAX).ok()?).ok();
+    if again == bytes { None } else { find(bytes, &again, loss, round_trip) }
 }
 
-fn find_ignored(
-    bytes: &[u8],
-    again: Vec<u8>,
-    depth: usize,
-    loss: Loss,
-    round_trip: fn(&[u8], usize) -> Option<Vec<u8>>,
-) -> Option<&str> {
-    let known: HashSet<_> = fields(&again, depth)?.iter().map(|field| field.path.exact).collect();
-    drop(again);
-    let marked = encode(&[], &((), [[MARK]])).ok()?;
-    let is_ignored = |Field { value, .. }: &Field<'_>| {
-        let changed = [&bytes[..value.start], &marked, &bytes[value.end..]].concat();
-        let has_mark = |all: Vec<u8>| all.windows(MARK.len()).any(|it| it == MARK.as_bytes());
-        round_trip(&changed, depth).is_some_and(|again| !has_mark(again))
+fn find<'a>(bytes: &'a [u8], again: &[u8], loss: Loss, trip: RoundTrip) -> Option<Unknown<'a>> {
+    if Summary::of(bytes) == Summary::of(again) {
+        return None;
+    }
+    let (before, after) = (&Outline::of(bytes)?, &Outline::of(again)?);
+    let (empty, valued) = missing_fields(before, after).into_iter().partition(|it| it.is_none);
+    let search = |fields: Vec<_>| {
+        if fields.is_empty() {
+            return None;
+        }
+        Search { before, after, trials: Trials::new(bytes, trip)? }.run(fields)
     };
+    // Both kinds of loss begin with the same search, so no leader admits a command that stops it.
+    let is_shown = |found: &Unknown<'_>| matches!(found, Unknown::Shown(_));
+    let found = search(valued);
+    if loss == Loss::FieldWithValue || found.as_ref().is_some_and(is_shown) {
+        return found;
+    }
+    search(empty).filter(is_shown).or(found)
+}
 
-    let fields = fields(bytes, depth)?;
-    let parent = |field: &Field<'_>| field.parent.map(|position| &fields[position]);
-    let mut trials = TRIALS.max(TRIAL_BYTES / bytes.len());
-    // The paths that have had their trial, and the names of fields that are written but never read.
-    let (mut tried, mut unread) = (HashSet::new(), HashSet::new());
-    // The fields with a value come first. So even if the trials run out, `AnyField` finds a field
-    // whenever `FieldWithValue` does, and no leader admits a command that would stop it.
-    let empty = fields.iter().filter(|field| field.is_none && loss == Loss::AnyField);
-    let suspects = fields.iter().filter(|field| !field.is_none).chain(empty);
-    for field in suspects.filter(|field| !known.contains(&field.path.exact)) {
-        let mut ancestors = std::iter::successors(parent(field), |it| parent(it));
-        if ancestors.any(|it| unread.contains(it.name)) || !tried.insert(field.path.keys) {
-            continue;
+/// Returns a function that tells how often a key occurs in `keys`.
+fn counts<K: Eq + Hash>(keys: impl Iterator<Item = K>) -> impl Fn(K) -> isize {
+    let mut counts = HashMap::new();
+    keys.for_each(|key| *counts.entry(key).or_default() += 1);
+    move |key| counts.get(&key).copied().unwrap_or(0)
+}
+
+/// Returns the fields of `before` that may be missing from `after`.
+///
+/// The variants of an enum share a path, so one may lose a field that another writes. Then more
+/// maps lack the field than before, and none has it in the same context. That fewer maps have it
+/// shows nothing, because a set drops the elements that have become equal.
+fn missing_fields<'o, 'a>(before: &'o Outline<'a>, after: &Outline<'_>) -> Vec<&'o Field<'a>> {
+    let identity = |map: &Map| (map.path, map.content_hash);
+    let [copies_before, copies_after] =
+        [before, after].map(|it| counts(it.maps.iter().map(identity)));
+    let lost_copies = |map: &Map| copies_before(identity(map)) - copies_after(identity(map));
+    let [lacking_before, lacking_after] =
+        [before, after].map(|Outline { maps, fields, .. }| {
+            let changed = counts(maps.iter().filter(|it| lost_copies(it) != 0).map(|it| it.path));
+            let fields = fields.iter().filter(|it| lost_copies(&maps[it.map]) != 0);
+            let having = counts(fields.map(|it| it.path));
+            move |map: &Map, field: &Field<'_>| changed(map.path) - having(field.path)
+        });
+    let fields_at = counts(after.fields.iter().map(|field| field.path));
+    let fields_in = counts(after.fields.iter().map(|field| after.context(field)));
+    let maps_at = counts(after.maps.iter().map(|map| map.path));
+    let maps_with = counts(after.maps.iter().map(|map| map.content_hash));
+    Vec::from_iter(before.fields.iter().filter(|field| {
+        let map = &before.maps[field.map];
+        // An alias gives everything within it another path.
+        let has_moved = maps_at(map.path) == 0 && maps_with(map.content_hash) > 0;
+        let is_missing =
+            fields_at(field.path) == 0 || lacking_after(map, field) > lacking_before(map, field);
+        lost_copies(map) > 0 && !has_moved && is_missing && fields_in(before.context(field)) == 0
+    }))
+}
+
+/// The search among the missing fields of one value.
+struct Search<'o, 'a> {
+    before: &'o Outline<'a>,
+    after: &'o Outline<'o>,
+    trials: Trials<'a>,
+}
+
+impl<'o, 'a> Search<'o, 'a> {
+    /// Returns the first loss that is shown, or else the first that is suspected.
+    fn run(mut self, fields: Vec<&'o Field<'a>>) -> Option<Unknown<'a>> {
+        let before = self.before;
+        let map_of = |field: &&Field<'_>| &before.maps[field.map];
+        // A value that this program wrote misses only the contents of `skip_deserializing` fields.
+        if self.trials.discards(fields.iter().map(map_of)) {
+            return None;
         }
-        trials = trials.checked_sub(1)?;
-        if is_ignored(field) {
-            match parent(field).filter(|parent| is_ignored(parent)) {
-                Some(parent) => _ = unread.insert(parent.name),
-                None => return Some(field.name),
+        let (mut pending, mut suspected) = (self.schedule(fields), None);
+        while let Some((rank, field)) = pending.pop() {
+            let map = map_of(&field);
+            if self.trials.are_spent() {
+                return suspected.or((rank == 0).then_some(Unknown::Suspected(field.name)));
+            } else if !self.trials.ignores_entry(map, Token::Str(field.name)) {
+                let has_more = pending.iter().any(|(_, other)| other.map == field.map);
+                if has_more && !self.trials.ignores_unknown_fields(map) {
+                    pending.retain(|(_, other)| other.map != field.map);
+                }
+            } else if self.trials.discards([map]) {
+                // One more trial can clear the same field of all other elements of a collection.
+                let name = before.ancestors(field).next().map(|parent| parent.name);
+                let is_alike =
+                    |it: &Field<'_>| before.ancestors(it).any(|it| Some(it.name) == name);
+                let alike = pending.iter().map(|(_, other)| other).filter(|it| is_alike(it));
+                if self.trials.discards(alike.map(map_of)) {
+                    pending.retain(|(_, other)| !is_alike(other));
+                }
+                pending.retain(|(_, other)| !map.bytes.contains(&other.bytes.start));
+            } else if self.trials.ignores_removal(&field.bytes) {
+                match self.classify(field) {
+                    shown @ Some(Unknown::Shown(_)) => return shown,
+                    None => pending.retain(|(_, other)| other.map != field.map),
+                    found => suspected = suspected.or(found),
+                }
             }
         }
-    }
-    None
-}
-
-/// Lists the fields of a value. A field comes before those within it.
-fn fields(bytes: &[u8], depth: usize) -> Option<Vec<Field<'_>>> {
-    let mut walk = Walk { bytes, reader: Reader::new(bytes, 0), fields: Vec::new(), parent: None };
-    walk.value(Path::default(), depth)?;
-    Some(walk.fields)
-}
-
-struct Walk<'a> {
-    bytes: &'a [u8],
-    reader: Reader<'a>,
-    fields: Vec<Field<'a>>,
-    /// The position in `fields` of the field that is being walked.
-    parent: Option<usize>,
-}
-
-impl Walk<'_> {
-    fn position(&self) -> usize {
-        self.bytes.len() - self.reader.rest.len()
+        suspected
     }
 
-    fn value(&mut self, path: Path, depth: usize) -> Option<()> {
-        let token = self.reader.take().ok()?;
-        if matches!(token, Token::Some) {
-            return self.value(path, depth.checked_sub(1)?);
-        } else if !matches!(token, Token::Seq | Token::Map) {
-            return Some(());
-        }
-        let (depth, mut position) = (depth.checked_sub(1)?, 0_u64);
-        while !matches!(self.reader.peek().ok()?, Token::End) {
-            position += 1;
-            match token {
-                Token::Map => self.entry(path, depth)?,
-                _ => self.value(path.element(position), depth)?,
+    /// Returns a stack of the fields to try, each with its rank: the number of places at which it
+    /// is tried before. Low ranks are on top, so a frequent alias cannot use up the trials.
+    fn schedule(&self, fields: Vec<&'o Field<'a>>) -> Vec<(usize, &'o Field<'a>)> {
+        let mut places = HashMap::<_, HashSet<_>>::new();
+        let mut stack = Vec::from_iter(fields.into_iter().filter_map(|field| {
+            let map = &self.before.maps[field.map];
+            let places = places.entry((field.name, map.names_hash)).or_default();
+            let rank = places.len();
+            (rank < PLACES && places.insert((map.path, map.tag_hash))).then_some((rank, field))
+        }));
+        stack.sort_by_key(|(rank, _)| *rank);
+        stack.reverse();
+        stack
+    }
+
+    /// Returns the certainty of the loss of a field that the type ignores, or `None` if the field
+    /// is part of a map or an entry that the type drops whole.
+    fn classify(&mut self, field: &Field<'a>) -> Option<Unknown<'a>> {
+        let (before, after) = (self.before, self.after);
+        // If two keys have become equal, a map drops one of their values.
+        for (key, value) in &before.compound_entries {
+            if value.contains(&field.bytes.start)
+                && self.trials.ignores_removal(&(key.start..value.end))
+            {
+                return None;
             }
         }
-        self.reader.take().ok().map(drop)
-    }
 
-    fn entry(&mut self, parent: Path, depth: usize) -> Option<()> {
-        let (key, key_start) = (self.reader.peek().ok()?, self.position());
-        self.value(parent, depth)?;
-        let start = self.position();
-        let path = parent.entry(&self.bytes[key_start..start]);
-        let Token::Str(name) = key else { return self.value(path, depth) };
-        let slot = self.fields.len();
-        let is_none = matches!(self.reader.peek().ok()?, Token::None);
-        let outer = self.parent.replace(slot);
-        self.fields.push(Field { name, path, value: start..start, is_none, parent: outer });
-        self.value(path, depth)?;
-        self.parent = outer;
-        self.fields[slot].value.end = self.position();
-        Some(())
+        // A derived struct also accepts the index of a field as a key, unlike a map of strings.
+        let is_struct = self.trials.ignores_entry(&before.maps[field.map], Token::U64(u64::MAX));
+
+        // If an enclosing field is missing too, the struct was not written again, or was written
+        // under another name. The field may then be one with `skip_deserializing`.
+        let written = |outline: &Outline<'_>, path| {
+            outline.fields.iter().filter(|it| it.path == path && !it.is_skipped).count()
+        };
+        let is_missing = |it: &&Field<'_>| written(after, it.path) < written(before, it.path);
+        let missing = Vec::from_iter(before.ancestors(field).filter(is_missing));
+        if missing.iter().any(|ancestor| self.trials.ignores_removal(&ancestor.bytes)) {
+            return is_struct.then_some(Unknown::Suspected(field.name));
+        }
+        let may_have_moved =
+            !missing.is_empty() && after.fields.iter().any(|it| it.name == field.name);
+        let certainty =
+            if is_struct && !may_have_moved { Unknown::Shown } else { Unknown::Suspected };
+        Some(certainty(field.name))
     }
 }

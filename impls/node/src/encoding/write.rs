@@ -6,8 +6,8 @@ use super::{Error, Token};
 
 pub(super) struct Writer {
     pub(super) bytes: Vec<u8>,
-    /// True if a field that `skip_serializing_if` omits is written with a unit value. Such bytes
-    /// only show which fields a type has, and cannot be decoded.
+    /// True if a field that `skip_serializing_if` omits is written with `End` as its value. Such
+    /// bytes only show which fields a type has, and cannot be decoded.
     pub(super) lists_skipped_fields: bool,
 }
 
@@ -115,7 +115,7 @@ macro_rules! compounds {
 
             $($(fn skip_field(&mut self, $key: &str) -> Written {
                 if self.lists_skipped_fields {
-                    self.put(&[Token::Str($key), Token::Unit])?;
+                    self.put(&[Token::Str($key), Token::End])?;
                 }
                 Ok(())
             })?)*

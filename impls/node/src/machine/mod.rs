@@ -21,7 +21,7 @@ use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::encoding::{Loss, MAX_DEPTH, decode, decode_checked, encode, unknown_field};
+use crate::encoding::{Loss, MAX_DEPTH, Unknown, decode, decode_checked, encode, unknown_field};
 use crate::error::panic_message;
 use crate::{Error, ErrorKind};
 use digests::Samples;
@@ -103,22 +103,22 @@ fn unpack_checked<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, bool), String
     })
 }
 
-/// Decodes a command or a query, and returns the name of a field that its type has lost, if any.
+/// Decodes a command or a query, and returns a field that its type has lost, if any.
 fn unpack_with_loss<T: Serialize + DeserializeOwned>(
     bytes: &[u8],
     loss: Loss,
-) -> Result<(T, Option<&str>), String> {
+) -> Result<(T, Option<Unknown<'_>>), String> {
     let (value, may_have_ignored) = unpack_checked(bytes)?;
-    let find = || unknown_field(&bytes[NONCE..], &value, MAX_DEPTH, loss);
+    let find = || unknown_field(&bytes[NONCE..], &value, loss);
     let lost = if may_have_ignored { guarded(find)? } else { None };
     Ok((value, lost))
 }
 
-/// Checks that a command or a query can be decoded, and that no field of it would be ignored.
+/// Checks that a command or a query can be decoded, and that no loss of a field is shown.
 pub(crate) fn admit<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
     match unpack_with_loss(bytes, Loss::AnyField)? {
-        (value, None) => Ok(value),
-        (_, Some(field)) => Err(format!(
+        (value, None | Some(Unknown::Suspected(_))) => Ok(value),
+        (_, Some(Unknown::Shown(field))) => Err(format!(
             "this member's type {} has no field `{field}`: upgrade all members before a client \
              sends the field, and until then omit it with `skip_serializing_if`",
             type_name::<T>()
@@ -128,14 +128,14 @@ pub(crate) fn admit<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, 
 
 /// Decodes a command of the log, or stops the member. The leader that admitted the command may have
 /// run a newer program. It may also have run the release dadb819, which ignored unknown fields, and
-/// whose entries look like all others.
-fn logged<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> T {
+/// whose entries look like all others. Also returns a field whose loss is suspected.
+fn logged<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> (T, Option<&str>) {
     match unpack_with_loss(bytes, Loss::FieldWithValue) {
-        Ok((command, None)) => command,
-        Ok((_, Some(field))) => halt(format!(
+        Ok((command, None)) => (command, None),
+        Ok((command, Some(Unknown::Suspected(field)))) => (command, Some(field)),
+        Ok((_, Some(Unknown::Shown(field)))) => halt(format!(
             "decoding a logged command as a {} would lose the field `{field}`: run the program \
-             version that wrote the command, or a later one; if all members have ignored the \
-             field, declare it with its type and `#[serde(default, skip_serializing)]`",
+             version that wrote the command, or a later one; {ACCEPT_LOSS}",
             type_name::<T>()
         )),
         Err(why) => halt(format!("cannot apply a logged command: {why}")),
@@ -166,6 +166,8 @@ fn halt(why: impl Display) -> ! {
     resume_unwind(Box::new(ErrorKind::Machine.because(why)))
 }
 
+const ACCEPT_LOSS: &str =
+    "to accept the loss, declare the field with `#[serde(default, skip_serializing)]`";
 const SERDE: &str = "the state's `Deserialize` must read all that its `Serialize` writes";
 
 /// A [`StateMachine`] as a [`Machine`].
@@ -173,6 +175,8 @@ const SERDE: &str = "the state's `Deserialize` must read all that its `Serialize
 pub(crate) struct Encoded<M> {
     state: M,
     pub(crate) samples: Samples,
+    /// The warning of the first loss that was suspected since the state was created or decoded.
+    pub(crate) warning: Option<String>,
 }
 
 impl<M: StateMachine> Encoded<M> {
@@ -188,10 +192,29 @@ impl<M: StateMachine> Encoded<M> {
     pub(crate) fn decode_whole(bytes: &[u8], loss: Loss) -> Result<Self, String> {
         let (state, may_have_ignored) =
             decode_checked(bytes, usize::MAX).map_err(|why| why.to_string())?;
-        if may_have_ignored && let Some(field) = unknown_field(bytes, &state, usize::MAX, loss) {
-            return Err(format!("this program's type would lose the field `{field}`"));
+        let mut machine = Self { state, samples: Samples::default(), warning: None };
+        match may_have_ignored.then(|| unknown_field(bytes, &machine.state, loss)).flatten() {
+            Some(Unknown::Shown(field)) => {
+                return Err(format!(
+                    "this program's type would lose the field `{field}`; {ACCEPT_LOSS}"
+                ));
+            }
+            Some(Unknown::Suspected(field)) => machine.warn_of_loss(type_name::<M>(), field),
+            None => {}
         }
-        Ok(Self { state, samples: Samples::default() })
+        Ok(machine)
+    }
+
+    /// Logs a suspected loss and keeps the warning for backups, unless there already is one.
+    fn warn_of_loss(&mut self, type_name: &str, field: &str) {
+        if self.warning.is_none() {
+            let warning = self.warning.insert(format!(
+                "decoding a stored {type_name} may have lost the field `{}`: if a later program \
+                 version wrote the field, run that version and verify the data",
+                field.escape_debug()
+            ));
+            tracing::warn!("{warning}");
+        }
     }
 
     /// During a rolling upgrade, an old program gets snapshots in which a new field is still
@@ -228,7 +251,10 @@ impl<M: StateMachine> Machine for Encoded<M> {
         if bytes.is_empty() {
             return Bytes::new();
         }
-        let command = logged(bytes);
+        let (command, suspected) = logged(bytes);
+        if let Some(field) = suspected {
+            self.warn_of_loss(type_name::<M::Command>(), field);
+        }
         answer(bytes, || Ok(self.state.apply(command)))
     }
 

@@ -186,6 +186,8 @@ pub(crate) enum Answer {
     Backup {
         backup: u64,
         size: u64,
+        /// A suspected loss. The release 843faef2 and earlier ones neither send nor read it.
+        warning: Option<String>,
     },
 }
 

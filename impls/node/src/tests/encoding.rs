@@ -8,7 +8,7 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::json;
 
 use super::*;
-use crate::encoding::{Loss, MAX_DEPTH, decode, decode_checked, encode, unknown_field};
+use crate::encoding::{Loss, MAX_DEPTH, Unknown, decode, decode_checked, encode, unknown_field};
 
 fn convert<T: DeserializeOwned>(value: &impl Serialize) -> Option<T> {
     decode(&encode(&[], value).unwrap(), MAX_DEPTH).ok()
@@ -101,12 +101,15 @@ fn deep_nesting_is_refused() {
 }
 
 /// Returns the field of a JSON value that the type `T` would ignore.
-fn ignored<T: Serialize + DeserializeOwned>(value: serde_json::Value) -> Option<String> {
+pub(super) fn ignored<T: Serialize + DeserializeOwned>(value: serde_json::Value) -> Option<String> {
     let bytes = encode(&[], &value).unwrap();
     let (value, may_have_ignored) = decode_checked::<T>(&bytes, MAX_DEPTH).unwrap();
-    let field = unknown_field(&bytes, &value, MAX_DEPTH, Loss::AnyField);
+    let field = unknown_field(&bytes, &value, Loss::AnyField);
     assert!(may_have_ignored || field.is_none());
-    field.map(str::to_owned)
+    field.map(|field| match field {
+        Unknown::Shown(name) => name.to_owned(),
+        Unknown::Suspected(name) => format!("perhaps {name}"),
+    })
 }
 
 #[test]

@@ -6,6 +6,8 @@ mod commands;
 mod damage;
 mod driver;
 mod encoding;
+mod healthy;
+mod losses;
 #[path = "../../examples/kv/ports.rs"]
 mod ports;
 mod operation;

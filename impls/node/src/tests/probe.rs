@@ -213,5 +213,9 @@ pub(super) fn capture_log() {
 }
 
 pub(super) async fn logs(words: &str) {
-    soon(async || String::from_utf8_lossy(&LOG.lock().unwrap()).contains(words)).await;
+    soon(async || times_logged(words) > 0).await;
+}
+
+pub(super) fn times_logged(words: &str) -> usize {
+    String::from_utf8_lossy(&LOG.lock().unwrap()).matches(words).count()
 }

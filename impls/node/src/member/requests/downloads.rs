@@ -17,7 +17,12 @@ const DOWNLOADS: usize = 2;
 pub(super) struct Downloads(HashMap<u64, (u64, Bytes)>);
 
 impl Downloads {
-    pub(super) fn begin(&mut self, connection: &Outbox, take: impl FnOnce() -> Vec<u8>) -> Answer {
+    pub(super) fn begin(
+        &mut self,
+        connection: &Outbox,
+        warning: Option<String>,
+        take: impl FnOnce() -> Vec<u8>,
+    ) -> Answer {
         self.close(connection);
         if self.0.len() >= DOWNLOADS {
             return Answer::Busy;
@@ -25,7 +30,7 @@ impl Downloads {
         let (backup, bytes) = (fastrand::u64(..), Bytes::from(take()));
         let size = bytes.len() as u64;
         self.0.insert(connection.id(), (backup, bytes));
-        Answer::Backup { backup, size }
+        Answer::Backup { backup, size, warning }
     }
 
     pub(super) fn part(&self, connection: &Outbox, backup: u64, offset: u64) -> Answer {

@@ -236,7 +236,10 @@ impl Requests {
                     Answer::Value(context.timed("a query", |it| it.query(&query)))
                 }
                 Work::Backup => match context.check_backup() {
-                    Ok(()) => self.downloads.begin(&caller.connection, || context.backup()),
+                    Ok(()) => {
+                        let warning = context.member().machine().warning.clone();
+                        self.downloads.begin(&caller.connection, warning, || context.backup())
+                    }
                     Err(why) => Answer::Refused(why.to_string()),
                 },
             }));

@@ -1,0 +1,106 @@
+//! Trials, which edit an encoded value and observe whether its type notices the edit.
+//!
+//! A type notices an edit if it fails, rejects a further variant of an untagged enum, or decodes to
+//! another value.
+
+use std::ops::Range;
+use std::panic::catch_unwind;
+
+use super::outline::{Map, Summary};
+use super::read::count_errors;
+use super::{Token, compact};
+
+/// The bytes that the trials of one value may decode, and the least number of trials.
+const TRIAL_BYTES: usize = 16 << 20;
+const MIN_TRIALS: usize = 32;
+
+/// A key that no type declares.
+const ODD_KEY: Token<'_> = Token::Str("\0is this field read?");
+/// A value that a type accepts only if it accepts every value.
+const ODD_VALUE: [Token<'_>; 7] =
+    [Token::Seq, Token::Unit, Token::Map, ODD_KEY, Token::Bool(true), Token::End, Token::End];
+
+/// Decodes bytes as the user's type, and encodes the value again.
+pub(super) type RoundTrip = fn(&[u8]) -> Option<Vec<u8>>;
+
+/// The result of a round trip.
+struct Outcome {
+    /// The errors from which the type has recovered, one for each rejected variant.
+    errors: u64,
+    value: Summary,
+}
+
+impl Outcome {
+    fn of(bytes: &[u8], round_trip: RoundTrip) -> Option<Self> {
+        // A conversion of the user's may panic at an edited value, which must not stop the member.
+        let (again, errors) = count_errors(|| catch_unwind(|| round_trip(bytes)));
+        Some(Self { errors, value: Summary::of(&again.ok()??)? })
+    }
+}
+
+/// The trials of one encoded value.
+pub(super) struct Trials<'a> {
+    bytes: &'a [u8],
+    round_trip: RoundTrip,
+    unedited: Outcome,
+    count: usize,
+}
+
+impl<'a> Trials<'a> {
+    pub(super) fn new(bytes: &'a [u8], round_trip: RoundTrip) -> Option<Self> {
+        Some(Self { bytes, round_trip, unedited: Outcome::of(bytes, round_trip)?, count: 0 })
+    }
+
+    pub(super) fn are_spent(&self) -> bool {
+        self.count >= MIN_TRIALS.max(TRIAL_BYTES / self.bytes.len())
+    }
+
+    /// Returns whether the type discards all these maps, whatever they hold.
+    pub(super) fn discards<'m>(&mut self, maps: impl IntoIterator<Item = &'m Map>) -> bool {
+        self.ignores_edit(maps.into_iter().map(|map| map.bytes.clone()), &ODD_VALUE)
+    }
+
+    /// Returns whether the type ignores a further entry with `key` at the end of `map`.
+    pub(super) fn ignores_entry(&mut self, map: &Map, key: Token<'_>) -> bool {
+        let end = map.bytes.end - 1;
+        self.ignores_edit(Some(end..end), &[&[key][..], &ODD_VALUE].concat())
+    }
+
+    /// Returns whether `map` may have unknown fields at all. A `HashMap`, for one, reads every key.
+    pub(super) fn ignores_unknown_fields(&mut self, map: &Map) -> bool {
+        self.ignores_entry(map, ODD_KEY)
+    }
+
+    pub(super) fn ignores_removal(&mut self, entry: &Range<usize>) -> bool {
+        self.ignores_edit([entry.clone()], &[])
+    }
+
+    /// Replaces each outermost range with `tokens`, and returns whether the type ignores that.
+    fn ignores_edit(
+        &mut self,
+        ranges: impl IntoIterator<Item = Range<usize>>,
+        tokens: &[Token<'_>],
+    ) -> bool {
+        let replacement = Vec::from_iter(tokens.iter().flat_map(compact::encode));
+        let mut ranges = Vec::from_iter(ranges);
+        ranges.sort_by_key(|range| range.start);
+        let (mut edited, mut position) = (Vec::new(), 0);
+        for range in ranges {
+            if let Some(kept) = self.bytes.get(position..range.start) {
+                edited.extend_from_slice(kept);
+                edited.extend_from_slice(&replacement);
+                position = range.end;
+            }
+        }
+        edited.extend_from_slice(&self.bytes[position..]);
+        self.count += 1;
+
+        let Some(outcome) = Outcome::of(&edited, self.round_trip) else { return false };
+        let differs = |outcome: Outcome| outcome.value != self.unedited.value;
+        // A field's default may be the present time, so the value may differ without an edit.
+        let is_unstable = || Outcome::of(self.bytes, self.round_trip).is_some_and(differs);
+        outcome.errors <= self.unedited.errors
+            && outcome.value.fields == self.unedited.value.fields
+            && (!differs(outcome) || is_unstable())
+    }
+}

@@ -1,0 +1,125 @@
+//! Losses that are shown, suspected, or accepted on purpose.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::de::IgnoredAny;
+use serde_json::{Value, json};
+
+use super::encoding::ignored;
+use super::healthy::List;
+use super::probe::{capture_log, times_logged};
+use super::*;
+
+#[derive(Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+struct Item {
+    price: u64,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(untagged)]
+enum Sale<T> {
+    Gift {
+        to: u64,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        tip: Option<u8>,
+    },
+    Goods {
+        #[serde(alias = "article")]
+        item: T,
+    },
+    Nothing {},
+}
+
+#[test]
+fn a_field_of_any_type_can_be_dropped_on_purpose() {
+    #[derive(Serialize, Deserialize)]
+    struct Dropping<T> {
+        #[serde(default, skip_serializing, rename = "old")]
+        _old: T,
+    }
+
+    /// Both variants write the same bytes.
+    #[derive(Serialize, Deserialize)]
+    #[serde(untagged)]
+    enum Twins {
+        First(Dropping<Value>),
+        Second {},
+    }
+
+    let many = Value::from_iter((0..5000).map(|key| (key.to_string(), json!({"price": key}))));
+    for old in [json!(1), json!(null), json!([{"a": {"b": 1}}]), many.clone()] {
+        assert_eq!(ignored::<Dropping<Value>>(json!({"old": old})), None);
+        assert_eq!(ignored::<Sale<Dropping<IgnoredAny>>>(json!({"item": {"old": old}})), None);
+        assert_eq!(ignored::<Twins>(json!({"old": old})), None);
+    }
+    assert_eq!(ignored::<Dropping<BTreeMap<String, Item>>>(json!({"old": many})), None);
+    assert_eq!(ignored::<Dropping<BTreeMap<String, Value>>>(json!({"old": many})), None);
+    assert_eq!(ignored::<Twins>(json!({"old": many, "tip": 1})).unwrap(), "tip");
+}
+
+#[test]
+fn a_new_field_within_an_untagged_variant_is_shown() {
+    let (plain, tipped) = (json!({"price": 1}), json!({"price": 1, "tip": 15}));
+    for sales in [
+        json!([{"item": tipped}]),
+        json!([{"article": tipped}]),
+        json!([{"item": tipped}, {"item": plain}]),
+        json!([{"to": 1}, {"item": plain, "tip": 15}]),
+    ] {
+        let lost = ignored::<BTreeSet<Sale<Item>>>(sales.clone());
+        assert_eq!(lost.as_deref(), Some("tip"), "{sales}");
+    }
+}
+
+#[test]
+fn a_default_that_varies_hides_no_loss() {
+    #[derive(Serialize, Deserialize)]
+    struct Stamped {
+        #[serde(skip_deserializing, default = "fastrand::f64")]
+        stamp: f64,
+    }
+
+    assert_eq!(ignored::<Stamped>(json!({"stamp": 2})), None);
+    assert_eq!(ignored::<Stamped>(json!({"stamp": 2, "tip": 1})).unwrap(), "tip");
+}
+
+/// A type that picks its field from a map, so nothing shows which other fields it knows.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(from = "Value")]
+struct Picked {
+    price: u64,
+}
+
+impl From<Value> for Picked {
+    fn from(value: Value) -> Self {
+        Self { price: value["price"].as_u64().expect("only trials lack a price") }
+    }
+}
+
+#[tokio::test]
+async fn a_suspected_loss_is_logged_once_and_recorded_in_backups() {
+    capture_log();
+    let (folders, addresses, _) = found(Algorithm::Raft, 1);
+    let node = Node::open::<List<Picked>>(&folders[0], quick()).await.unwrap();
+    let client = Client::<List<Value>>::new("test", addresses).unwrap().with_timeout(PATIENCE);
+    for _ in 0..3 {
+        client.call(json!({"price": 1, "coupon": 15})).await.unwrap();
+    }
+    let words = "may have lost the field `coupon`";
+    assert_eq!((client.read(()).await, times_logged(words)), (Ok(3), 1));
+    let live = client.backup().await.unwrap();
+    drop(node);
+    for backup in [live, Node::backup::<List<Picked>>(&folders[0]).unwrap()] {
+        let warnings = BackupInfo::of(&backup).unwrap().warnings;
+        assert!(matches!(&warnings[..], [only] if only.contains(words)), "{warnings:?}");
+    }
+}
+
+#[test]
+fn earlier_releases_exchange_backups_without_the_warning() {
+    let new = wire::Answer::Backup { backup: 1, size: 2, warning: Some("loss".into()) };
+    let old = [12, 1, 2];
+    assert_eq!(wire::decode(&wire::encode(&new)), Some(old));
+    let read = wire::decode_extended(&old);
+    assert!(matches!(read, Some(wire::Answer::Backup { backup: 1, size: 2, warning: None })));
+}
