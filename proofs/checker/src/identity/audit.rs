@@ -16,7 +16,7 @@ use stateright::Model;
 
 use crate::identity::fingerprint::hashed_bytes;
 use crate::identity::sample::Sample;
-use crate::identity::{Comparison, form};
+use crate::identity::{Comparison, form, neighbours, raise};
 use crate::model::actors::System;
 use crate::model::fault::{Fault, FaultKind, guarded};
 use crate::report::{PartialAudit, changes, from_debug, to_value};
@@ -62,8 +62,10 @@ pub(crate) struct Audit {
     model: UntypedModel,
     /// The tables of an actor system, which tell its local states and messages apart by `==`.
     system: Option<Arc<dyn System>>,
-    /// True if the search has a [trial](crate::search::options::Strategy::trial).
+    /// True if the search is [tentative](crate::search::options::Strategy::is_tentative).
     is_tentative: bool,
+    /// Set once the search for adjacent sets has formatted a state beyond the budget.
+    has_formatted: AtomicBool,
     pub(crate) to_compare: Sample<BUDGET, { 1 << 20 }>,
     pub(crate) to_repeat: Sample<REPEATED, { REPEATED / 4 }>,
     /// The steps that keep the fingerprint.
@@ -91,6 +93,7 @@ impl Audit {
             model,
             system,
             is_tentative,
+            has_formatted: AtomicBool::new(false),
             to_compare: Sample::default(),
             to_repeat: Sample::default(),
             loops: Sample::default(),
@@ -232,10 +235,22 @@ impl Audit {
         }
     }
 
-    /// Ends a tentative search, because a state has [adjacent sets](super::neighbours).
-    #[cold]
-    pub(crate) fn reject_plain_hash(&self) {
-        self.collision.get_or_init(|| Fault::new(FaultKind::Collision, ADJACENT_SETS));
+    /// Ends a tentative search if a state has [adjacent sets](neighbours).
+    pub(crate) fn inspect_sets(&self, state: &dyn Debug, large_numbers: Vec<u64>) {
+        if large_numbers.is_empty() {
+            return;
+        }
+        if !self.is_complete() {
+            raise(&self.has_formatted);
+        }
+        if neighbours::is_ambiguous(state, large_numbers) {
+            self.collision.get_or_init(|| Fault::new(FaultKind::Collision, ADJACENT_SETS));
+        }
+    }
+
+    /// Returns whether [`inspect_sets`](Self::inspect_sets) has formatted states beyond the budget.
+    pub(crate) fn has_formatted(&self) -> bool {
+        self.has_formatted.load(Relaxed)
     }
 
     /// Ends the search of an actor system in which a field that `Hash` leaves out, such as a
@@ -314,7 +329,7 @@ impl Audit {
     }
 }
 
-pub(crate) const ADJACENT_SETS: &str = "the hash does not tell which of two sets has a member";
+const ADJACENT_SETS: &str = "the hash does not tell which of two sets has a member";
 pub(crate) const OTHER_START: &str = "`init_states` returns different states on different calls";
 pub(crate) const OTHER_STEPS: &str =
     "the steps from the last state of the trace differ from those during the search";

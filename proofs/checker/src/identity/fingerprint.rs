@@ -39,7 +39,7 @@ const BUFFER: usize = 192;
 /// `usize` and `isize`, which are lengths and the variants of enums as a rule, take one byte if
 /// they are below [`ESCAPE`], and nine otherwise. Other numbers take their bytes in memory, so all
 /// little-endian machines agree on them.
-pub(super) struct Fingerprinter {
+struct Fingerprinter {
     buffer: [u8; BUFFER],
     used: usize,
     /// The hash of the bytes before those in the buffer, if there are any.
@@ -50,7 +50,7 @@ pub(super) struct Fingerprinter {
 
 impl Fingerprinter {
     #[inline]
-    pub(super) fn new() -> Self {
+    fn new() -> Self {
         Self { buffer: [0; BUFFER], used: 0, sip: None, words: 0 }
     }
 

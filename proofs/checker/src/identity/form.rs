@@ -73,28 +73,6 @@ pub(super) fn has_adjacent_sets(mut rest: &[u8]) -> bool {
     false
 }
 
-/// Returns the sizes of the outermost sets that have members. Returns `None` if one of them is
-/// adjacent to an empty set, or has a member with adjacent sets.
-pub(super) fn sizes_of_sets(text: &str) -> Option<Vec<u64>> {
-    const AMBIGUOUS: u64 = 1 << 32;
-    let (mut rest, mut sizes) = (text.as_bytes(), Vec::new());
-    // As in `has_adjacent_sets`.
-    let mut ended: Option<bool> = None;
-    while let Some((plain, token)) = next_token(&mut rest) {
-        if ended.is_some() && (has_value(plain) || matches!(token, [b'"' | b'\'' | b'[', ..])) {
-            ended = None;
-        }
-        if token == b"{" {
-            let size = read_set(&mut rest, |it| if has_adjacent_sets(it) { AMBIGUOUS } else { 1 });
-            if size >= AMBIGUOUS || ended.replace(size > 0) == Some(size == 0) {
-                return None;
-            }
-            sizes.extend((size > 0).then_some(size));
-        }
-    }
-    Some(sizes)
-}
-
 /// Returns whether a text without brackets shows a value that is surely hashed. A name does not
 /// count: it may be that of a type without data.
 fn has_value(plain: &[u8]) -> bool {

@@ -9,18 +9,19 @@ pub(crate) mod form;
 pub(crate) mod memo;
 pub(crate) mod neighbours;
 mod pool;
-mod runs;
 pub(crate) mod sample;
+#[cfg(test)]
+mod tests;
 
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use bisim_models::common::Plain;
 
 use crate::identity::fingerprint::{fingerprint, fingerprint_and_digests};
 use pool::Pool;
-use runs::RunKey;
 
 /// Makes the key of a state.
 pub(crate) type Key<S> = dyn Fn(&S) -> u64 + Send + Sync;
@@ -133,14 +134,6 @@ impl<S> Identity<S> {
     }
 }
 
-/// Returns a key that tells the same states apart as [`with_sets`], but formats [fewer](runs). It
-/// assumes that `Hash` and `Debug` show the same fields, so a search trusts it only while the audit
-/// finds no collision.
-pub(crate) fn run_key<S: Debug + Hash>() -> Arc<Key<S>> {
-    let key = RunKey::default();
-    Arc::new(move |state| key.of(state, &|hasher| by_hash(state, hasher)))
-}
-
 /// The fingerprint of a value, which also covers where each of its sets and maps ends.
 ///
 /// Stateright's collections hash as the digests of their members, and nothing else. Only the
@@ -148,8 +141,22 @@ pub(crate) fn run_key<S: Debug + Hash>() -> Arc<Key<S>> {
 /// digests is not formatted, and a search uses this key only after the audit has rejected the plain
 /// hash.
 pub(crate) fn with_sets<T: Debug + Hash>(value: &T) -> u64 {
-    match fingerprint_and_digests(value) {
-        (hash, false) => hash,
-        (hash, true) => fingerprint(&(hash, form::sets(&form::text_of(value)))),
+    with_sets_noting(value, &AtomicBool::new(false))
+}
+
+/// Returns the key of [`with_sets`], and sets `has_formatted` if it had to format the value.
+pub(crate) fn with_sets_noting<T: Debug + Hash>(value: &T, has_formatted: &AtomicBool) -> u64 {
+    let (hash, has_digests) = fingerprint_and_digests(value);
+    if !has_digests {
+        return hash;
+    }
+    raise(has_formatted);
+    fingerprint(&(hash, form::sets(&form::text_of(value))))
+}
+
+/// Sets a flag that workers share. It writes only once, so that they do not contend for it.
+fn raise(flag: &AtomicBool) {
+    if !flag.load(Relaxed) {
+        flag.store(true, Relaxed);
     }
 }

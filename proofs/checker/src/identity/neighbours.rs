@@ -6,57 +6,39 @@
 //! distinct state for that shape, and relies on the plain hash only while it has found none.
 
 use std::fmt::Debug;
-use std::hash::Hasher;
-
-use rustc_hash::FxHashSet;
+use std::hash::{Hash, Hasher};
 
 use super::form;
 
-/// The most plain numbers that a worker remembers. A full set starts again.
-const REMEMBERED: usize = 1 << 16;
-
-/// One worker's inspection of states.
-#[derive(Default)]
-pub(crate) struct Neighbours {
-    /// Large numbers, such as timestamps, that a state has shown in its `Debug` form. No form shows
-    /// a digest, so a state that hashes only these has no member in any of Stateright's sets.
-    plain: FxHashSet<u64>,
-    /// The other large numbers that the current state has hashed.
-    unknown: Vec<u64>,
+/// Returns each `u64` that a state hashes and that is as large as a digest. A state without one has
+/// no member in any of Stateright's sets, and need not be formatted.
+pub(crate) fn large_numbers(state: &impl Hash) -> Vec<u64> {
+    let mut numbers = LargeNumbers(Vec::new());
+    state.hash(&mut numbers);
+    numbers.0
 }
 
-impl Neighbours {
-    /// Returns whether another state could have the same hash, with a member in another set.
-    pub(crate) fn is_ambiguous(
-        &mut self,
-        state: &dyn Debug,
-        hash: &dyn Fn(&mut dyn Hasher),
-    ) -> bool {
-        self.unknown.clear();
-        hash(self);
-        if self.unknown.is_empty() {
-            return false;
-        }
-        if self.plain.len() > REMEMBERED {
-            self.plain.clear();
-        }
-        let text = form::text_of(state);
-        for &number in &self.unknown {
-            if !text.contains(&number.to_string()) {
-                return form::has_adjacent_sets(text.as_bytes());
-            }
-            self.plain.insert(number);
-        }
-        false
-    }
+/// Returns whether another state could have the same hash, with a member in another set. `numbers`
+/// are the state's [`large_numbers`].
+pub(super) fn is_ambiguous(state: &dyn Debug, mut numbers: Vec<u64>) -> bool {
+    let text = form::text_of(state);
+    // A set does not print its digests. So a number that is printed as often as it is hashed is
+    // plain data, such as a timestamp.
+    let is_plain = |equal: &[u64]| text.matches(&equal[0].to_string()).count() >= equal.len();
+    numbers.sort_unstable();
+    form::has_adjacent_sets(text.as_bytes()) && !numbers.chunk_by(u64::eq).all(is_plain)
 }
 
-impl Hasher for Neighbours {
+struct LargeNumbers(Vec<u64>);
+
+impl Hasher for LargeNumbers {
+    #[inline]
     fn write(&mut self, _: &[u8]) {}
 
+    #[inline]
     fn write_u64(&mut self, number: u64) {
-        if number >> 32 != 0 && !self.plain.contains(&number) {
-            self.unknown.push(number);
+        if number >> 32 != 0 {
+            self.0.push(number);
         }
     }
 

@@ -167,7 +167,8 @@ impl Instance {
         bug: Option<&'static str>,
         options: &Options,
     ) -> CheckReport {
-        let Decided { mut outcome, failure, audit, without_cause } = self.prepared.decide(options);
+        let Decided { mut outcome, failure, audit, without_cause, has_formatted } =
+            self.prepared.decide(options);
         outcome.leave_out(|class| self.absent[class]);
         let mut report = self.report(params, bug, outcome);
         for index in without_cause {
@@ -177,6 +178,9 @@ impl Instance {
             }
         }
         audit.into_iter().for_each(|audit| report.remark(Remark::Audit(audit)));
+        if has_formatted {
+            report.remark(Remark::Formatted);
+        }
         if self.prepared.strategy.depth_first {
             report.remark(Remark::DepthFirst);
         }

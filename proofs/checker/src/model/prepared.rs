@@ -2,19 +2,19 @@
 
 use std::panic::resume_unwind;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
+use std::time::Instant;
 
 use bisim_models::common::Plain;
 use stateright::Model;
 
-use crate::identity::audit::ADJACENT_SETS;
-use crate::identity::{Comparison, Key, run_key};
+use crate::identity::{Comparison, Key, with_sets_noting};
 use crate::model::actors::System;
 use crate::model::fault::{Failure, Fault, FaultKind, guarded};
 use crate::report::PartialAudit;
 use crate::search::interned::InternedSearch;
 use crate::search::memory;
-use crate::search::options::{Strategy, Trial};
+use crate::search::options::Strategy;
 use crate::search::safety::{self, Decided};
 use crate::search::worker::{Eraser, Explore, Search};
 use crate::temporal::{Recording, Shortcut};
@@ -32,9 +32,10 @@ pub struct Prepared {
     pub classes: Classes<UntypedModel>,
     /// The search on the model's own types, which is faster than one without them.
     typed: Option<Arc<dyn Explore>>,
-    /// The same model with each faster key, in the order in which a check tries them. It is empty
-    /// unless the model's own key formats states.
-    trials: Vec<(Trial, Prepared)>,
+    /// The same model with the plain hash as the key of a state, if its own key formats states.
+    unformatted: Option<Box<Prepared>>,
+    /// Set when the model's own key formats a state. Only the report depends on it.
+    has_formatted: Arc<AtomicBool>,
     pub(crate) strategy: Strategy,
 }
 
@@ -48,13 +49,14 @@ impl Prepared {
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let (key, system) = classes.keys(&model);
-        let formats = system.is_none() && classes.identity.comparison() == Comparison::ByForm;
-        let mut trials = Vec::new();
-        if formats {
-            trials.push((Trial::PlainHash, Self::keyed(&model, classes, None, None)));
-            trials.push((Trial::Runs, Self::keyed(&model, classes, Some(run_key()), None)));
+        if system.is_some() || classes.identity.comparison() != Comparison::ByForm {
+            return Self::keyed(&model, classes, key, system);
         }
-        Self { trials, ..Self::keyed(&model, classes, key, system) }
+        let unformatted = Some(Box::new(Self::keyed(&model, classes, None, None)));
+        let has_formatted = Arc::<AtomicBool>::default();
+        let flag = Arc::clone(&has_formatted);
+        let key = Arc::new(move |state: &M::State| with_sets_noting(state, &flag));
+        Self { unformatted, has_formatted, ..Self::keyed(&model, classes, Some(key), None) }
     }
 
     fn keyed<M>(
@@ -92,7 +94,8 @@ impl Prepared {
             model,
             classes,
             typed: Some(typed),
-            trials: Vec::new(),
+            unformatted: None,
+            has_formatted: Arc::default(),
             strategy: Strategy::default(),
         }
     }
@@ -112,7 +115,14 @@ impl Prepared {
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let (model, classes) = UntypedModel::new(model, classes, Some(mutation));
-        Self { model, classes, typed: None, trials: Vec::new(), strategy: Strategy::default() }
+        Self {
+            model,
+            classes,
+            typed: None,
+            unformatted: None,
+            has_formatted: Arc::default(),
+            strategy: Strategy::default(),
+        }
     }
 
     /// Removes all properties except the one named `property`, so that a check decides only that
@@ -133,7 +143,7 @@ impl Prepared {
             1,
             "the model must have exactly one property named {property}"
         );
-        Self { typed: None, trials: Vec::new(), ..self }
+        Self { typed: None, unformatted: None, ..self }
     }
 
     /// Explores the model with the engine in `options`, and returns the verdict on each property.
@@ -171,29 +181,27 @@ impl Prepared {
         Decided { audit: decided.audit.filter(|_| needs_audit), ..decided }
     }
 
-    /// Searches by the plain hash first, and again by a slower key each time that the audit
-    /// objects.
+    /// Searches by the plain hash first, and again by the model's own key if the audit objects.
     fn decide_by_either_key(&self, options: &Options) -> Decided {
-        let mut lost = Duration::ZERO;
-        for (trial, keyed) in self.trials.iter().filter(|_| options.engine == Engine::Bisim) {
-            let symmetry = keyed.classes.symmetry.clone();
-            let classes = Classes { symmetry, ..self.classes.clone() };
-            let strategy = Strategy { trial: Some(*trial), ..self.strategy.clone() };
-            let mut tried = Self { classes, strategy, ..keyed.clone() }.decide_early(options);
-            tried.outcome.elapsed += lost;
-            lost = tried.outcome.elapsed;
-            match tried.failure.as_ref().map(|failure| &failure.fault) {
-                Some(fault) if fault.message == ADJACENT_SETS => {}
-                Some(fault) if fault.kind == FaultKind::Collision => break,
-                _ => {
-                    let own = |state: Untyped| self.model.copy_state(state.as_any());
-                    return Decided { outcome: tried.outcome.map(own, |action| action), ..tried };
-                }
-            }
+        let Some(plain) = self.unformatted.as_deref().filter(|_| options.engine == Engine::Bisim)
+        else {
+            return self.decide_by_own_key(options);
+        };
+        let classes = Classes { symmetry: plain.classes.symmetry.clone(), ..self.classes.clone() };
+        let strategy = Strategy { is_tentative: true, ..self.strategy.clone() };
+        let mut first = Self { classes, strategy, ..plain.clone() }.decide_early(options);
+        let own = |state: Untyped| self.model.copy_state(state.as_any());
+        first.outcome = first.outcome.map(own, |action| action);
+        match first.failure.as_ref().map(|failure| failure.fault.kind) {
+            Some(FaultKind::Collision) => self.decide_by_own_key(options).after(first),
+            _ => first,
         }
-        let mut last = self.decide_early(options);
-        last.outcome.elapsed += lost;
-        last
+    }
+
+    fn decide_by_own_key(&self, options: &Options) -> Decided {
+        self.has_formatted.store(false, Relaxed);
+        let decided = self.decide_early(options);
+        Decided { has_formatted: self.has_formatted.load(Relaxed), ..decided }
     }
 
     /// A lasso shows only after a search. So one that is to stop when every property is decided
@@ -205,24 +213,31 @@ impl Prepared {
         }
         let strategy = Strategy { until_decided: false, ..self.strategy.clone() };
         let bounds = [1 << 10, 1 << 14, 1 << 18].into_iter();
+        let search = |options: &Options, earlier: Option<Decided>| {
+            earlier.into_iter().fold(self.decide_all(options, &strategy), Decided::after)
+        };
+        let mut earlier = None;
         for most in bounds.filter(|&most| options.max_states.is_none_or(|own| most < own)) {
             let bounded = Options { max_states: Some(most), ..options.clone() };
-            let decided = self.decide_all(&bounded, &strategy);
+            let decided = search(&bounded, earlier);
             let Decided { outcome, failure, .. } = &decided;
             let is_enough = outcome.undecided().next().is_none()
                 || outcome.violated().is_some() && !options.keep_going;
             if is_enough || outcome.cut != Some(Cut::States) || failure.is_some() {
                 return decided;
             }
+            earlier = Some(decided);
         }
-        self.decide_all(options, &strategy)
+        search(options, earlier)
     }
 
     fn decide_all(&self, options: &Options, strategy: &Strategy) -> Decided {
         let memory = memory::Watch::start();
         let properties = self.classes.temporal(&self.model);
-        let (Decided { mut outcome, mut failure, audit, mut without_cause }, recording) =
-            self.record(&properties, (options, strategy));
+        let (
+            Decided { mut outcome, mut failure, audit, mut without_cause, has_formatted },
+            recording,
+        ) = self.record(&properties, (options, strategy));
         if options.temporal && !properties.is_empty() {
             let undecided = properties.iter().map(|it| PropertyOutcome::undecided(it.name));
             outcome.properties.extend(undecided);
@@ -245,7 +260,7 @@ impl Prepared {
             Some(failure) => failure.enter(&mut outcome),
             None => outcome.cut_by(outcome.cut),
         }
-        Decided { outcome, failure, audit, without_cause }
+        Decided { outcome, failure, audit, without_cause, has_formatted }
     }
 
     /// Searches, and records what the temporal properties need if this search can do so.
@@ -267,13 +282,17 @@ impl Prepared {
             || options.max_states.is_some()
             || !strategy.goals.is_empty();
         let is_plain = declared == 0 && !strategy.depth_first && !is_bounded;
-        let (first, recording) = search(is_plain.then(Shortcut::default));
+        let (mut first, recording) = search(is_plain.then(Shortcut::default));
         if !recording.iter().flat_map(|it| &it.shortcut).any(Shortcut::has_failed) {
             return (first, recording);
         }
-        let (mut second, recording) = search(None);
-        second.outcome.elapsed += first.outcome.elapsed;
-        (second, recording)
+        let (mut second, mut recording) = search(None);
+        if second.is_behind(&first) {
+            // Without a recording, the search for lassos explores the states of the first search.
+            recording = None;
+            second.failure = second.failure.or(first.failure.take());
+        }
+        (second.after(first), recording)
     }
 
     fn decide_safety(
@@ -290,7 +309,13 @@ impl Prepared {
         match guarded(|| crate::stateright_search(model, &self.classes, &options)) {
             Ok(outcome) => {
                 let audit = Some(PartialAudit::Skipped);
-                Decided { outcome, failure: None, audit, without_cause: Vec::new() }
+                Decided {
+                    outcome,
+                    failure: None,
+                    audit,
+                    without_cause: Vec::new(),
+                    has_formatted: false,
+                }
             }
             // Stateright has no path to a panic.
             Err(failure) => {
@@ -336,3 +361,6 @@ impl Prepared {
         self.typed.clone().unwrap_or_else(|| Arc::new(untyped()))
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -45,6 +45,7 @@ impl CheckReport {
         lines.push(format!("  {}", actions_line(&self.outcome)));
         lines.push(format!("  {}", counts_line(self)));
         lines.extend(self.partial_audit().map(|audit| format!("  {}", audit.line())));
+        lines.extend(self.formatting_line().map(|text| format!("  {text}")));
         if let Some(graph) = &self.outcome.graph {
             let (edges, seconds) = (count(graph.edges), graph.elapsed.as_secs_f64());
             lines.push(format!(

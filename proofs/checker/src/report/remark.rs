@@ -52,6 +52,7 @@ pub(crate) fn unused_option_line(note: &str) -> String {
 pub(crate) enum Remark {
     Audit(PartialAudit),
     DepthFirst,
+    Formatted,
 }
 
 impl Remark {
@@ -60,6 +61,7 @@ impl Remark {
             Self::Audit(PartialAudit::Sampled) => "the hash audit was a sample",
             Self::Audit(PartialAudit::Skipped) => "the hash audit was skipped",
             Self::DepthFirst => "the search was depth first",
+            Self::Formatted => "the search formatted its states",
         }
     }
 }
@@ -80,6 +82,14 @@ impl CheckReport {
     /// Returns the notes on the options that have no effect.
     pub(super) fn unused_options(&self) -> impl Iterator<Item = &str> {
         self.outcome.properties.iter().filter_map(|entry| entry.name.strip_prefix(UNUSED))
+    }
+
+    /// Returns the line of a report for a search that had to format its states.
+    pub(super) fn formatting_line(&self) -> Option<&'static str> {
+        self.has_remark(Remark::Formatted).then_some(
+            "speed: the search formatted every state that may have Stateright's sets or maps; to \
+             avoid that, use BTreeSet and BTreeMap, and i64 or u128 for numbers above u32::MAX",
+        )
     }
 
     fn has_remark(&self, remark: Remark) -> bool {

@@ -78,18 +78,9 @@ pub(crate) struct Strategy {
     pub(crate) until_decided: bool,
     /// Stop when all `sometimes` properties of these names are reached, if there are any.
     pub(crate) goals: Vec<&'static str>,
-    /// Set if the search tries a faster key than the model's own. It then ends as soon as the audit
-    /// doubts that this key is enough.
-    pub(crate) trial: Option<Trial>,
+    /// True if the search tries the plain hash in place of the model's own key. It then ends as
+    /// soon as the audit doubts that the hash is enough.
+    pub(crate) is_tentative: bool,
     /// Replaces the width from which a level is [computed again](super::policy), for tests.
     pub(crate) wide: Option<u64>,
-}
-
-/// A key that is faster than formatting each state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Trial {
-    /// `Hash` alone, which is enough unless a state has adjacent sets.
-    PlainHash,
-    /// The [key](crate::identity::run_key) that formats only the states that can be confused.
-    Runs,
 }

@@ -5,6 +5,8 @@
 //! depth if the paths of the tree seldom share an ancestor, and the time of the search would then
 //! be quadratic. So a worker that has paid too much stores the next level, and every later one that
 //! is not twice as wide.
+//!
+//! Either `next_state` or `actions` may be the costly part of a model, so each has its own limit.
 
 /// The width from which a level is computed again, unless the model is a `Spec`.
 pub(crate) const WIDE: u64 = 1 << 11;
@@ -15,6 +17,9 @@ pub(crate) const WIDE_FOR_SPEC: u64 = 1 << 20;
 
 /// The most steps that a worker may repeat in a level, for each step that it takes there.
 const MOST_REPEATED: u64 = 2;
+
+/// The most calls of `actions` that a worker may repeat, for each state that it has explored.
+const MOST_LISTED_AGAIN: u64 = 3;
 
 /// The choice of one worker. It has no effect on the findings, so workers need not agree.
 #[derive(Default)]
@@ -28,6 +33,10 @@ pub(crate) struct Policy {
     taken: u64,
     /// The steps that the worker has repeated since then.
     pub(crate) repeated: u64,
+    /// The states that the worker has explored in all levels. Each takes one call of `actions`.
+    pub(crate) explored: u64,
+    /// The calls of `actions` that it has repeated in all levels.
+    pub(crate) listed_again: u64,
 }
 
 impl Policy {
@@ -40,9 +49,10 @@ impl Policy {
         let Some(wide) = self.wide else { return };
         let (width, taken) = (distinct - self.distinct, taken.iter().sum());
         // A worker with a small share of a level may have repeated little but the way from a root.
-        let has_paid = self.repeated <= MOST_REPEATED * (taken - self.taken) + wide;
+        let has_paid = self.repeated <= MOST_REPEATED * (taken - self.taken) + wide
+            && self.listed_again <= MOST_LISTED_AGAIN * self.explored + wide;
         let wide = Some(if has_paid { wide } else { wide.max(2 * width) });
-        *self = Self { wide, width, distinct, taken, repeated: 0 };
+        *self = Self { wide, width, distinct, taken, repeated: 0, ..*self };
     }
 
     /// Returns whether the next level is to be computed again, given the distinct states so far.

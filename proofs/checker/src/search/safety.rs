@@ -18,8 +18,8 @@ use crate::search::paths::{self, UntypedPath};
 use crate::search::worker::Explore;
 use crate::temporal::Recording;
 use crate::{
-    ActionCount, Classes, Cut, NO_DEADLOCK, Options, Outcome, PropertyOutcome, Untyped,
-    UntypedAction, UntypedModel, UntypedOutcome, fingerprint, omission_probability,
+    ActionCount, Classes, Cut, NO_DEADLOCK, Options, Outcome, PropertyOutcome, PropertyVerdict,
+    Untyped, UntypedAction, UntypedModel, UntypedOutcome, fingerprint, omission_probability,
     state_properties,
 };
 
@@ -32,6 +32,42 @@ pub(crate) struct Decided {
     pub(crate) audit: Option<PartialAudit>,
     /// The index in the outcome of each `leads_to` whose cause has not occurred.
     pub(crate) without_cause: Vec<usize>,
+    /// True if the search has formatted every state that may have Stateright's sets.
+    pub(crate) has_formatted: bool,
+}
+
+impl Decided {
+    /// Returns whether an interrupt or a lack of memory has ended this search before it had as many
+    /// states as an earlier search of the same model.
+    pub(crate) fn is_behind(&self, earlier: &Self) -> bool {
+        matches!(self.outcome.cut, Some(Cut::Interrupt | Cut::Memory))
+            && self.outcome.distinct < earlier.outcome.distinct
+    }
+
+    /// Adds the time of an earlier search of the same model. If this search has ended early, it
+    /// also keeps the violations and the reached properties that only the earlier one has found.
+    pub(crate) fn after(mut self, mut earlier: Self) -> Self {
+        self.outcome.elapsed += earlier.outcome.elapsed;
+        if self.outcome.complete() && self.failure.is_none() {
+            return self;
+        }
+        let is_found =
+            |verdict| matches!(verdict, PropertyVerdict::Violated | PropertyVerdict::Reached);
+        let findings = earlier.outcome.properties.drain(..);
+        for (now, before) in self.outcome.properties.iter_mut().zip(findings) {
+            if is_found(before.verdict) && !is_found(now.verdict) {
+                *now = before;
+            }
+        }
+        if self.is_behind(&earlier) {
+            // The counts are those of the search that got further.
+            let Outcome { cut, properties, elapsed, peak_bytes, .. } = self.outcome;
+            let peak_bytes = peak_bytes.max(earlier.outcome.peak_bytes);
+            self.outcome = Outcome { cut, properties, elapsed, peak_bytes, ..earlier.outcome };
+            self.audit = self.audit.or(earlier.audit);
+        }
+        self
+    }
 }
 
 /// Searches, together with the other processes if there are any.
@@ -97,7 +133,8 @@ pub(crate) fn decide(
         Some(_) if options.hosts.is_some() => Some(PartialAudit::Sampled),
         audit => audit.as_ref().and_then(Audit::gap),
     };
-    Decided { outcome, failure, audit, without_cause: Vec::new() }
+    let has_formatted = control.audit.as_ref().is_some_and(Audit::has_formatted);
+    Decided { outcome, failure, audit, without_cause: Vec::new(), has_formatted }
 }
 
 /// Searches with the workers of this process. Returns what each has found.
@@ -107,7 +144,7 @@ pub(crate) fn search_here(
     (options, strategy): (&Options, &Strategy),
     recording: Option<Arc<Recording>>,
 ) -> (Vec<Found>, Arc<Control>) {
-    let audit = Audit::new(model.clone(), search.system(), strategy.trial.is_some());
+    let audit = Audit::new(model.clone(), search.system(), strategy.is_tentative);
     let of_states = state_properties(model).into_iter().map(|it| (it.name, it.expectation));
     let of_steps = classes.steps.iter().map(|it| (it.name, it.expectation.clone()));
     let no_deadlock = classes.is_final.iter().map(|_| (NO_DEADLOCK, Expectation::Always));

@@ -49,6 +49,7 @@ impl fmt::Debug for Counted {
 /// Searches a square of states, most of which two steps reach. Returns the two counts.
 fn counts(initial: Fields, side: u8) -> (u64, u64) {
     let counts = Arc::new(Counts::default());
+    let may_have_sets = initial.time > 0 || initial.left.len() + initial.last.len() > 0;
     let model = Small::new(Counted(initial, Arc::clone(&counts)), move |state, axis| {
         let mut next = state.clone();
         next.0.at[usize::from(axis)] += 1;
@@ -56,6 +57,7 @@ fn counts(initial: Fields, side: u8) -> (u64, u64) {
     });
     let report = model.always(|_, _| true).report(&Options::default());
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, u64::from(side).pow(2)));
+    assert_eq!(report.findings().contains("formatted every state"), may_have_sets, "{report}");
     (counts.formatted.load(Relaxed), counts.most_alive.load(Relaxed))
 }
 
@@ -66,12 +68,9 @@ fn only_sets_that_can_be_confused_make_the_search_format_after_every_step() {
     let set = || Set::from_iter([1]);
     let plain = [BTreeSet::from([1]), BTreeSet::from([1])];
     let (formatted, _) = counts(Fields { time: 1_700_000_000_000, plain, ..loaded.clone() }, 80);
-    assert!((4_000..4_600).contains(&formatted), "{formatted} with a timestamp");
+    assert!((10_400..11_000).contains(&formatted), "{formatted} with a timestamp");
     let (formatted, _) = counts(Fields { last: set(), ..loaded.clone() }, 80);
     assert!((10_400..11_000).contains(&formatted), "{formatted} with a set that stands apart");
-    let (left, right) = ((0..9).collect(), (0..9).collect());
-    let (formatted, _) = counts(Fields { left, right, ..loaded.clone() }, 80);
-    assert!((10_400..12_000).contains(&formatted), "{formatted} with a descent between two sets");
     let (formatted, _) = counts(Fields { left: set(), ..loaded }, 80);
     assert!(formatted > 16_000, "{formatted} with a set beside an empty one");
 }
@@ -113,4 +112,22 @@ fn long_parallel_paths_do_not_take_quadratic_time() {
     let report = model.always(|_, state| state != &[9000, 50]).report(&Options::default());
     assert_eq!(report.violated().unwrap().trace.as_ref().unwrap().len(), 63);
     assert!(STEPS.load(Relaxed) < report.outcome.generated * 5 / 4, "{STEPS:?}: {report}");
+}
+
+#[test]
+fn steps_that_change_nothing_do_not_pay_for_more_calls_of_actions() {
+    static CALLS: AtomicU64 = AtomicU64::new(0);
+    // A binary tree, and a path of 60 steps from each of its 2,100 leaves.
+    let mut model = Small::new(vec![1u32, 0], |state, action| match (&state[..], action) {
+        (&[node @ ..2100, _], ..2) => Some(vec![2 * node + u32::from(action), 0]),
+        (&[leaf, length @ ..60], 0) => Some(vec![leaf, length + 1]),
+        _ => Some(state.clone()),
+    });
+    model.actions = |_| {
+        CALLS.fetch_add(1, Relaxed);
+        (0..30).collect()
+    };
+    let report = model.always(|_, _| true).report_by(super::classes().trusting_hash());
+    assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 2099 + 2100 * 61));
+    assert!(CALLS.load(Relaxed) < 2 * report.outcome.distinct, "{CALLS:?}: {report}");
 }

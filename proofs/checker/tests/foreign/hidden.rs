@@ -14,7 +14,7 @@ use super::{Small, counter, searches};
 #[expect(clippy::disallowed_types, reason = "other people's models use it")]
 pub(super) type SetOf<T> = stateright::util::HashableHashSet<T>;
 #[expect(clippy::disallowed_types, reason = "other people's models use it")]
-type MapOf<K, V> = stateright::util::HashableHashMap<K, V>;
+pub(super) type MapOf<K, V> = stateright::util::HashableHashMap<K, V>;
 type Set = SetOf<u8>;
 
 /// The budget of the audit, as the page states it.

@@ -2,8 +2,10 @@
 
 use std::hash::{Hash, Hasher};
 
+use bisim_checker::report::PartialAudit;
 use bisim_checker::{FaultKind, Options, Verdict};
 
+use super::hidden::MapOf;
 use super::{Small, classes, searches};
 
 #[expect(clippy::disallowed_types, reason = "other people's models use it")]
@@ -52,6 +54,62 @@ fn a_rare_pair_of_last_states_is_told_apart() {
     });
     let report = model.always(|_, state| !state.2.contains(&9)).report(&Options::default());
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Violated, 50_002), "{report}");
+}
+
+/// An entry of `locks` can have the same digest as an entry of `done`.
+#[derive(Clone, Debug, Default, PartialEq, Hash)]
+struct Tables {
+    locks: MapOf<u8, Set>,
+    clock: u32,
+    done: MapOf<u8, (Set, Set)>,
+}
+
+fn locked() -> Tables {
+    Tables { locks: MapOf::from_iter([(0, Set::from_iter([1]))]), ..Tables::default() }
+}
+
+fn done(left: &[u8], right: &[u8]) -> Tables {
+    let sets = (left.iter().copied().collect(), right.iter().copied().collect());
+    Tables { done: MapOf::from_iter([(0, sets)]), ..Tables::default() }
+}
+
+/// Returns the state that follows `state` in `chain`.
+fn successor(chain: &[Tables], state: &Tables) -> Option<Tables> {
+    chain.iter().skip_while(|&known| known != state).nth(1).cloned()
+}
+
+#[test]
+fn a_state_keeps_its_key_after_a_state_with_the_same_digest() {
+    let chain = [done(&[], &[]), done(&[1], &[]), locked()];
+    let model = Small::new(chain[0].clone(), move |state, _| successor(&chain, state));
+    let report = model.always(|_, _| true).report(&Options::default());
+    assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 3), "{report}");
+}
+
+#[test]
+fn earlier_states_hide_no_violation_beyond_the_budget_of_the_audit() {
+    let chain = [locked(), done(&[], &[]), done(&[1], &[]), Tables::default(), done(&[], &[1])];
+    let mut model =
+        Small::new(Tables { clock: 1, ..done(&[0], &[]) }, move |state, _| match state.clock {
+            0 => successor(&chain, state),
+            700 => Some(locked()),
+            clock => Some(Tables { clock: clock + 1, ..state.clone() }),
+        });
+    model.actions = |state| vec![0; if state.clock > 0 { 1000 } else { 1 }];
+    let model = model.always(|_, state| state.done.values().all(|sets| sets.1.is_empty()));
+    let report = model.report(&Options::default());
+    assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Violated, 705), "{report}");
+    assert_eq!((report.partial_audit(), report.fault()), (Some(PartialAudit::Sampled), None));
+}
+
+#[test]
+fn the_report_names_the_cure_only_if_the_key_formats_states() {
+    for options in searches() {
+        let slow = moving(1).always(|_, _| true).report(&options).to_string();
+        assert!(slow.contains("formatted every state") && slow.contains("BTreeSet"), "{slow}");
+        let fast = super::counter(3).always(|_, _| true).report(&options).to_string();
+        assert!(!fast.contains("formatted"), "{fast}");
+    }
 }
 
 #[test]

@@ -25,10 +25,11 @@ use stateright::{Model, Property};
 
 type Step<S> = dyn Fn(&S, u8) -> Option<S> + Send + Sync;
 
-/// A model with the actions 0 and 1.
+/// A model whose actions are 0 and 1, unless a test replaces `actions`.
 #[derive(Clone)]
 struct Small<S: Plain> {
     initial: S,
+    actions: fn(&S) -> Vec<u8>,
     step: Arc<Step<S>>,
     properties: Vec<Property<Self>>,
     within: fn(&S) -> bool,
@@ -36,7 +37,13 @@ struct Small<S: Plain> {
 
 impl<S: Plain> Small<S> {
     fn new(initial: S, step: impl Fn(&S, u8) -> Option<S> + Send + Sync + 'static) -> Self {
-        Self { initial, step: Arc::new(step), properties: Vec::new(), within: |_| true }
+        Self {
+            initial,
+            actions: |_| vec![0, 1],
+            step: Arc::new(step),
+            properties: Vec::new(),
+            within: |_| true,
+        }
     }
 
     fn always(mut self, condition: fn(&Self, &S) -> bool) -> Self {
@@ -71,8 +78,8 @@ impl<S: Plain> Model for Small<S> {
         vec![self.initial.clone()]
     }
 
-    fn actions(&self, _: &S, actions: &mut Vec<u8>) {
-        actions.extend([0, 1]);
+    fn actions(&self, state: &S, actions: &mut Vec<u8>) {
+        actions.extend((self.actions)(state));
     }
 
     fn next_state(&self, state: &S, action: u8) -> Option<S> {

@@ -6,7 +6,6 @@ use stateright::{Model, Property};
 use super::{Cursor, End, Worker};
 use crate::PlainAction;
 use crate::search::batch::{Batch, Contents};
-use crate::search::options::Trial;
 use crate::search::store::tree::Origin;
 use crate::search::store::visited::{IN_TREE, Lookup};
 
@@ -127,7 +126,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
                 break;
             }
             self.judge(&arrival.state, here);
-            if self.control.strategy.trial == Some(Trial::PlainHash) {
+            if self.control.strategy.is_tentative {
                 self.audit_sets(&arrival.state);
             }
             admitted += u64::from(within);

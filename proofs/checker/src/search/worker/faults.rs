@@ -6,7 +6,7 @@ use stateright::Model;
 use super::{End, Worker};
 use crate::PlainAction;
 use crate::identity::audit::Audit;
-use crate::identity::by_hash;
+use crate::identity::neighbours::large_numbers;
 use crate::model::fault::{Fault, guarded};
 
 /// The state that a worker passes to the model, and the index of the action that it takes there.
@@ -59,12 +59,12 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     }
 
     /// Ends a tentative search if the plain hash could confuse a new state with another one.
-    pub(super) fn audit_sets(&mut self, state: &M::State) {
+    pub(super) fn audit_sets(&self, state: &M::State) {
         let represent = self.search.representative.filter(|_| self.control.options.symmetry);
         let representative = represent.map(|represent| represent(state));
         let hashed = representative.as_ref().unwrap_or(state);
-        if self.neighbours.is_ambiguous(hashed, &|hasher| by_hash(hashed, hasher)) {
-            self.control.audit.iter().for_each(Audit::reject_plain_hash);
+        if let Some(audit) = &self.control.audit {
+            audit.inspect_sets(hashed, large_numbers(hashed));
         }
     }
 

@@ -28,7 +28,6 @@ use faults::Cursor;
 use names::Names;
 use replay::Replay;
 
-use crate::identity::neighbours::Neighbours;
 use crate::identity::{Key, fingerprint_by};
 use crate::model::actors::System;
 use crate::model::classes::{IsFinal, OrbitKey, Represent, Same, Step};
@@ -195,7 +194,6 @@ pub(crate) fn run<M: Model<State: Plain, Action: PlainAction> + 'static>(
             named: Vec::new(),
             names: Names::default(),
             cursor: Cursor::default(),
-            neighbours: Neighbours::default(),
             reached: Vec::new(),
             old: Vec::new(),
             expected: Vec::new(),
@@ -242,7 +240,6 @@ struct Worker<M: Model> {
     named: Vec<M::Action>,
     names: Names,
     cursor: Cursor,
-    neighbours: Neighbours,
     /// The fingerprints of the states that were reached from the one that is explored.
     reached: Vec<u64>,
     /// States that are not needed any more: the next ones are written into their memory.
@@ -328,6 +325,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         self.reached.clear();
         actions.clear();
         search.model.actions(state, actions);
+        self.policy.explored += 1;
         let mut goes_on = false;
         for (index, action) in actions.iter().enumerate() {
             self.cursor.action = Some(index);

@@ -11,6 +11,7 @@ use crate::PlainAction;
 use crate::identity::audit::OTHER_STEPS;
 use crate::model::fault::Fault;
 use crate::search::batch::Batch;
+use crate::search::policy::Policy;
 use crate::search::store::tree::{Branch, Link, Origin};
 
 /// The states on the path from a root of the tree to the state that was computed last.
@@ -40,13 +41,13 @@ impl<M: Model> Default for Replay<M> {
 }
 
 impl<M: Model<State: Plain, Action: PlainAction>> Replay<M> {
-    /// Computes the state of a link, and counts the steps that this takes. Returns `None` if the
+    /// Computes the state of a link, and counts the calls that this takes. Returns `None` if the
     /// model no longer has a step on the way.
     fn go_to(
         &mut self,
         search: &Search<M>,
         (branch, index): (&Branch, usize),
-        repeated: &mut u64,
+        policy: &mut Policy,
     ) -> Option<&M::State> {
         let shared = branch.trace(index, &mut self.links);
         self.states.truncate(shared);
@@ -55,14 +56,14 @@ impl<M: Model<State: Plain, Action: PlainAction>> Replay<M> {
             self.states.push(self.root(branch).state.clone());
         }
         while let Some(&link) = self.links.get(self.states.len()) {
-            let next = self.step(search, link, repeated)?;
+            let next = self.step(search, link, policy)?;
             self.states.push(next);
         }
         self.states.last()
     }
 
     /// Takes the step from the last state to the state of a link.
-    fn step(&mut self, search: &Search<M>, link: Link, repeated: &mut u64) -> Option<M::State> {
+    fn step(&mut self, search: &Search<M>, link: Link, policy: &mut Policy) -> Option<M::State> {
         let height = self.states.len() - 1;
         if self.steps.len() == height {
             self.steps.push(Steps { actions: Vec::new(), by_fingerprint: FxHashMap::default() });
@@ -71,12 +72,13 @@ impl<M: Model<State: Plain, Action: PlainAction>> Replay<M> {
             (&self.states[height], &mut self.steps[height]);
         if self.listed == height {
             self.listed += 1;
+            policy.listed_again += 1;
             by_fingerprint.clear();
             actions.clear();
             search.model.actions(state, actions);
         }
         let mut take = |index: usize| {
-            *repeated += 1;
+            policy.repeated += 1;
             let next = search.model.next_state(state, actions.get(index)?.clone())?;
             Some((search.own_key(&next), next))
         };
@@ -144,7 +146,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             }
             let mut fingerprint = link.fingerprint;
             self.cursor = Cursor::at(End { depth: self.at, fingerprint });
-            if replay.go_to(&search, (branch, index), &mut self.policy.repeated).is_none() {
+            if replay.go_to(&search, (branch, index), &mut self.policy).is_none() {
                 return self.fail(Fault::nondeterminism(OTHER_STEPS));
             }
             let state = &replay.states[replay.states.len() - 1];
