@@ -24,12 +24,13 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn releases() -> [Released; 4] {
+fn releases() -> [Released; 5] {
     let records = [
         include_str!("command.json"),
         include_str!("command-dadb819.json"),
         include_str!("command-a4f660c.json"),
         include_str!("command-06bfe1f9.json"),
+        include_str!("command-843faef2.json"),
     ];
     records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
 }

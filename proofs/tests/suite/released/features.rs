@@ -4,12 +4,13 @@
 use std::path::Path;
 
 /// The folder of each released crate, with its default features.
-const DEFAULTS: [(&str, &[&str]); 11] = [
+const DEFAULTS: [(&str, &[&str]); 12] = [
     ("models", &["algorithms"]),
     ("impls", &["std"]),
     ("impls/client", &[]),
     ("impls/node", &[]),
     ("proofs", &[]),
+    ("proofs/blackbox", &[]),
     ("proofs/checker", &[]),
     ("proofs/conformance", &[]),
     ("proofs/history", &[]),
