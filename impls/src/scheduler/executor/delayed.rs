@@ -87,6 +87,7 @@ fn drive(pool: &Pool) {
             Err(refused) => refused.run(&pool.sleepers),
         }
     }
+    pool.join_timer_helper();
     pool.timers.drop_abandoned();
     if pool.workers() == 0 && pool.sleepers.is_ending() {
         // A task on this thread may have called `shutdown`, which then ran no tasks.

@@ -293,8 +293,8 @@ impl Executor {
     /// The call does not wait if that would mean waiting for itself: on a worker of this executor,
     /// in the destructor of a closure that the shutdown has cancelled, or, without workers, in a
     /// task that a shutdown or the timer thread runs. The destructors of a worker's thread-local
-    /// values count as running on that worker. Such a call leaves the timers' closures to the timer
-    /// thread, so their destructors may wait for the caller.
+    /// values count as running on that worker. Such a call leaves the timers' closures to another
+    /// thread. So their destructors may wait for the calling task, or that task for them.
     pub fn shutdown(&self, how: Shutdown) {
         let is_runner = self.pool.is_runner();
         self.pool.shut_down(how, is_runner);

@@ -1,6 +1,6 @@
 //! The state that the workers of an executor share.
 
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use super::injector::Injector;
 use super::job::JobRef;
@@ -8,9 +8,9 @@ use super::latch::Latch;
 use super::queues::{Own, Queues};
 use super::sleepers::{Host, Sleepers};
 use crate::scheduler::task::{Shutdown, as_runner};
-use crate::scheduler::timers::Timers;
+use crate::scheduler::timers::{Cleanup, Timers};
 use crate::sync::Ordering::Relaxed;
-use crate::sync::{AtomicU64, thread_id};
+use crate::sync::{AtomicU64, Thread, thread_id};
 
 /// The state that an executor's workers share: the job queues, the sleeping workers and the timers.
 ///
@@ -26,6 +26,9 @@ pub(super) struct Pool {
     pub(super) due: Injector,
     pub(super) sleepers: Sleepers,
     pub(super) timers: Arc<Timers>,
+    /// The thread that drops the timers' closures if the timer thread itself has begun the
+    /// shutdown. Only the timer thread takes this lock, so loom and shuttle need not see it.
+    timer_helper: Mutex<Option<Thread>>,
     /// For each worker, the host (top-level task) of the job that it is running. Initially each
     /// worker is its own host.
     hosts: Box<[AtomicU64]>,
@@ -45,6 +48,7 @@ impl Pool {
             due: Injector::new(),
             sleepers: Sleepers::new(workers),
             timers,
+            timer_helper: Mutex::new(None),
             hosts: (1..=workers as u64).map(AtomicU64::new).collect(),
             stack,
         };
@@ -64,18 +68,41 @@ impl Pool {
     /// Accepts no more tasks, cancels the timers, and begins the shutdown. Subtasks are still
     /// accepted, because the thread that waits for them runs them.
     ///
-    /// A runner leaves the closures of the timers to the timer thread, because their destructors
+    /// A runner leaves the closures of the timers to another thread, because their destructors
     /// may wait for the task that the runner is in. Any other caller drops them.
-    pub(super) fn shut_down(&self, how: Shutdown, is_runner: bool) {
-        let cancelled = self.timers.close(is_runner);
+    pub(super) fn shut_down(self: &Arc<Self>, how: Shutdown, is_runner: bool) {
+        let cleanup = self.timers.close(is_runner);
         self.due.close();
         self.tasks.injector.close();
         self.sleepers.shut_down(how);
-        if let Some(keys) = cancelled.filter(|_| !is_runner) {
-            keys.into_iter().for_each(|key| self.timers.drop_cancelled(key));
-            // Another thread may have taken over a closure.
-            self.timers.dropping.wait();
+        match cleanup {
+            Cleanup::Drop(keys) => {
+                keys.into_iter().for_each(|key| self.timers.drop_cancelled(key));
+                // Another thread may have taken over a closure.
+                self.timers.dropping.wait();
+            }
+            // Without workers, the caller is a task on the timer thread. It may go on to wait for
+            // a destructor, so the closures cannot wait for that thread.
+            Cleanup::Delegate if self.workers() == 0 => self.start_timer_helper(),
+            Cleanup::Delegate | Cleanup::Nothing => {}
         }
+    }
+
+    /// Spawns a thread that drops the timers' closures. If the system has no thread left, the timer
+    /// thread drops them after its current task.
+    fn start_timer_helper(self: &Arc<Self>) {
+        let pool = Arc::clone(self);
+        let helper = Thread::start("timers-helper".to_owned(), self.stack, move || {
+            pool.add_runner();
+            pool.timers.drop_abandoned();
+        });
+        *self.timer_helper.lock().unwrap_or_else(PoisonError::into_inner) = helper.ok();
+    }
+
+    /// Waits for the timer thread's helper, if it has one.
+    pub(super) fn join_timer_helper(&self) {
+        let helper = self.timer_helper.lock().unwrap_or_else(PoisonError::into_inner).take();
+        helper.into_iter().for_each(Thread::join);
     }
 
     /// Returns whether `worker` is running the top-level task `host` or one of its subtasks.
@@ -135,7 +162,7 @@ impl Pool {
         self.timers.runners.lock().push(thread_id());
     }
 
-    /// Returns whether this thread is a worker or the timer thread, is inside
+    /// Returns whether this thread is a worker, the timer thread or its helper, is inside
     /// [`run_all`](Self::run_all), or is dropping a closure that the shutdown has cancelled.
     pub(super) fn is_runner(&self) -> bool {
         self.timers.runners.lock().contains(&thread_id())

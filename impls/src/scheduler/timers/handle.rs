@@ -41,8 +41,8 @@ use crate::sync::discard;
 /// destructor of a closure may cancel and join other timers, even during the shutdown. It must not
 /// join its own timer, because a join waits until the closure has been dropped.
 ///
-/// The shutdown drops the closures in the calling thread. If a task calls it, the timer thread
-/// drops them instead, so a destructor may wait for that task. The destructor that
+/// The shutdown drops the closures in the calling thread. If a task calls it, another thread drops
+/// them instead, so a destructor may wait for that task, or the task for it. The destructor that
 /// [`cancel`](Self::cancel) runs is no task: if it shuts the executor down, the other destructors
 /// must not wait for its timer.
 ///
@@ -50,7 +50,8 @@ use crate::sync::discard;
 ///
 /// The first timer of an executor starts one more thread, which hands due tasks to the workers.
 /// If the executor has no workers, that thread runs them itself, one after the other, and at the
-/// shutdown it may also run spawned tasks that are left.
+/// shutdown it may also run spawned tasks that are left. If one of its tasks begins the shutdown,
+/// a short-lived thread drops the closures of the other timers.
 pub struct Timer<R> {
     timers: Arc<Timers>,
     key: Key,

@@ -27,6 +27,8 @@ use slab::Key;
 use table::{Finished, Polled, Schedule, Table, Task};
 
 pub use handle::Timer;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+pub(super) use slab::VISITS;
 pub use wheel::{TimerKey, TimingWheel};
 #[cfg(not(any(model_loom, model_shuttle)))]
 use {clock::Clock, step::TimerStep};
@@ -46,12 +48,21 @@ pub(super) struct Timers {
     /// The threads that are dropping the closure of a timer that the shutdown has cancelled.
     pub(super) dropping: WaitGroup,
     /// The threads in which a shutdown must not wait: those in `dropping`, the workers (even after
-    /// their last job), the timer thread, and the threads that run the remaining tasks of an
-    /// executor without workers.
+    /// their last job), the timer thread and its helper, and the threads that run the remaining
+    /// tasks of an executor without workers.
     pub(super) runners: Mutex<Vec<ThreadId>>,
     /// Whether a shutdown has left the cancelled closures to the timer thread. The table's lock
     /// orders the accesses, so loom and shuttle need not see them.
     is_abandoned: AtomicBool,
+}
+
+/// The work that [`Timers::close`] leaves to its caller.
+pub(super) enum Cleanup {
+    Nothing,
+    /// Pass these keys to [`Timers::drop_cancelled`], and wait for the threads in `dropping`.
+    Drop(Vec<Key>),
+    /// Ensure that another thread calls [`Timers::drop_abandoned`]. At most one caller gets this.
+    Delegate,
 }
 
 impl Timers {
@@ -106,26 +117,31 @@ impl Timers {
         Ok(Timer::new(Arc::clone(self), key, outcome))
     }
 
-    /// Cancels all timers, refuses new ones, and ends the timer thread. Returns the result of
-    /// [`Table::cancelled`]. The caller must pass those keys to
-    /// [`drop_cancelled`](Self::drop_cancelled), unless it `abandons` them to the timer thread.
-    pub(super) fn close(&self, abandons: bool) -> Option<Vec<Key>> {
+    /// Cancels all timers, refuses new ones, and ends the timer thread. The caller must drop the
+    /// closures, unless it `abandons` them to [`drop_abandoned`](Self::drop_abandoned).
+    pub(super) fn close(&self, abandons: bool) -> Cleanup {
         let mut table = self.table.lock();
-        if !table.is_closed() {
+        let is_first = !table.is_closed();
+        if is_first {
             self.is_abandoned.store(abandons, Relaxed);
         }
-        let (rings, keys) = (table.close(), table.cancelled());
+        let rings = table.close();
+        let cleanup = match (table.has_cancelled(), abandons) {
+            (true, false) => Cleanup::Drop(table.cancelled()),
+            (true, true) if is_first => Cleanup::Delegate,
+            _ => Cleanup::Nothing,
+        };
         self.clock.note(TimerStep::Close);
         drop(table);
         self.ring_if(rings);
-        keys
+        cleanup
     }
 
-    /// Drops the closures that the shutdown has left to the timer thread.
+    /// Drops the closures that the shutdown has left to the timer thread or its helper.
     pub(super) fn drop_abandoned(&self) {
         if self.is_abandoned.load(Relaxed) {
             let keys = self.table.lock().cancelled();
-            keys.into_iter().flatten().for_each(|key| self.drop_cancelled(key));
+            keys.into_iter().for_each(|key| self.drop_cancelled(key));
         }
     }
 

@@ -7,6 +7,13 @@ use std::ops::{Index, IndexMut};
 /// The most values in a slab. Twice as many positions still fit into 32 bits.
 const CAPACITY: usize = (1 << 31) - 1;
 
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+thread_local! {
+    /// The number of entries that [`Slab::iter`] has visited in this thread.
+    pub(in crate::scheduler) static VISITS: std::cell::Cell<usize> =
+        const { std::cell::Cell::new(0) };
+}
+
 /// The key of one value in a slab. It never refers to another value, even after its entry is
 /// reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -88,7 +95,10 @@ impl<T> Slab<T> {
     }
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (Key, &T)> {
-        self.entries.iter().zip(0..).filter_map(|(entry, index)| match entry {
+        let entries = self.entries.iter();
+        #[cfg(all(test, not(any(model_loom, model_shuttle))))]
+        let entries = entries.inspect(|_| VISITS.set(VISITS.get() + 1));
+        entries.zip(0..).filter_map(|(entry, index)| match entry {
             Entry::Occupied { serial, value } => Some((Key { index, serial: *serial }, value)),
             Entry::Vacant { .. } => None,
         })

@@ -51,6 +51,8 @@ pub(super) struct Table {
     /// The tick by which the timer thread will poll again. No timer in the wheel expires earlier.
     alarm: u64,
     has_thread: bool,
+    /// The number of tasks in `cancelled`.
+    untaken: usize,
     /// Whether `cancelled` has ever held a task.
     has_cancelled: bool,
     closed: bool,
@@ -92,7 +94,16 @@ impl Table {
     pub(super) fn new() -> Self {
         let (records, cancelled, wheel) = (Slab::new(), Slab::new(), TimingWheel::new());
         let (has_thread, has_cancelled, closed) = (false, false, false);
-        Self { records, cancelled, wheel, alarm: AWAKE, has_thread, has_cancelled, closed }
+        Self {
+            records,
+            cancelled,
+            wheel,
+            alarm: AWAKE,
+            has_thread,
+            untaken: 0,
+            has_cancelled,
+            closed,
+        }
     }
 
     pub(super) fn is_closed(&self) -> bool {
@@ -199,22 +210,30 @@ impl Table {
         let open = mem::replace(self, Self { closed: true, ..Self::new() });
         for task in open.records.iter().filter_map(|(_, record)| record.task.as_ref()) {
             task.wake_joiner();
-            self.has_cancelled = true;
+            self.untaken += 1;
         }
+        self.has_cancelled = self.untaken > 0;
         self.cancelled = open.records;
         open.alarm != AWAKE
     }
 
-    /// Returns the keys of the cancelled tasks that no thread has taken yet. Returns `None` if the
-    /// shutdown has found no waiting task, so that no thread can be dropping one.
-    pub(super) fn cancelled(&self) -> Option<Vec<Key>> {
+    /// Returns whether the shutdown has found a waiting task. If not, no thread is dropping one.
+    pub(super) fn has_cancelled(&self) -> bool {
+        self.has_cancelled
+    }
+
+    /// Returns the keys of the cancelled tasks that no thread has taken yet. Takes constant time
+    /// once there are none.
+    pub(super) fn cancelled(&self) -> Vec<Key> {
         let waiting = self.cancelled.iter().filter(|(_, record)| record.task.is_some());
-        self.has_cancelled.then(|| waiting.map(|(key, _)| key).collect())
+        waiting.take(self.untaken).map(|(key, _)| key).collect()
     }
 
     /// Takes the task of a timer that the shutdown has cancelled, unless another thread has it.
     pub(super) fn take_cancelled(&mut self, key: Key) -> Option<Box<dyn Task>> {
-        self.cancelled.remove(self.cancelled.find(key)?).task
+        let task = self.cancelled.remove(self.cancelled.find(key)?).task?;
+        self.untaken -= 1;
+        Some(task)
     }
 }
 

@@ -6,6 +6,7 @@ use std::thread;
 use std::time::Duration;
 
 use crate::scheduler::testing::{on_drop, slow_to_drop};
+use crate::scheduler::timers::VISITS;
 use crate::scheduler::{Executor, Handle, JoinError, Shutdown, Timer};
 use crate::sync::watchdog::watched;
 
@@ -147,5 +148,43 @@ fn a_timer_ends_the_executor_although_a_destructor_joins_that_timer() {
             give.send(executor).unwrap();
             assert_eq!(outcomes.recv(), Ok(true));
         }
+    });
+}
+
+#[test]
+fn a_timer_ends_the_executor_and_drains_a_channel_whose_sender_another_timer_owns() {
+    watched(|| {
+        for workers in 0..3 {
+            for how in [Some(Shutdown::Drain), Some(Shutdown::Cancel), None] {
+                let executor = Executor::new(workers);
+                let ((give, given), (sender, items)) = (mpsc::channel(), mpsc::channel());
+                sender.send(7).unwrap();
+                drop(owning(&executor, sender));
+                let consumer = executor.spawn_after(Duration::ZERO, move || {
+                    let executor: Executor = given.recv().unwrap();
+                    match how {
+                        Some(how) => executor.shutdown(how),
+                        None => drop(executor),
+                    }
+                    Vec::from_iter(items)
+                });
+                give.send(executor).unwrap();
+                assert_eq!(consumer.unwrap().join().unwrap(), [7]);
+            }
+        }
+    });
+}
+
+#[test]
+fn repeated_shutdowns_do_not_list_the_timers_again() {
+    const TIMERS: usize = 1_000;
+    watched(|| {
+        let executor = Arc::new(Executor::new(1));
+        for own in vec![Arc::clone(&executor); TIMERS] {
+            drop(owning(&executor, on_drop(move || own.shutdown(Shutdown::Drain))));
+        }
+        (0..TIMERS).for_each(|_| executor.shutdown(Shutdown::Drain));
+        assert_eq!(Arc::strong_count(&executor), 1);
+        assert!((TIMERS..=2 * TIMERS).contains(&VISITS.get()), "{} visits", VISITS.get());
     });
 }
