@@ -1,10 +1,20 @@
 //! Three nodes count together, also while one of them is cut off. Each line is what they know.
 //! `cargo run -p bisim --example distributed_counter`
 
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+
 use bisim::counter::gossip::{Counter, GCounter, Gossip, Replica, Request, Update};
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol};
 
 type Node = Replica<GCounter>;
+
+/// Creates a node with its own order of peers. With a common order, all nodes would send to the
+/// same peer at once, and an update would take a round for each node to spread.
+fn start(id: NodeId, ids: &[NodeId]) -> Node {
+    let mut peers: Vec<_> = ids.iter().copied().filter(|peer| *peer != id).collect();
+    peers.sort_by_key(|peer| BuildHasherDefault::<DefaultHasher>::new().hash_one((id, peer)));
+    Node::new(id, peers)
+}
 
 /// Gives a node an event, and returns the messages that it sends.
 fn give(node: &mut Node, event: Event<Node>) -> Vec<Effect<Node>> {
@@ -16,7 +26,7 @@ fn give(node: &mut Node, event: Event<Node>) -> Vec<Effect<Node>> {
 
 fn main() {
     let ids = [0, 1, 2].map(NodeId);
-    let mut nodes = ids.map(|id| Node::new(id, ids.into_iter().filter(|peer| *peer != id)));
+    let mut nodes = ids.map(|id| start(id, &ids));
     for second in 0..8 {
         for from in ids {
             if second < 6 {
@@ -39,4 +49,22 @@ fn main() {
 #[test]
 fn it_runs() {
     main();
+}
+
+#[test]
+fn a_hundred_nodes_converge_in_few_rounds() {
+    let ids: Vec<_> = (0..100).map(NodeId).collect();
+    let mut nodes: Vec<_> = ids.iter().map(|id| start(*id, &ids)).collect();
+    for node in &mut nodes {
+        give(node, Event::Request(Request::Update(Update::Increment(1))));
+    }
+    let rounds = (1..100).find(|_| {
+        let sent: Vec<_> = nodes.iter_mut().flat_map(|it| give(it, Event::Fired(Gossip))).collect();
+        for (&from, effect) in ids.iter().zip(sent) {
+            let Effect::Send { to, message, .. } = effect else { continue };
+            give(&mut nodes[to.0 as usize], Event::Message { from, message });
+        }
+        nodes.iter().all(|node| node.counter().value() == 100)
+    });
+    assert!(matches!(rounds, Some(..=25)), "{rounds:?} rounds");
 }

@@ -19,6 +19,8 @@
 //! for an index at which both logs have the same term. They are equal up to there (5.3), so replace
 //! only the later entries. Save `term` and `voted_for` in the same atomic write.
 //!
+//! A rejection names no index, so a burst of stale ones can make a new leader resend its whole log.
+//!
 //! Left out: snapshots, membership changes, reads, pre-vote, and sessions for clients that retry.
 //! A new leader appends no entry by itself, so it commits older entries only with its first
 //! command. The full version is `bisim::raft`.

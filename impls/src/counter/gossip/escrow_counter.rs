@@ -8,12 +8,33 @@ use serde::{Deserialize, Serialize};
 use super::{Counter, GCounter, Refused, Update};
 use crate::protocol::NodeId;
 
-/// A counter CRDT that never falls below 0 at any node (O'Neil 1986; Balegas et al. 2015, figure
-/// 2).
+/// A counter CRDT that never falls below 0 at any node, if the nodes exchange whole replicas
+/// (O'Neil 1986; Balegas et al. 2015, figure 2).
 ///
 /// A node that adds 5 gains 5 *rights*, which it can spend or transfer to other nodes. A decrement
 /// by `n` spends `n` of the node's own rights. So nodes decrement without coordination, and the
 /// total of all decrements never exceeds the total of all increments.
+///
+/// # Deltas need causal order
+///
+/// Whole replicas, which a [`Replica`](super::Replica) sends, may be merged in any order. If you
+/// send the deltas of [`update`](Counter::update) instead, merge each one after all updates that
+/// its node had seen. Otherwise a decrement can overtake the increment that allowed it, and the
+/// value can be negative until that increment arrives:
+///
+/// ```
+/// use bisim::counter::gossip::{Counter, EscrowCounter, Update};
+/// use bisim::protocol::NodeId;
+///
+/// let (mut a, mut b) = (EscrowCounter::default(), EscrowCounter::default());
+/// let increment = a.update(NodeId(0), Update::Increment(5))?;
+/// a.merge(&increment);
+/// b.merge(&a.update(NodeId(0), Update::Decrement(5))?);
+/// assert_eq!(b.value(), -5);
+/// b.merge(&increment);
+/// assert_eq!(b.value(), 0);
+/// # Ok::<(), bisim::counter::gossip::Refused>(())
+/// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 pub struct EscrowCounter {

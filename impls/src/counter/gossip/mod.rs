@@ -30,7 +30,8 @@ pub trait Counter: Data + Default {
     fn update(&self, node: NodeId, update: Update) -> Result<Self, Refused>;
 
     /// Merges another replica or a delta into this one, and returns whether `self` changed. The
-    /// order of merges does not matter, and neither does repeating one.
+    /// final state does not depend on the order of merges, or on repeating one. But an
+    /// [`EscrowCounter`] stays at or above 0 meanwhile only if it gets deltas in causal order.
     fn merge(&mut self, other: &Self) -> bool;
 
     /// Returns the counter's value: the sum of all updates that this replica has seen.

@@ -58,6 +58,21 @@ pub struct Stale;
 impl<C: Counter> Replica<C> {
     /// Creates the node `id` with an empty counter and the given `peers`. No other node may ever
     /// use the same ID.
+    ///
+    /// The node gossips to its peers in the given order, so **shuffle each node's list**. Then 100
+    /// nodes converge in about 14 rounds. With sorted lists they need 99, and all send to the same
+    /// node at once. Sorting by a hash of both IDs shuffles without a random number generator:
+    ///
+    /// ```
+    /// use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+    /// use bisim::counter::gossip::{GCounter, Replica};
+    /// use bisim::protocol::NodeId;
+    ///
+    /// let id = NodeId(7);
+    /// let mut peers: Vec<_> = (0..100).map(NodeId).filter(|peer| *peer != id).collect();
+    /// peers.sort_by_key(|peer| BuildHasherDefault::<DefaultHasher>::new().hash_one((id, peer)));
+    /// let node = Replica::<GCounter>::new(id, peers);
+    /// ```
     pub fn new(id: NodeId, peers: impl IntoIterator<Item = NodeId>) -> Self {
         Self { id, peers: peers.into_iter().collect(), counter: C::default() }
     }

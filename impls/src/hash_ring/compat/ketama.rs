@@ -10,6 +10,14 @@ use super::continuum::Continuum;
 ///
 /// A server's name is its address with its port, `10.0.1.1:11211`.
 ///
+/// The number of digests is rounded down, as in libketama. So a server with less than a fortieth of
+/// the average weight gets no points and no keys, and is not among the [replicas](Self::replicas):
+///
+/// ```
+/// let ring = bisim::hash_ring::compat::Ketama::new([("a:1", 1024), ("b:1", 1024), ("c:1", 5)]);
+/// assert!(ring.points().all(|(_, server)| *server != "c:1"));
+/// ```
+///
 /// The weighted modes of libmemcached and twemproxy differ from libketama in two ways. They omit
 /// the port from the name if it is 11211, and hash `10.0.1.1-0`; to match them, pass the name
 /// without that port. They also compute the number of digests with another floating-point

@@ -15,7 +15,7 @@ use crate::hash_ring::member::MOST_POINTS;
 /// A server's name is the text of its `server` line: `10.0.0.1:443`, `backend`, `unix:/socket`.
 ///
 /// Empty keys are an exception: nginx distributes such requests round-robin, while this ring sends
-/// them all to one server.
+/// them all to one server. [Failover](Self::replicas) can differ too.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Nginx<N> {
     servers: Vec<N>,
@@ -64,6 +64,10 @@ impl<N: AsRef<str>> Nginx<N> {
 
     /// Returns the distinct servers that follow `key` on the ring, starting with its owner. nginx
     /// tries them in this order when a server fails.
+    ///
+    /// However, nginx turns to round-robin after it has tried more than 20 points of unavailable
+    /// servers, while this iterator stays on the ring. So the two differ for some keys if the
+    /// failed servers have most of the weight, as the first has with the weights 20, 1 and 1.
     pub fn replicas(&self, key: impl AsRef<[u8]>) -> impl Iterator<Item = &N> {
         let servers = self.continuum.servers(crc32fast::hash(key.as_ref()));
         servers.map(|server| &self.servers[server])
@@ -131,7 +135,15 @@ mod tests {
 
     #[test]
     fn the_next_server_is_the_one_without_the_first() {
-        let all = [("a:1", 1), ("b:1", 1), ("c:1", 2)];
+        fails_over_along_the_ring([("a:1", 1), ("b:1", 1), ("c:1", 2)]);
+    }
+
+    #[test]
+    fn failover_stays_on_the_ring_where_nginx_turns_to_round_robin() {
+        fails_over_along_the_ring([("a:1", 20), ("b:1", 1), ("c:1", 1)]);
+    }
+
+    fn fails_over_along_the_ring(all: [(&str, u32); 3]) {
         let ring = Nginx::new(all).unwrap();
         for key in 0_u32..500 {
             let replicas: Vec<_> = ring.replicas(key.to_le_bytes()).copied().collect();

@@ -3,7 +3,7 @@
 #[path = "../../../../../impls/small/benches/sizes/workloads.rs"]
 mod workloads;
 
-use bisim_small::raft::Entry;
+use bisim_small::raft::{Durable, Entry, MAX_ENTRIES, Node};
 use workloads::{burst, catch_up, restarted_leader, ring, save, saving};
 
 #[test]
@@ -25,6 +25,25 @@ fn a_follower_that_lacks_little_gets_little() {
     for missing in [1, 2, 10, 100] {
         assert!(catch_up(50_000, missing, missing) <= 2 * missing, "{missing} entries");
     }
+}
+
+/// The file's documentation states this limit.
+#[test]
+fn stale_rejections_cost_at_most_one_pass_over_the_log() {
+    const SIZE: usize = 50_000;
+    let [mut leader, mut follower] = [0, 1].map(|id| {
+        let log = vec![Entry { term: 1, command: () }; SIZE - id];
+        Node::new(id, 2, Durable { term: 1, voted_for: None, log })
+    });
+    let election = leader.timeout().messages.remove(0);
+    let mut round_trip = |request| leader.receive(follower.receive(request).messages.remove(0));
+    let heartbeat = round_trip(election).messages.remove(0);
+    (0..20).for_each(|_| drop(round_trip(heartbeat.clone())));
+    for _ in 0..SIZE / MAX_ENTRIES {
+        let request = leader.heartbeat().messages.remove(0);
+        drop(leader.receive(follower.receive(request).messages.remove(0)));
+    }
+    assert_eq!(follower.durable.log.len(), SIZE);
 }
 
 #[test]
