@@ -9,6 +9,8 @@ use std::rc::Rc;
 use bisim_models::common::Spec;
 use bisim_models::hash_ring::ring::{self, Action, HashRing, State};
 
+use crate::cluster::check_step;
+
 const NEXT_POINT: &str = "A key belongs to the next point";
 const OWN_POINTS: &str = "A node's points depend only on its name";
 const REMOVE: &str = "Remove only the node's own points";
@@ -158,7 +160,8 @@ impl Mapping {
     /// one, and its next state.
     ///
     /// # Errors
-    /// If the ring gives another answer than the model, or has other points afterwards.
+    /// If the ring gives another answer than the model, or has other points afterwards, or if the
+    /// step violates an invariant of steps.
     pub fn step(
         &mut self,
         event: &Event,
@@ -177,6 +180,10 @@ impl Mapping {
             None => state.clone(),
         };
         self.compare_points(event, &next)?;
+        if let Some(action) = &action {
+            check_step(model, state, action, &next)
+                .map_err(|why| Divergence { why, rule: NEXT_POINT })?;
+        }
         Ok((action, next))
     }
 

@@ -14,8 +14,8 @@ use bisim_models::common::Spec;
 use crate::edits::File;
 
 pub use event::{Event, MessageName, Route};
-pub(crate) use run::Mapper;
 pub use run::{Difference, Follower, ModelRun, Played, Run, invariants_of};
+pub(crate) use run::{Mapper, check_step};
 
 /// The number of a node, from 0.
 pub type Id = usize;

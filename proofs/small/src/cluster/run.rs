@@ -71,15 +71,34 @@ impl<M: Spec> Mapper<'_, M> {
         self.model.step(self.state(), action).is_ok()
     }
 
-    /// Takes an action. If the model refuses it, the code has broken `rule`.
+    /// Takes an action. If the model refuses it, or it violates an invariant of steps, the code has
+    /// broken `rule`.
     pub(crate) fn take(&mut self, action: M::Action, rule: &'static str) -> Result<(), Difference> {
+        let before = self.state().clone();
         self.run.take(action.clone()).map_err(|failure| {
             let what = match self.model.step(self.state(), &action) {
                 Err(guard) => format!("the model refuses {action:?}: {guard}"),
                 Ok(_) => failure,
             };
             Difference { what, rule }
-        })
+        })?;
+        check_step(self.model, &before, &action, self.state())
+            .map_err(|what| Difference { what, rule })
+    }
+}
+
+/// Checks the invariants of steps on one step of a model. An error names the violated invariant.
+pub(crate) fn check_step<M: Spec>(
+    model: &M,
+    state: &M::State,
+    action: &M::Action,
+    next: &M::State,
+) -> Result<(), String> {
+    let mut invariants =
+        model.step_properties().into_iter().filter(|it| it.expectation == Expectation::Always);
+    match invariants.find(|it| !(it.condition)(model, state, action, next)) {
+        Some(invariant) => Err(format!("the invariant \"{}\" is violated", invariant.name)),
+        None => Ok(()),
     }
 }
 

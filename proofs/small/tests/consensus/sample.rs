@@ -2,8 +2,9 @@
 
 use std::cell::RefCell;
 
-use bisim_conformance::{Calls, Lockstep, PlainModel, Report, Test, Verdict};
-use bisim_small_harness::{Answer, Sampling, beat, watched};
+use bisim_conformance::{Calls, Lockstep, Report, Test, Verdict};
+use bisim_models::common::Spec;
+use bisim_small_harness::{Answer, Sampling, StatesOnly, beat, watched};
 use bisim_small_proofs::cluster::{Cluster, Code, Event, MessageName, ModelRun};
 
 use super::schedule::{Call, Conditions, any_call};
@@ -42,9 +43,9 @@ pub(crate) fn sample<A: Checked>(code: Code<A>, sampling: Sampling) -> Answer {
 type Missed = RefCell<Vec<&'static str>>;
 
 fn sample_size<A: Checked>(test: &Test, code: &Code<A>, nodes: usize, missed: &Missed) -> Report {
-    let model = A::model(nodes);
+    let model = StatesOnly::new(A::model(nodes));
     let report = test.calls(&calls(&model, code, nodes, missed).check_last(|world, lockstep| {
-        calm::run(&model, &mut world.cluster, &mut Beside(lockstep))
+        calm::run(&model.spec, &mut world.cluster, &mut Beside(lockstep))
     }));
     // The fault-free rounds do not shrink, so prefer a counterexample without them.
     if report.to_string().contains("after the last step") {
@@ -57,11 +58,11 @@ fn sample_size<A: Checked>(test: &Test, code: &Code<A>, nodes: usize, missed: &M
 }
 
 fn calls<'a, A: Checked>(
-    model: &'a A::Model,
+    model: &'a StatesOnly<A::Model>,
     code: &'a Code<A>,
     nodes: usize,
     missed: &'a Missed,
-) -> Calls<'a, A::Model, World<A>, Call> {
+) -> Calls<'a, StatesOnly<A::Model>, World<A>, Call> {
     Calls::new(
         model,
         move |_| World { cluster: Cluster::new(code.clone(), nodes), conditions: None },
@@ -70,7 +71,7 @@ fn calls<'a, A: Checked>(
             if let Call::Event(Event::Deliver(name)) = call {
                 missed.borrow_mut().retain(|kind| *kind != name.route.kind);
             }
-            world.call(model, *call, lockstep)
+            world.call(&model.spec, *call, lockstep)
         },
     )
     .only_if(|world, call| !matches!(call, Call::Event(event) if world.resolve(*event).is_none()))
@@ -88,7 +89,7 @@ impl<A: Checked> World<A> {
         &mut self,
         model: &A::Model,
         call: Call,
-        lockstep: &mut Lockstep<'_, A::Model>,
+        lockstep: &mut Lockstep<'_, StatesOnly<A::Model>>,
     ) -> Result<(), String> {
         let event = match call {
             Call::Event(event) => self.resolve(event).expect("the precondition holds"),
@@ -121,10 +122,10 @@ impl<A: Checked> World<A> {
     }
 }
 
-/// Lets a mapping drive the model of `bisim-conformance`, which also checks the invariants.
-struct Beside<'a, 'b, M: PlainModel>(&'a mut Lockstep<'b, M>);
+/// Lets a mapping drive the model of `bisim-conformance`, which checks the properties of states.
+struct Beside<'a, 'b, M: Spec>(&'a mut Lockstep<'b, StatesOnly<M>>);
 
-impl<M: PlainModel> ModelRun<M> for Beside<'_, '_, M> {
+impl<M: Spec> ModelRun<M> for Beside<'_, '_, M> {
     fn state(&self) -> &M::State {
         self.0.state()
     }

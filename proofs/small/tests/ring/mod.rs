@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use bisim_conformance::{Calls, Lockstep};
 use bisim_models::hash_ring::ring::{HashRing, State};
-use bisim_small_harness::{Answer, Sampling, beat, watched};
+use bisim_small_harness::{Answer, Sampling, StatesOnly, beat, watched};
 use bisim_small_proofs::hash_ring::{Event, Hash, Mapping, New, label};
 use proptest::prelude::{Strategy, prop_oneof};
 
@@ -22,11 +22,11 @@ pub(crate) fn check(new: New, sampling: Sampling) -> Answer {
 }
 
 fn sample(new: New, sampling: Sampling) -> Answer {
-    let model = HashRing::of(POSITIONS.into(), 1, vec![MAX_POINTS; NAMES.len()]);
+    let model = StatesOnly::new(HashRing::of(POSITIONS.into(), 1, vec![MAX_POINTS; NAMES.len()]));
     let new = |state: &State| Mapping::new(new, hash_of(state), NAMES);
-    let call = |ring: &mut Mapping, event: &Event, lockstep: &mut Lockstep<'_, HashRing>| {
+    let call = |ring: &mut Mapping, event: &Event, lockstep: &mut Lockstep<'_, StatesOnly<_>>| {
         beat("a call of the ring");
-        let result = ring.step(event, &model, lockstep.state());
+        let result = ring.step(event, &model.spec, lockstep.state());
         lockstep.describe(|| ring.describe(event));
         let (action, _) = result.map_err(|divergence| divergence.to_string())?;
         action.map_or(Ok(()), |action| lockstep.take(action))

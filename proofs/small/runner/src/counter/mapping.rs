@@ -5,16 +5,17 @@
 
 use bisim_models::counter::shared::{Action, Call, Reply, SharedCounter, Thread};
 
-use super::{THREADS, shown};
+use super::{CONTENTION, THREADS, shown};
 use crate::lockstep::Lockstep;
-use crate::run::{fail, record};
+use crate::run::{fail, reach, record};
 use crate::step::Step;
 
 const ONE_STEP: &str = "Take effect in one step";
-pub(super) const BOUND: &str = "Test the bound in the step that adds";
+/// The rule that a panic, a deadlock or a hang breaks, unless the run knows better.
+pub const BOUND: &str = "Test the bound in the step that adds";
 
 /// The actions that the model must take in some run.
-pub(super) const ACTIONS: &[&str] = &["Invoke", "Apply", "Return"];
+pub const ACTIONS: &[&str] = &["Invoke", "Apply", "Return"];
 
 pub(super) struct Mapping {
     lockstep: Lockstep<SharedCounter>,
@@ -46,6 +47,9 @@ impl Mapping {
                     fail(ONE_STEP, "the model changes the count only once in a call".to_owned());
                 }
                 let due = self.apply(thread);
+                if self.lockstep.state.threads.iter().any(|it| matches!(it, Thread::Invoked(_))) {
+                    reach(CONTENTION);
+                }
                 let count = self.lockstep.state.value;
                 if new != count {
                     let rule = self.broken_rule(thread, due.is_err());

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use bisim_models::common::{Disabled, Expectation, Property, Spec};
+use bisim_models::common::{Disabled, Expectation, Property, Spec, StepProperty};
 
 use crate::step::{self, Step};
 use crate::{Question, run};
@@ -11,14 +11,19 @@ use crate::{Question, run};
 pub(crate) struct Lockstep<M: Spec> {
     pub(crate) model: M,
     pub(crate) state: M::State,
+    /// The invariants of states. Those of `Model::properties` would compute every successor.
     invariants: Vec<Property<M>>,
+    step_invariants: Vec<StepProperty<M>>,
 }
 
 impl<M: Spec> Lockstep<M> {
     pub(crate) fn new(model: M) -> Self {
-        let mut invariants = model.properties();
+        let mut invariants: Vec<_> =
+            model.state_properties().into_iter().map(|it| it.property).collect();
         invariants.retain(|property| property.expectation == Expectation::Always);
-        Self { state: model.initial().swap_remove(0), model, invariants }
+        let mut step_invariants = model.step_properties();
+        step_invariants.retain(|property| property.expectation == Expectation::Always);
+        Self { state: model.initial().swap_remove(0), model, invariants, step_invariants }
     }
 
     /// Takes an action, or returns why the model does not allow it. An invariant that is violated
@@ -28,13 +33,16 @@ impl<M: Spec> Lockstep<M> {
         action: &M::Action,
         rule: &'static str,
     ) -> Result<(), Disabled> {
-        self.state = self.model.step(&self.state, action)?;
+        let Self { model, state, invariants, step_invariants } = self;
+        let next = model.step(state, action)?;
         run::reach(M::ACTIONS[M::class_of(action)].name);
-        for Property { name, condition, .. } in &self.invariants {
-            if !condition(&self.model, &self.state) {
-                run::fail(rule, format!("the invariant \"{name}\" is violated"));
-            }
+        let of_state = invariants.iter().find(|it| !(it.condition)(model, &next));
+        let of_step =
+            step_invariants.iter().find(|it| !(it.condition)(model, state, action, &next));
+        if let Some(name) = of_state.map(|it| it.name).or(of_step.map(|it| it.name)) {
+            run::fail(rule, format!("the invariant \"{name}\" is violated"));
         }
+        *state = next;
         Ok(())
     }
 
