@@ -28,7 +28,7 @@ const SLUGS: [&str; 6] = [
 /// For each of the `FILES`: a source of its model, a guard, and a wrong guard.
 const GUARDS: [(&str, &str, &str); 6] = [
     ("lock/mutex.rs", "if state.word != Word::Unlocked {", "if state.word == Word::Contended {"),
-    ("counter/shared.rs", "if state.threads[thread] != Thread::Idle {", "if false {"),
+    ("counter/shared.rs", "if reply != due {", "if reply != due || due.is_err() {"),
     ("scheduler/task_queue.rs", "!state.closed || !state.queue.is_empty()", "!state.closed"),
     ("paxos/paxos.rs", "if state.acceptor(acc).max_bal > Some(bal) {", "if false {"),
     (
