@@ -1,6 +1,6 @@
 //! The checker beside both searches of Stateright, with one thread and with two.
 //!
-//! Stateright is called as its users call it, on the model itself. In each model some property
+//! Stateright is called as its users call it, with the properties of states. In each model one
 //! always holds, so that it explores everything. The subjects take turns, and each search has a
 //! process of its own, whose peak of resident memory is divided by the states (on Linux). A
 //! search that needs more than 4 GiB is ended, and its figures are printed as `inf`.
@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use bisim_checker::{Check, Classes, Options, PlainAction, check};
 use bisim_models::classics::two_phase_commit::TwoPhaseCommit;
-use bisim_models::common::{Params, Plain, Preset, Spec};
+use bisim_models::common::{Expectation, Params, Plain, Preset, Property, Spec, StateProperty};
 use bisim_models::paxos::paxos::Paxos;
 use bisim_models::raft::Raft;
 use checker_models::commit::Commit;
@@ -137,11 +137,45 @@ where
     }
 }
 
+/// A model with only its properties of states. For each of its other invariants, Stateright would
+/// compute all successors again, which would make its search look slower than it is.
+struct StatesOnly<S: Spec>(Vec<StateProperty<S>>, S);
+
+impl<S: Spec> Model for StatesOnly<S> {
+    type State = S::State;
+    type Action = S::Action;
+
+    fn init_states(&self) -> Vec<S::State> {
+        self.1.init_states()
+    }
+
+    fn actions(&self, state: &S::State, actions: &mut Vec<S::Action>) {
+        self.1.actions(state, actions);
+    }
+
+    fn next_state(&self, state: &S::State, action: S::Action) -> Option<S::State> {
+        self.1.next_state(state, action)
+    }
+
+    fn within_boundary(&self, state: &S::State) -> bool {
+        self.1.within_boundary(state)
+    }
+
+    fn properties(&self) -> Vec<Property<Self>> {
+        vec![Property::always("all properties", |Self(properties, spec), state| {
+            let holds = |it: &StateProperty<S>| (it.property.condition)(spec, state);
+            properties.iter().all(|it| holds(it) || it.expectation() == Expectation::Sometimes)
+        })]
+    }
+}
+
 /// Bisim searches these models breadth first, since only that search uses their hints.
 fn of_suite<S: Spec>(preset: Preset, subject: Subject) -> u64 {
     let spec = S::new(&Params::preset(S::PARAMETERS, preset)).expect("a preset makes a model");
     match subject {
-        Subject::Stateright(order, threads) => theirs(spec, order, threads),
+        Subject::Stateright(order, threads) => {
+            theirs(StatesOnly(spec.state_properties(), spec), order, threads)
+        }
         Subject::Bisim(_, workers) => {
             // As `bisim check --safety` does.
             let options =

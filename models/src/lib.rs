@@ -1,10 +1,7 @@
-//! Stateright models of concurrent and distributed algorithms, written to be read beside their
-//! papers.
+#![doc = include_str!("../README.md")]
 //!
-//! Start with [`lock::mutex::Mutex`], which is small, or with [`raft::Raft`]. Each model is a
-//! [`stateright::Model`], and implements [`Spec`](common::Spec): one function for each action holds
-//! its guard and its effect. [`Params`](common::Params) chooses the bounds. Nothing here knows the
-//! implementations; only `bisim-proofs` sees both.
+//! Start reading with [`lock::mutex::Mutex`], which is small, or with [`raft::Raft`]. The trait is
+//! [`common::Spec`], and [`common::Params`] chooses the bounds.
 
 #![forbid(unsafe_code)]
 

@@ -177,9 +177,10 @@ impl Spec for BlockingQueue {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
         let capacity = params.get("capacity") as usize;
-        Ok(Self { producers: small("producers"), consumers: small("consumers"), capacity })
+        let producers = params.set_size("producers")?;
+        let consumers = params.at_most("consumers", SmallSet::CAPACITY as u8 - producers)?;
+        Ok(Self { producers, consumers, capacity })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -254,4 +255,4 @@ impl Spec for BlockingQueue {
     }
 }
 
-spec_model!(BlockingQueue, State, Action);
+spec_model!(BlockingQueue, State, Action, all_invariants);

@@ -286,4 +286,4 @@ impl Channel {
     }
 }
 
-spec_model!(Channel, State, Action);
+spec_model!(Channel, State, Action, all_invariants);

@@ -102,7 +102,7 @@ impl Spec for Fifo {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let messages = u8::try_from(params.get("messages")).expect("the range is below 256");
+        let messages = params.byte("messages")?;
         Ok(Self::of(messages, params.get("capacity") as usize))
     }
 
@@ -174,4 +174,4 @@ impl Spec for Fifo {
     }
 }
 
-spec_model!(Fifo, State, Action);
+spec_model!(Fifo, State, Action, all_invariants);

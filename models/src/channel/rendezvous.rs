@@ -61,8 +61,7 @@ impl Spec for Rendezvous {
     const ACTIONS: &'static [ActionClass] = Channel::ACTIONS;
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self::of(small("threads"), small("rounds")))
+        Ok(Self::of(params.byte("threads")?, params.byte("rounds")?))
     }
 
     fn initial(&self) -> Vec<State> {
@@ -143,4 +142,4 @@ impl Spec for Rendezvous {
     }
 }
 
-spec_model!(Rendezvous, State, Action);
+spec_model!(Rendezvous, State, Action, all_invariants);

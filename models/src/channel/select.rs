@@ -234,4 +234,4 @@ fn return_(state: &State, thread: u8) -> Next {
     Ok(next)
 }
 
-spec_model!(Select, State, Action);
+spec_model!(Select, State, Action, all_invariants);

@@ -1,6 +1,8 @@
 //! The parts that all models share: the [`Spec`] trait, parameters, and small value types.
 
 mod bag;
+#[doc(hidden)]
+pub mod derived;
 mod draft;
 mod fairness;
 mod limit;

@@ -168,8 +168,21 @@ impl Params {
     ///
     /// # Panics
     /// If the model does not declare the parameter.
+    #[track_caller]
     pub fn get(&self, name: &str) -> u32 {
-        *self.0.get(name).expect("the model declares the parameter that it reads")
+        let Some(value) = self.0.get(name) else { self.unknown(name) };
+        *value
+    }
+
+    #[track_caller]
+    fn unknown(&self, name: &str) -> ! {
+        let known = self.0.keys().copied().collect::<Vec<_>>().join(", ");
+        assert!(
+            !known.is_empty(),
+            "the parameter `{name}` has no value, because these `Params` are empty: start from \
+             `Params::preset` with the model's `PARAMETERS`"
+        );
+        panic!("there is no parameter `{name}`; the parameters are: {known}")
     }
 
     /// The value of a flag; see [`get`](Params::get).
@@ -183,8 +196,10 @@ impl Params {
     /// # Panics
     /// If the model does not declare the parameter.
     #[must_use]
+    #[track_caller]
     pub fn with(mut self, name: &str, value: u32) -> Self {
-        *self.0.get_mut(name).expect("the model declares the parameter that is set") = value;
+        let Some(known) = self.0.get_mut(name) else { self.unknown(name) };
+        *known = value;
         self
     }
 
@@ -196,6 +211,31 @@ impl Params {
     /// The same as trace files hold it.
     pub fn to_map(&self) -> BTreeMap<String, u32> {
         self.iter().map(|(name, value)| (name.to_owned(), value)).collect()
+    }
+}
+
+/// Values for narrow fields. The declared range does not apply, because a program may exceed it.
+#[cfg(feature = "algorithms")]
+impl Params {
+    /// Returns the value of a parameter, or an error if it is above `max`.
+    pub(crate) fn at_most<T>(&self, name: &str, max: T) -> Result<T, ParameterError>
+    where
+        T: TryFrom<u32> + Ord + fmt::Display,
+    {
+        let value = self.get(name);
+        T::try_from(value).ok().filter(|value| *value <= max).ok_or_else(|| {
+            ParameterError(format!("{name}={value} does not fit the model: use at most {max}"))
+        })
+    }
+
+    /// Returns the value of a parameter, if it fits a byte.
+    pub(crate) fn byte(&self, name: &str) -> Result<u8, ParameterError> {
+        self.at_most(name, u8::MAX)
+    }
+
+    /// Returns the value of a parameter, if a [`SmallSet`](super::SmallSet) can have that size.
+    pub(crate) fn set_size(&self, name: &str) -> Result<u8, ParameterError> {
+        self.at_most(name, super::SmallSet::CAPACITY as u8)
     }
 }
 

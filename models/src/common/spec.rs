@@ -89,7 +89,8 @@ pub trait Spec: Model<State: Value, Action: Value> + Send + Sync + 'static {
     /// The model for these constants, each of which is within its range.
     ///
     /// # Errors
-    /// When a combination of values makes no sense; the error says which one would.
+    /// When a combination of values makes no sense; the error says which one would. The models of
+    /// this crate also refuse a value that is too large for their state.
     fn new(params: &Params) -> Result<Self, ParameterError>;
 
     /// The initial states.
@@ -204,9 +205,22 @@ pub trait Spec: Model<State: Value, Action: Value> + Send + Sync + 'static {
 
 /// Writes `impl stateright::Model` for a [`Spec`]: `spec_model!(Type, State, Action)`. The
 /// parameters of a generic model come first: `spec_model!([C: Bound] Type<C>, State<C>, Action)`.
+///
+/// In this form, `Model::properties` has only the [properties of states](Spec::state_properties).
+/// **Stateright then checks no property of steps, and finds no deadlock.**
+///
+/// `spec_model!(Type, State, Action, all_invariants)` appends each `always` among the
+/// [properties of steps](Spec::step_properties), of which there may be 32, and then "no deadlock".
+/// The models of this crate use that form. An invariant of steps holds in a state if every step
+/// from that state satisfies it, so its counterexample ends just before the wrong step. A step that
+/// leaves the bounds is checked too, and is no deadlock. Each such invariant computes all
+/// successors of the state again.
+///
+/// Neither form includes a `sometimes` of steps or a temporal property. `Check::of_spec` of the
+/// crate `bisim-checker` decides them all.
 #[macro_export]
 macro_rules! spec_model {
-    ([$($generics:tt)*] $spec:ty, $state:ty, $action:ty) => {
+    (@$properties:ident [$($generics:tt)*] $spec:ty, $state:ty, $action:ty) => {
         impl<$($generics)*> $crate::common::Model for $spec {
             type State = $state;
             type Action = $action;
@@ -226,10 +240,7 @@ macro_rules! spec_model {
             }
 
             fn properties(&self) -> Vec<$crate::common::Property<Self>> {
-                $crate::common::Spec::state_properties(self)
-                    .into_iter()
-                    .map(|stated| stated.property)
-                    .collect()
+                $crate::common::derived::$properties(self)
             }
 
             #[inline]
@@ -238,7 +249,13 @@ macro_rules! spec_model {
             }
         }
     };
-    ($spec:ty, $state:ty, $action:ty) => {
-        $crate::spec_model!([] $spec, $state, $action);
+    ([$($generics:tt)*] $spec:ty, $state:ty, $action:ty) => {
+        $crate::spec_model!(@state_properties [$($generics)*] $spec, $state, $action);
+    };
+    ([$($generics:tt)*] $spec:ty, $state:ty, $action:ty, all_invariants) => {
+        $crate::spec_model!(@all_invariants [$($generics)*] $spec, $state, $action);
+    };
+    ($spec:ty, $state:ty, $action:ty $(, $form:ident)?) => {
+        $crate::spec_model!([] $spec, $state, $action $(, $form)?);
     };
 }

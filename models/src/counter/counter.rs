@@ -79,7 +79,7 @@ pub struct Counter {
     increments: u8,
 }
 
-spec_model!(Counter, State, Action);
+spec_model!(Counter, State, Action, all_invariants);
 
 impl Counter {
     /// The largest estimated state count that the parameters may have. A larger search takes too
@@ -172,15 +172,14 @@ impl Spec for Counter {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let (goroutines, increments) = (params.get("goroutines"), params.get("increments"));
-        let small = |value| u8::try_from(value).expect("the range ends below 256");
-        if f64::from(increments + 2).powf(f64::from(goroutines)) > Self::MOST_STATES {
+        let (goroutines, increments) = (params.byte("goroutines")?, params.byte("increments")?);
+        if (f64::from(increments) + 2.0).powf(f64::from(goroutines)) > Self::MOST_STATES {
             return Err(ParameterError(format!(
                 "goroutines={goroutines} increments={increments}: (increments + 2) to the power \
                  of goroutines must be at most 10^8"
             )));
         }
-        Ok(Self { goroutines: small(goroutines), increments: small(increments) })
+        Ok(Self { goroutines, increments })
     }
 
     fn initial(&self) -> Vec<State> {

@@ -26,7 +26,7 @@ pub struct ReplicatedCounter {
     pub adds: Number,
 }
 
-spec_model!(ReplicatedCounter, State, Action);
+spec_model!(ReplicatedCounter, State, Action, all_invariants);
 
 impl ReplicatedCounter {
     /// Ends the client's current add if the client has seen it applied, and otherwise sends it to
@@ -124,8 +124,7 @@ impl Spec for ReplicatedCounter {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is small");
-        Ok(Self { clients: small("clients"), adds: small("adds") })
+        Ok(Self { clients: params.byte("clients")?, adds: params.byte("adds")? })
     }
 
     fn initial(&self) -> Vec<State> {

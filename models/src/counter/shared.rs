@@ -86,7 +86,7 @@ pub struct SharedCounter {
     wraps: bool,
 }
 
-spec_model!(SharedCounter, State, Action);
+spec_model!(SharedCounter, State, Action, all_invariants);
 
 type Next = Result<State, Disabled>;
 
@@ -171,7 +171,7 @@ impl Spec for SharedCounter {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let threads = u8::try_from(params.get("threads")).expect("the range is below 256");
+        let threads = params.byte("threads")?;
         Ok(Self::of(threads, params.get("largest").into(), params.flag("wraps")))
     }
 

@@ -159,12 +159,11 @@ impl Spec for StripedCounter {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self {
-            threads: small("threads"),
-            stripes: small("stripes"),
-            increments: small("increments"),
-        })
+        let threads = params.byte("threads")?;
+        // Each addition has a bit of its own in a stripe.
+        let increments =
+            params.at_most("increments", 32_u8.checked_div(threads).unwrap_or(u8::MAX))?;
+        Ok(Self { threads, stripes: params.byte("stripes")?, increments })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -239,4 +238,4 @@ impl Spec for StripedCounter {
     }
 }
 
-spec_model!(StripedCounter, State, Action);
+spec_model!(StripedCounter, State, Action, all_invariants);

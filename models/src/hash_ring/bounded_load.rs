@@ -75,7 +75,7 @@ pub struct BoundedLoad {
     requests: bool,
 }
 
-spec_model!(BoundedLoad, State, Action);
+spec_model!(BoundedLoad, State, Action, all_invariants);
 
 impl BoundedLoad {
     /// Creates the model with `bins` bins of `virtual_nodes` points each, `balls` balls, and the
@@ -210,15 +210,15 @@ impl Spec for BoundedLoad {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let [slots, bins, balls, percent] =
-            ["slots", "bins", "balls", "percent"].map(|name| params.get(name));
+        let (slots, percent) = (params.get("slots"), params.get("percent"));
+        let (bins, balls) = (params.set_size("bins")?, params.set_size("balls")?);
         let requests = params.flag("requests");
         // A request is absent or in one of the bins. A key is only absent or present.
         let places = if requests { bins + 1 } else { 2 };
-        let states =
-            f64::from(2 * slots).powf(bins.into()) * f64::from(places * slots).powf(balls.into());
+        let states = (2.0 * f64::from(slots)).powf(bins.into())
+            * (f64::from(places) * f64::from(slots)).powf(balls.into());
         not_too_many(states, "take fewer of slots, bins or balls")?;
-        Ok(Self::of(slots, bins as u8, 1, balls as u8, percent, requests))
+        Ok(Self::of(slots, bins, 1, balls, percent, requests))
     }
 
     fn initial(&self) -> Vec<State> {

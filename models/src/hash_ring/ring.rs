@@ -75,7 +75,7 @@ pub struct HashRing {
     heaviest: Vec<u8>,
 }
 
-spec_model!(HashRing, State, Action);
+spec_model!(HashRing, State, Action, all_invariants);
 
 impl HashRing {
     /// Creates the model. Node `i` may have a weight of up to `heaviest[i]`, and has
@@ -221,17 +221,19 @@ impl Spec for HashRing {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let [slots, nodes, virtual_nodes, heavy] =
-            ["slots", "nodes", "virtual_nodes", "heavy"].map(|name| params.get(name));
+        let (slots, nodes, heavy) =
+            (params.get("slots"), params.byte("nodes")?, params.byte("heavy")?);
+        // A byte numbers the points of a node, and a heavy node has twice as many.
+        let virtual_nodes = params.at_most("virtual_nodes", if heavy > 0 { 127 } else { 255 })?;
         if heavy > nodes {
             return Err(ParameterError(format!("heavy={heavy}: there are {nodes} nodes")));
         }
         let heaviest: Vec<_> = (0..nodes).map(|node| if node < heavy { 2 } else { 1 }).collect();
-        let points = f64::from((nodes + heavy) * virtual_nodes);
+        let points = (f64::from(nodes) + f64::from(heavy)) * f64::from(virtual_nodes);
         let members: f64 = heaviest.iter().map(|most| f64::from(most + 1)).product();
         let advice = "take fewer of slots, nodes, virtual_nodes or heavy";
         not_too_many(f64::from(slots).powf(points) * members, advice)?;
-        Ok(Self::of(slots, virtual_nodes as u8, heaviest))
+        Ok(Self::of(slots, virtual_nodes, heaviest))
     }
 
     fn initial(&self) -> Vec<State> {

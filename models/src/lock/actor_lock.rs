@@ -198,7 +198,7 @@ impl Spec for ActorLock {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { clients: params.get("clients") as u8 })
+        Ok(Self { clients: params.byte("clients")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -285,4 +285,4 @@ impl Spec for ActorLock {
     }
 }
 
-spec_model!(ActorLock, State, Action);
+spec_model!(ActorLock, State, Action, all_invariants);

@@ -62,8 +62,7 @@ impl Spec for Condvar {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self { threads: small("threads"), rounds: small("rounds") })
+        Ok(Self { threads: params.byte("threads")?, rounds: params.byte("rounds")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -148,4 +147,4 @@ impl Spec for Condvar {
     }
 }
 
-spec_model!(Condvar, State, Action);
+spec_model!(Condvar, State, Action, all_invariants);

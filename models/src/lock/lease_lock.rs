@@ -71,7 +71,7 @@ pub struct LeaseLock {
     pub max_revision: Revision,
 }
 
-spec_model!(LeaseLock, State, Action);
+spec_model!(LeaseLock, State, Action, all_invariants);
 
 impl LeaseLock {
     /// `Acquire`: appends a key for `client` to the queue, with the new revision as its token.
@@ -173,8 +173,7 @@ impl Spec for LeaseLock {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| Revision::try_from(params.get(name)).expect("the range is small");
-        Ok(Self { clients: small("clients"), max_revision: small("max_revision") })
+        Ok(Self { clients: params.byte("clients")?, max_revision: params.byte("max_revision")? })
     }
 
     fn initial(&self) -> Vec<State> {

@@ -203,10 +203,9 @@ impl Spec for Mutex {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
         Ok(Self {
-            threads: small("threads"),
-            rounds: small("rounds"),
+            threads: params.byte("threads")?,
+            rounds: params.byte("rounds")?,
             endless: params.flag("endless"),
             fairness: Strength::of(params.get("fairness")),
         })
@@ -300,4 +299,4 @@ impl Spec for Mutex {
     }
 }
 
-spec_model!(Mutex, State, Action);
+spec_model!(Mutex, State, Action, all_invariants);

@@ -107,8 +107,11 @@ impl Spec for Semaphore {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self { threads: small("threads"), rounds: small("rounds"), permits: small("permits") })
+        Ok(Self {
+            threads: params.byte("threads")?,
+            rounds: params.byte("rounds")?,
+            permits: params.byte("permits")?,
+        })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -228,4 +231,4 @@ impl Spec for Semaphore {
     }
 }
 
-spec_model!(Semaphore, State, Action);
+spec_model!(Semaphore, State, Action, all_invariants);

@@ -130,8 +130,7 @@ impl Spec for TicketLock {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self { threads: small("threads"), rounds: small("rounds") })
+        Ok(Self { threads: params.byte("threads")?, rounds: params.byte("rounds")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -213,4 +212,4 @@ impl Spec for TicketLock {
     }
 }
 
-spec_model!(TicketLock, State, Action);
+spec_model!(TicketLock, State, Action, all_invariants);

@@ -159,8 +159,7 @@ impl Spec for WaitGroup {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self { threads: small("threads"), rounds: small("rounds") })
+        Ok(Self { threads: params.byte("threads")?, rounds: params.byte("rounds")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -263,4 +262,4 @@ impl Spec for WaitGroup {
     }
 }
 
-spec_model!(WaitGroup, State, Action);
+spec_model!(WaitGroup, State, Action, all_invariants);

@@ -36,7 +36,7 @@ pub struct Consensus {
     pub values: u8,
 }
 
-spec_model!(Consensus, State, Action);
+spec_model!(Consensus, State, Action, all_invariants);
 
 impl Consensus {
     /// `Next`: chooses `val`, if no value is chosen yet.
@@ -67,7 +67,7 @@ impl Spec for Consensus {
     const ACTIONS: &'static [ActionClass] = &[ActionClass::new("Choose", "Consensus.tla, Next")];
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let values = u8::try_from(params.get("values")).expect("the range ends far below 256");
+        let values = params.set_size("values")?;
         Ok(Self { values })
     }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::common::{Parameter, Params, SmallSet};
+use crate::common::{Parameter, ParameterError, Params, SmallSet};
 
 /// The id of an acceptor, counted from 0.
 pub type Acceptor = u8;
@@ -47,8 +47,15 @@ impl Constants {
 
     /// Creates the constants from the parameters `acceptors`, `values` and `max_ballot`.
     pub fn from_params(params: &Params) -> Self {
-        let get = |name| u8::try_from(params.get(name)).expect("the ranges end far below 256");
-        Self::new(get("acceptors"), get("values"), get("max_ballot"))
+        Self::try_from_params(params).unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    pub(super) fn try_from_params(params: &Params) -> Result<Self, ParameterError> {
+        Ok(Self::new(
+            params.at_most("acceptors", 16)?,
+            params.byte("values")?,
+            params.byte("max_ballot")?,
+        ))
     }
 
     /// Returns the ids of all acceptors.

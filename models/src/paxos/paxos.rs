@@ -62,7 +62,7 @@ pub struct Paxos {
     pub constants: Constants,
 }
 
-spec_model!(Paxos, State, Action);
+spec_model!(Paxos, State, Action, all_invariants);
 
 /// The buffer into which an action writes the next state.
 type Next<'n> = &'n mut Draft<State>;
@@ -141,7 +141,7 @@ impl Spec for Paxos {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { constants: Constants::from_params(params) })
+        Ok(Self { constants: Constants::try_from_params(params)? })
     }
 
     fn initial(&self) -> Vec<State> {

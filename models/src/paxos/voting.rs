@@ -24,7 +24,7 @@ pub struct Voting {
     pub constants: Constants,
 }
 
-spec_model!(Voting, State, Action);
+spec_model!(Voting, State, Action, all_invariants);
 
 /// The actions.
 impl Voting {
@@ -147,7 +147,7 @@ impl Spec for Voting {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { constants: Constants::from_params(params) })
+        Ok(Self { constants: Constants::try_from_params(params)? })
     }
 
     fn initial(&self) -> Vec<State> {

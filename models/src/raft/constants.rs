@@ -82,17 +82,17 @@ impl Constants {
     /// Returns an error if the scenario that `start` selects does not fit the number of servers or
     /// the bounds.
     pub fn from_params(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u16::try_from(params.get(name)).expect("the range is below 65536");
+        let small = |name| params.at_most(name, u16::MAX);
         let start = Start::numbered(params.get("start"));
-        start.fits(small("servers") as u8, small("max_term"), small("max_log").into())?;
+        start.fits(params.set_size("servers")?, small("max_term")?, small("max_log")?.into())?;
         Ok(Self {
-            servers: u8::try_from(small("servers")).expect("the range is below 256"),
-            values: small("values"),
-            max_term: small("max_term"),
-            max_log: small("max_log").into(),
-            max_msgs: small("max_msgs").into(),
-            max_dup: small("max_dup").into(),
-            max_entries: small("max_entries").into(),
+            servers: params.set_size("servers")?,
+            values: small("values")?,
+            max_term: small("max_term")?,
+            max_log: small("max_log")?.into(),
+            max_msgs: small("max_msgs")?.into(),
+            max_dup: small("max_dup")?.into(),
+            max_entries: small("max_entries")?.into(),
             history: params.flag("history"),
             hardened: params.flag("hardened"),
             step_down: params.flag("step_down"),

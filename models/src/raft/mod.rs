@@ -311,4 +311,4 @@ impl Spec for Raft {
     }
 }
 
-spec_model!(Raft, State, Action);
+spec_model!(Raft, State, Action, all_invariants);

@@ -59,7 +59,7 @@ pub struct AlternatingBit {
     capacity: u8,
 }
 
-spec_model!(AlternatingBit, State, Action);
+spec_model!(AlternatingBit, State, Action, all_invariants);
 
 const EMPTY: Disabled = Disabled("the queue is empty");
 const FULL: Disabled = Disabled("the queue is full");
@@ -158,8 +158,7 @@ impl Spec for AlternatingBit {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is small");
-        Ok(Self { data: small("data"), capacity: small("capacity") })
+        Ok(Self { data: params.byte("data")?, capacity: params.byte("capacity")? })
     }
 
     /// `ABInit`.

@@ -87,7 +87,7 @@ pub struct Rpc {
     pub crashes: u8,
 }
 
-spec_model!(Rpc, State, Action);
+spec_model!(Rpc, State, Action, all_invariants);
 
 const CALLS: &str = "Birrell, Nelson 1984, section 3.2";
 const RIFL: &str = "Lee et al. 2015, section 3";
@@ -125,14 +125,14 @@ impl Spec for Rpc {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is small");
         let semantics = match params.get("semantics") {
             0 => None,
             1 => Some(Semantics::AtLeastOnce),
             2 => Some(Semantics::AtMostOnce),
             _ => Some(Semantics::ExactlyOnce),
         };
-        let (clients, calls, crashes) = (small("clients"), small("calls"), small("crashes"));
+        let (clients, calls, crashes) =
+            (params.byte("clients")?, params.byte("calls")?, params.byte("crashes")?);
         Ok(Self { semantics, clients, calls, crashes })
     }
 

@@ -158,7 +158,7 @@ impl Spec for Executor {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { tasks: params.get("tasks") as u8, workers: params.get("workers") as u8 })
+        Ok(Self { tasks: params.set_size("tasks")?, workers: params.byte("workers")? })
     }
 
     /// Returns one initial state per dependency graph, in which each task joins any subset of the
@@ -285,4 +285,4 @@ impl Spec for Executor {
     }
 }
 
-spec_model!(Executor, State, Action);
+spec_model!(Executor, State, Action, all_invariants);

@@ -93,8 +93,11 @@ impl Spec for ForkJoin {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| params.get(name) as u8;
-        Ok(Self { tasks: small("tasks"), clients: small("clients"), workers: small("workers") })
+        Ok(Self {
+            tasks: params.byte("tasks")?,
+            clients: params.byte("clients")?,
+            workers: params.byte("workers")?,
+        })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -186,4 +189,4 @@ impl Spec for ForkJoin {
     }
 }
 
-spec_model!(ForkJoin, State, Action);
+spec_model!(ForkJoin, State, Action, all_invariants);

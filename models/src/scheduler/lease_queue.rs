@@ -29,7 +29,7 @@ pub struct LeaseQueue {
     pub max_attempts: Attempt,
 }
 
-spec_model!(LeaseQueue, State, Action);
+spec_model!(LeaseQueue, State, Action, all_invariants);
 
 type Next = Result<State, Disabled>;
 
@@ -162,9 +162,8 @@ impl Spec for LeaseQueue {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is small");
-        let (tasks, workers) = (small("tasks"), small("workers"));
-        Ok(Self { tasks, workers, max_attempts: small("max_attempts") })
+        let (tasks, workers) = (params.byte("tasks")?, params.byte("workers")?);
+        Ok(Self { tasks, workers, max_attempts: params.byte("max_attempts")? })
     }
 
     fn initial(&self) -> Vec<State> {

@@ -183,8 +183,9 @@ impl Spec for ResourceAllocator {
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
         Ok(Self {
-            clients: params.get("clients") as u8,
-            resources: params.get("resources") as usize,
+            clients: params.byte("clients")?,
+            // The number of subsets of the resources must fit 32 bits.
+            resources: params.at_most("resources", 31)?,
             scheduling: params.flag("scheduling"),
             fairness: Strength::of(params.get("fairness")),
         })
@@ -295,4 +296,4 @@ impl Spec for ResourceAllocator {
     }
 }
 
-spec_model!(ResourceAllocator, State, Action);
+spec_model!(ResourceAllocator, State, Action, all_invariants);

@@ -188,9 +188,9 @@ impl Spec for SleepProtocol {
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
         Ok(Self {
-            workers: params.get("workers") as u8,
-            producers: params.get("producers") as u8,
-            rounds: params.get("rounds") as u8,
+            workers: params.byte("workers")?,
+            producers: params.byte("producers")?,
+            rounds: params.byte("rounds")?,
         })
     }
 
@@ -287,4 +287,4 @@ impl Spec for SleepProtocol {
     }
 }
 
-spec_model!(SleepProtocol, State, Action);
+spec_model!(SleepProtocol, State, Action, all_invariants);

@@ -141,8 +141,8 @@ impl Spec for TaskQueue {
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
         Ok(Self {
-            tasks: params.get("tasks") as u8,
-            executors: params.get("executors") as u8,
+            tasks: params.byte("tasks")?,
+            executors: params.byte("executors")?,
             capacity: params.get("capacity") as usize,
         })
     }
@@ -246,4 +246,4 @@ impl Spec for TaskQueue {
     }
 }
 
-spec_model!(TaskQueue, State, Action);
+spec_model!(TaskQueue, State, Action, all_invariants);

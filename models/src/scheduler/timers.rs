@@ -192,9 +192,12 @@ impl Spec for Timers {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let [timers, periodic, delay, horizon] =
-            ["timers", "periodic", "delay", "horizon"].map(|name| params.get(name) as u8);
-        Ok(Self { timers, periodic, delay, horizon })
+        Ok(Self {
+            timers: params.byte("timers")?,
+            periodic: params.byte("periodic")?,
+            delay: params.byte("delay")?,
+            horizon: params.byte("horizon")?,
+        })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -286,4 +289,4 @@ impl Spec for Timers {
     }
 }
 
-spec_model!(Timers, State, Action);
+spec_model!(Timers, State, Action, all_invariants);

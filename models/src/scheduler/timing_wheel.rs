@@ -133,7 +133,7 @@ impl Spec for TimingWheel {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { timers: params.get("timers") as u8, ticks: params.get("ticks").into() })
+        Ok(Self { timers: params.byte("timers")?, ticks: params.get("ticks").into() })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -208,4 +208,4 @@ impl Spec for TimingWheel {
     }
 }
 
-spec_model!(TimingWheel, State, Action);
+spec_model!(TimingWheel, State, Action, all_invariants);

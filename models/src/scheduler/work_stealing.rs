@@ -196,8 +196,8 @@ impl Spec for WorkStealing {
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
         Ok(Self {
-            tasks: params.get("tasks") as u8,
-            thieves: params.get("thieves") as u8,
+            tasks: params.byte("tasks")?,
+            thieves: params.byte("thieves")?,
             capacity: params.get("capacity") as usize,
         })
     }
@@ -293,4 +293,4 @@ impl Spec for WorkStealing {
     }
 }
 
-spec_model!(WorkStealing, State, Action);
+spec_model!(WorkStealing, State, Action, all_invariants);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::Scopes;
+use crate::common::derived::{Conditions, conditions};
 use crate::common::{
     ActionClass, Disabled, Draft, Parameter, ParameterError, Params, Property, Spec, StateProperty,
     StepProperty, Symmetry, TemporalProperty,
@@ -20,17 +21,8 @@ pub struct Scoped<S: Scopes> {
     first_situation: usize,
 }
 
-type Condition<S> = fn(&Scoped<S>, &<S as crate::common::Model>::State) -> bool;
-
-macro_rules! conditions {
-    ($($index:literal)*) => { [$(|scoped, state| scoped.holds($index, state)),*] };
-}
-
 impl<S: Scopes> Scoped<S> {
-    /// Stateright's conditions are function pointers, so each index needs a function of its own.
-    const CONDITIONS: [Condition<S>; 32] = conditions!(
-        0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31
-    );
+    const CONDITIONS: Conditions<Self> = conditions!(Self::holds);
 
     /// The model inside.
     pub fn model(&self) -> &S {
@@ -44,7 +36,7 @@ impl<S: Scopes> Scoped<S> {
     }
 }
 
-spec_model!([S: Scopes] Scoped<S>, S::State, S::Action);
+spec_model!([S: Scopes] Scoped<S>, S::State, S::Action, all_invariants);
 
 impl<S: Scopes> Spec for Scoped<S> {
     const NAME: &'static str = S::NAME;

@@ -27,7 +27,7 @@ fn require_group(group: SmallSet, nodes: usize) -> Result<(), Disabled> {
 }
 
 fn founders(params: &Params) -> Result<SmallSet, ParameterError> {
-    let (founders, nodes) = (params.get("founders"), params.get("nodes"));
+    let (founders, nodes) = (params.get("founders"), u32::from(params.set_size("nodes")?));
     if founders > nodes {
         return Err(ParameterError(format!("founders are nodes: set founders={nodes} or less")));
     }

@@ -1,6 +1,6 @@
 //! The constants of `Zab.tla`.
 
-use crate::common::{Parameter, Params};
+use crate::common::{Parameter, ParameterError, Params};
 
 /// A server, from 0.
 pub type ServerId = u8;
@@ -39,15 +39,19 @@ impl Constants {
 
     /// Reads the parameters, each of which is within its range.
     pub fn from_params(params: &Params) -> Self {
-        let small = |name| u16::try_from(params.get(name)).expect("the range is below 65536");
-        Self {
-            servers: u8::try_from(small("servers")).expect("the range is below 256"),
-            max_timeouts: small("max_timeouts"),
-            max_transactions: small("max_transactions"),
-            max_epoch: small("max_epoch"),
-            max_restarts: small("max_restarts"),
+        Self::try_from_params(params).unwrap_or_else(|error| panic!("{error}"))
+    }
+
+    pub(super) fn try_from_params(params: &Params) -> Result<Self, ParameterError> {
+        let small = |name| params.at_most(name, u16::MAX);
+        Ok(Self {
+            servers: params.set_size("servers")?,
+            max_timeouts: small("max_timeouts")?,
+            max_transactions: small("max_transactions")?,
+            max_epoch: small("max_epoch")?,
+            max_restarts: small("max_restarts")?,
             links: params.flag("links"),
-        }
+        })
     }
 
     /// All servers.

@@ -163,7 +163,7 @@ impl Spec for Zab {
     const ACTIONS: &'static [ActionClass] = Action::CLASSES;
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { constants: Constants::from_params(params) })
+        Ok(Self { constants: Constants::try_from_params(params)? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -275,4 +275,4 @@ impl Spec for Zab {
     }
 }
 
-spec_model!(Zab, State, Action);
+spec_model!(Zab, State, Action, all_invariants);

@@ -5,7 +5,7 @@ use std::hash::Hash;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use bisim_models::common::{Fairness, Params, Plain};
+use bisim_models::common::{Fairness, Params, Plain, Spec};
 use stateright::actor::{Actor, ActorModel};
 use stateright::{Model, Representative};
 
@@ -13,7 +13,7 @@ use crate::model::indexed::within_limit;
 use crate::report::{CheckReport, Note, PropertyInfo, PropertyReport};
 use crate::search::interrupt::with_time_limit;
 use crate::search::options::Strategy;
-use crate::walk::{WalkOptions, WalkReport, WalkVerdict, walk};
+use crate::walk::{WalkOptions, WalkReport, WalkVerdict};
 use crate::{
     Classes, Cut, Fault, FaultKind, Instance, Options, PlainAction, PropertyVerdict, Verdict,
 };
@@ -37,7 +37,8 @@ where
 
 /// A builder that checks a Stateright model: `Check::of(model).run().assert_holds()`.
 ///
-/// By default the check uses all cores, and does not report deadlocks.
+/// By default the check uses all cores, and reports a deadlock only if a property of the model
+/// does. For a model of the suite, use [`of_spec`](Self::of_spec).
 ///
 /// If a number or a time is set twice, the last call wins. Calls of [`fairness`](Self::fairness),
 /// [`until_reached`](Self::until_reached) and [`history_only`](Self::history_only) accumulate. An
@@ -55,6 +56,8 @@ pub struct Check<M: Model> {
 /// The choices that enter the classes only when the check runs, so that [`Check::classes`] cannot
 /// drop them.
 struct Later<M: Model> {
+    /// Set for a [`Spec`], whose instance knows the sources and the excluded actions.
+    instance: Option<fn(M, Classes<M>) -> Instance>,
     symmetry: Option<fn(Classes<M>) -> Classes<M>>,
     only_within: bool,
     fairness: Vec<Fairness<M>>,
@@ -63,35 +66,45 @@ struct Later<M: Model> {
 
 impl<M: Model> Default for Later<M> {
     fn default() -> Self {
-        Self { symmetry: None, only_within: false, fairness: Vec::new(), of_history: Vec::new() }
+        Self {
+            instance: None,
+            symmetry: None,
+            only_within: false,
+            fairness: Vec::new(),
+            of_history: Vec::new(),
+        }
     }
 }
 
-impl<M: Model<State: 'static, Action: 'static> + 'static> Later<M> {
-    /// Completes the classes, or says why the check cannot run. Adds a note to `unused` for each
-    /// choice that has no effect.
+impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Later<M> {
+    /// Prepares the model with the completed classes, or says why the check cannot run. Adds a note
+    /// to `unused` for each choice that has no effect.
     fn apply(
         self,
-        model: &M,
+        name: &'static str,
+        model: M,
         mut classes: Classes<M>,
         unused: &mut Vec<String>,
-    ) -> Result<Classes<M>, Fault> {
+    ) -> Result<Instance, Fault> {
         let names: Vec<_> = model.properties().iter().map(|property| property.name).collect();
         within_limit(names.len())?;
         unused.extend(unknown_names("history_only", "property", &self.of_history, &names));
         classes.of_history.extend(self.of_history);
         classes.only_within |= self.only_within;
         for fairness in &self.fairness {
-            classes = classes.with_fairness(model, fairness);
+            classes = classes.with_fairness(&model, fairness);
         }
         if !self.fairness.is_empty() && classes.own_temporal == 0 {
             let note = "`fairness` applies to the model's own `eventually` properties, but the \
                 model has none; leave it out, or give it to a `TemporalProperty` with `under`";
             unused.push(note.to_owned());
         }
-        Ok(match self.symmetry {
-            Some(with_representative) => with_representative(classes),
-            None => classes,
+        if let Some(with_representative) = self.symmetry {
+            classes = with_representative(classes);
+        }
+        Ok(match self.instance {
+            Some(of_spec) => of_spec(model, classes),
+            None => Instance::of_model(name, model, classes),
         })
     }
 }
@@ -99,10 +112,24 @@ impl<M: Model<State: 'static, Action: 'static> + 'static> Later<M> {
 impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
     /// Creates a check of `model`. For an `ActorModel`, [`of_actors`](Self::of_actors) is much
     /// faster.
+    ///
+    /// The check sees only `Model::properties`, which lacks the temporal properties of a [`Spec`]
+    /// and its `sometimes` properties of steps. [`of_spec`](Self::of_spec) decides those too.
     pub fn of(model: M) -> Self {
         let options = Options { examples: false, ..Options::on_all_cores() };
-        let (classes, later) = (Classes::one("step").stopping_anywhere(), Later::default());
+        let classes = Classes { is_final: None, defers_deadlock: true, ..Classes::one("step") };
+        let later = Later::default();
         Self { model, classes, later, options, strategy: Strategy::default(), timeout: None }
+    }
+
+    /// Creates a check of all that a [`Spec`] claims, as `bisim check` does: its properties of
+    /// states and of steps, its temporal properties, and that it has no deadlock.
+    pub fn of_spec(spec: M) -> Self
+    where
+        M: Spec,
+    {
+        let later = Later { instance: Some(Instance::with_classes), ..Later::default() };
+        Self { classes: Classes::of_spec(&spec), later, ..Self::of(spec) }
     }
 
     /// Sets the number of worker threads. A value of 0 counts as 1.
@@ -211,7 +238,8 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         Self { classes: change(self.classes), ..self }
     }
 
-    /// Runs the search, and returns its report. The title of the report is the model's type name.
+    /// Runs the search, and returns its report. The title of the report is the model's type name,
+    /// or with [`of_spec`](Self::of_spec) its `Spec::NAME`.
     #[must_use = "the report has the verdict; print it, or call `assert_holds`"]
     pub fn run(self) -> CheckReport
     where
@@ -226,8 +254,7 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
     {
         let Self { model, classes, later, options, strategy, timeout } = self;
         let mut unused = Vec::new();
-        let classes = later.apply(&model, classes, &mut unused);
-        let instance = classes.map(|classes| Instance::of_model(name, model, classes));
+        let instance = later.apply(name, model, classes, &mut unused);
         let report = instance.and_then(|it| run(it, &options, &strategy, timeout, unused));
         report.unwrap_or_else(|fault| CheckReport::refused(name, options.engine, fault))
     }
@@ -247,15 +274,15 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         options.depth = max_depth.unwrap_or(options.depth);
         let name = short_name(std::any::type_name::<M>());
         let mut unused = unused_by_walks(&self.options, &self.strategy);
-        let classes = match self.strategy.goals.is_empty() {
-            true => self.later.apply(&self.model, self.classes, &mut unused),
+        let instance = match self.strategy.goals.is_empty() {
+            true => self.later.apply(name, self.model, self.classes, &mut unused),
             false => Err(usage(&only_for_search("until_reached"))),
         };
-        let classes = match classes {
-            Ok(classes) => classes,
+        let instance = match instance {
+            Ok(instance) => instance,
             Err(fault) => return WalkReport::empty(name, &options, Some(fault)),
         };
-        let walks = || walk(name, self.model, classes, &options);
+        let walks = || instance.walk(&Params::default(), None, &options);
         let mut report = with_time_limit(self.timeout, &options.interrupt, walks);
         report.unused_options = unused;
         // No number of walks is complete, so those that had time are as good as any.

@@ -3,4 +3,5 @@
 mod foreign;
 mod graphs;
 mod liveness;
+mod specs;
 mod walks;

@@ -34,6 +34,7 @@ pub(super) fn run(args: &ExploreArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     {
         println!("violated: {}: http://{address}{page}", found.name);
     }
+    println!("The Explorer decides no temporal property; `bisim check` does");
     println!("Ctrl-C stops the server");
     subject.model.explore(address, violated);
     Ok(Exit::Holds)

@@ -36,8 +36,7 @@ impl Spec for Channel {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self::of(small("threads"), small("rounds"), small("capacity")))
+        Ok(Self::of(params.byte("threads")?, params.byte("rounds")?, params.byte("capacity")?))
     }
 
     fn initial(&self) -> Vec<State> {

@@ -38,10 +38,13 @@ impl Spec for Select {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        let [threads, rounds, channels, capacity, cases] =
-            ["threads", "rounds", "channels", "capacity", "cases"].map(small);
-        Ok(Self { threads, rounds, channels, capacity, cases })
+        Ok(Self {
+            threads: params.byte("threads")?,
+            rounds: params.byte("rounds")?,
+            channels: params.set_size("channels")?,
+            capacity: params.byte("capacity")?,
+            cases: params.byte("cases")?,
+        })
     }
 
     /// One state for each choice of capacities.

@@ -85,7 +85,7 @@ impl Spec for AbstractLock {
     ];
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { processes: params.get("processes") as u8 })
+        Ok(Self { processes: params.byte("processes")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -192,4 +192,4 @@ impl Spec for AbstractLock {
     }
 }
 
-spec_model!(AbstractLock, State, Action);
+spec_model!(AbstractLock, State, Action, all_invariants);

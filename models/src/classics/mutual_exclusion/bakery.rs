@@ -139,9 +139,9 @@ impl Spec for Bakery {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let (processes, max_number) = (params.get("processes"), params.get("max_number"));
+        let (processes, max_number) = (params.set_size("processes")?, params.byte("max_number")?);
         let flicker = params.flag("flicker");
-        Ok(Self { processes: processes as u8, max_number: max_number as u8, flicker })
+        Ok(Self { processes, max_number, flicker })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -281,4 +281,4 @@ impl Spec for Bakery {
     }
 }
 
-spec_model!(Bakery, State, Action);
+spec_model!(Bakery, State, Action, all_invariants);

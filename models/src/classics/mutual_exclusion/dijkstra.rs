@@ -83,7 +83,7 @@ impl Spec for DijkstraMutex {
     ];
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { processes: params.get("processes") as u8 })
+        Ok(Self { processes: params.set_size("processes")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -229,4 +229,4 @@ impl Spec for DijkstraMutex {
     }
 }
 
-spec_model!(DijkstraMutex, State, Action);
+spec_model!(DijkstraMutex, State, Action, all_invariants);

@@ -205,8 +205,8 @@ impl Spec for LamportMutex {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let max_clock = params.get("max_clock") as u8;
-        Ok(Self { processes: params.get("processes") as usize, max_clock })
+        let max_clock = params.byte("max_clock")?;
+        Ok(Self { processes: params.set_size("processes")?.into(), max_clock })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -280,4 +280,4 @@ impl Spec for LamportMutex {
     }
 }
 
-spec_model!(LamportMutex, State, Action);
+spec_model!(LamportMutex, State, Action, all_invariants);

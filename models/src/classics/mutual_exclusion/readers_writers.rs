@@ -143,7 +143,7 @@ impl Spec for ReadersWriters {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { actors: params.get("actors") as u8 })
+        Ok(Self { actors: params.set_size("actors")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -198,4 +198,4 @@ impl Spec for ReadersWriters {
     }
 }
 
-spec_model!(ReadersWriters, State, Action);
+spec_model!(ReadersWriters, State, Action, all_invariants);

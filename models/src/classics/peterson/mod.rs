@@ -239,4 +239,4 @@ impl Spec for Peterson {
     }
 }
 
-spec_model!(Peterson, State, Action);
+spec_model!(Peterson, State, Action, all_invariants);

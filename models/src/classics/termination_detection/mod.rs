@@ -140,7 +140,8 @@ impl Spec for TerminationDetection {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { nodes: params.get("nodes") as u8 })
+        // The number of subsets of the nodes must fit 32 bits.
+        Ok(Self { nodes: params.at_most("nodes", 31)? })
     }
 
     /// The token is black; all else is arbitrary.
@@ -220,4 +221,4 @@ impl Spec for TerminationDetection {
     }
 }
 
-spec_model!(TerminationDetection, State, Action);
+spec_model!(TerminationDetection, State, Action, all_invariants);

@@ -131,7 +131,7 @@ impl Spec for TwoPhaseCommit {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { managers: params.get("managers") as usize })
+        Ok(Self { managers: params.at_most("managers", RmStates::CAPACITY)? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -220,7 +220,7 @@ impl Spec for TwoPhaseCommit {
     }
 }
 
-crate::spec_model!(TwoPhaseCommit, State, Action);
+crate::spec_model!(TwoPhaseCommit, State, Action, all_invariants);
 
 #[cfg(test)]
 mod tests {

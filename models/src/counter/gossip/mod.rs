@@ -38,7 +38,7 @@ pub struct Gossip<C> {
     pub payload: PhantomData<fn() -> C>,
 }
 
-spec_model!([C: Payload] Gossip<C>, State<C>, Action<C>);
+spec_model!([C: Payload] Gossip<C>, State<C>, Action<C>, all_invariants);
 
 impl<C: Payload> Gossip<C> {
     /// `Increment`, `Decrement` and `Transfer`: applies `update` to the replica of `node`, and adds
@@ -116,8 +116,7 @@ impl<C: Payload> Spec for Gossip<C> {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is small");
-        let (nodes, max) = (small("nodes"), small("max"));
+        let (nodes, max) = (params.byte("nodes")?, params.byte("max")?);
         Ok(Self { nodes, max, delayed: params.flag("delayed"), payload: PhantomData })
     }
 

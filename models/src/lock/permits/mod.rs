@@ -103,8 +103,7 @@ impl Spec for Permits {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self { threads: small("threads"), total: small("total") })
+        Ok(Self { threads: params.byte("threads")?, total: params.byte("total")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -221,4 +220,4 @@ impl Spec for Permits {
     }
 }
 
-spec_model!(Permits, State, Action);
+spec_model!(Permits, State, Action, all_invariants);

@@ -80,8 +80,7 @@ impl Spec for RwLock {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let small = |name| u8::try_from(params.get(name)).expect("the range is below 256");
-        Ok(Self { threads: small("threads"), rounds: small("rounds") })
+        Ok(Self { threads: params.byte("threads")?, rounds: params.byte("rounds")? })
     }
 
     fn initial(&self) -> Vec<State> {
@@ -267,4 +266,4 @@ impl Spec for RwLock {
     }
 }
 
-spec_model!(RwLock, State, Action);
+spec_model!(RwLock, State, Action, all_invariants);

@@ -43,7 +43,7 @@ pub struct MultiPaxos {
     pub forgets: bool,
 }
 
-spec_model!(MultiPaxos, State, Action);
+spec_model!(MultiPaxos, State, Action, all_invariants);
 
 impl MultiPaxos {
     /// `Phase1a`: the leader of `bal` asks for promises, for all slots at once.
@@ -181,7 +181,7 @@ impl Spec for MultiPaxos {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let constants = Constants::from_params(params);
+        let constants = Constants::try_from_params(params)?;
         let quorums = ["phase1_quorum", "phase2_quorum"].map(|name| match params.get(name) {
             0 => usize::from(constants.acceptors) / 2 + 1,
             size => size as usize,
@@ -189,7 +189,7 @@ impl Spec for MultiPaxos {
         if quorums.iter().any(|&size| size > constants.acceptors.into()) {
             return Err(ParameterError("a quorum is no larger than all acceptors".to_owned()));
         }
-        let slots = u8::try_from(params.get("slots")).expect("the range ends far below 256");
+        let slots = params.byte("slots")?;
         Ok(Self { constants, slots, quorums, forgets: params.flag("forgets") })
     }
 

@@ -42,7 +42,7 @@ pub struct ReadIndex {
     pub crashes: bool,
 }
 
-spec_model!(ReadIndex, State, Action);
+spec_model!(ReadIndex, State, Action, all_invariants);
 
 impl ReadIndex {
     /// Returns the voters of a node's configuration.
@@ -144,7 +144,7 @@ impl Spec for ReadIndex {
         Ok(Self {
             nodes: get("nodes"),
             founders: founders(params)?,
-            clients: get("clients"),
+            clients: params.set_size("clients")?.into(),
             max_leaders: get("max_leaders"),
             max_entries: get("max_entries"),
             max_stops: get("max_stops"),

@@ -33,7 +33,7 @@ pub struct Reconfiguration {
     pub max_stops: usize,
 }
 
-spec_model!(Reconfiguration, State, Action);
+spec_model!(Reconfiguration, State, Action, all_invariants);
 
 impl Reconfiguration {
     /// Returns the voters of a node's configuration, as that node knows them.
@@ -150,7 +150,7 @@ impl Spec for Reconfiguration {
         Ok(Self {
             nodes: get("nodes"),
             founders: founders(params)?,
-            commands: get("commands") as u8,
+            commands: params.byte("commands")?,
             max_entries: get("max_entries"),
             max_stops: get("max_stops"),
         })

@@ -4,9 +4,10 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::Arc;
 
+use bisim_models::common::derived::is_derived;
 use bisim_models::common::{Draft, Fairness, Plain, Spec, StepProperty, TemporalProperty};
 use stateright::actor::{Actor, ActorModel, ActorModelAction as Action, ActorModelState};
-use stateright::{Expectation, Model, Representative};
+use stateright::{Expectation, Model, Property, Representative};
 
 use crate::PlainAction;
 use crate::identity::fingerprint::fingerprint;
@@ -26,6 +27,10 @@ use crate::search::hosts::codec::Codec;
 /// [`with_steps`](Self::with_steps), [`with_temporal`](Self::with_temporal),
 /// [`with_fairness`](Self::with_fairness) and [`history_only`](Self::history_only) add to earlier
 /// calls. For the final states, the lanes and the way to tell states apart, the last call wins.
+///
+/// [`spec_model!`](bisim_models::spec_model) can add "no deadlock" and the invariants of steps to a
+/// model's properties. The final states of these settings replace the first, and a step property
+/// replaces the invariant of the same name. They never replace a property that you wrote.
 pub struct Classes<M: Model> {
     pub(crate) names: Vec<&'static str>,
     pub(crate) of: fn(&M::Action) -> usize,
@@ -55,6 +60,9 @@ pub struct Classes<M: Model> {
     pub(crate) lane_of: LaneOf<M>,
     /// None for a model that may stop anywhere.
     pub(crate) is_final: Option<Arc<IsFinal<M>>>,
+    /// True until the final states are chosen. `is_final` is then `None`, and a "no deadlock" that
+    /// `spec_model!` has added to the model's properties applies.
+    pub(crate) defers_deadlock: bool,
     /// True if the model has no state outside its boundary.
     pub(crate) only_within: bool,
 }
@@ -149,6 +157,7 @@ impl<M: Model> Classes<M> {
             lanes: Vec::new(),
             lane_of: |_, _| None,
             is_final: Some(Arc::new(|_, _| false)),
+            defers_deadlock: false,
             only_within: false,
         }
     }
@@ -195,6 +204,7 @@ impl<M: Model> Classes<M> {
             lanes: spec.lanes(),
             lane_of: M::lane_of,
             is_final: Some(Arc::new(M::is_final)),
+            defers_deadlock: false,
             only_within: false,
         }
     }
@@ -206,13 +216,13 @@ impl<M: Model> Classes<M> {
         self,
         is_final: impl Fn(&M, &M::State) -> bool + Send + Sync + 'static,
     ) -> Self {
-        Self { is_final: Some(Arc::new(is_final)), ..self }
+        Self { is_final: Some(Arc::new(is_final)), defers_deadlock: false, ..self }
     }
 
     /// Turns deadlock detection off: the model may stop in any state.
     #[must_use]
     pub fn stopping_anywhere(self) -> Self {
-        Self { is_final: None, ..self }
+        Self { is_final: None, defers_deadlock: false, ..self }
     }
 
     /// Ignores states outside the model's `within_boundary`, as Stateright does: a step that leaves
@@ -305,6 +315,17 @@ impl<M: Model> Classes<M> {
         let Some(intern) = &self.intern else { return (self.identity.key(), None) };
         let (key, system) = intern.intern(Arc::clone(model));
         (Some(key), Some(system))
+    }
+
+    /// Returns the model's properties, without the derived ones that these settings replace.
+    pub(crate) fn properties(&self, model: &M) -> Vec<Property<M>> {
+        let is_replaced = |name| match name {
+            NO_DEADLOCK => !self.defers_deadlock,
+            _ => self.steps.iter().any(|step| step.name == name),
+        };
+        let mut properties = model.properties();
+        properties.retain(|it| !(is_replaced(it.name) && is_derived(it.name)));
+        properties
     }
 
     /// The temporal properties, and after them each `eventually` of the model that none replaces.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use bisim_models::common::{ActionClass, Expectation, Model, ParameterError, Params, Plain, Spec};
+use bisim_models::common::{Expectation, Model, ParameterError, Params, Plain, Spec};
 
 use crate::log::Steps;
 use crate::model::fault::guarded;
@@ -18,7 +18,7 @@ use crate::search::safety::Decided;
 use crate::{
     Classes, Mutation, NO_DEADLOCK, Options, Path, PlainAction, Prepared, PropertyOutcome,
     PropertyVerdict, Untyped, UntypedAction, UntypedOutcome, Verdict, breaks, is_deadlock,
-    replay_path, stale, state_properties, verdict_of,
+    replay_path, stale, verdict_of,
 };
 
 /// Finds the lane of an action.
@@ -46,10 +46,15 @@ impl Instance {
     /// # Errors
     /// If the model rejects this combination of values.
     pub fn new<S: Spec>(params: &Params) -> Result<Self, ParameterError> {
-        let spec = Arc::new(S::new(params)?);
-        let classes = Classes::of_spec(&*spec);
+        let spec = S::new(params)?;
+        let classes = Classes::of_spec(&spec);
+        Ok(Self::with_classes(spec, classes))
+    }
+
+    pub(crate) fn with_classes<S: Spec>(spec: S, classes: Classes<S>) -> Self {
+        let spec = Arc::new(spec);
         let prepared = Prepared::new(Arc::clone(&spec), &classes);
-        Ok(Self::of_spec(spec, classes, prepared))
+        Self::of_spec(spec, classes, prepared)
     }
 
     /// Creates a mutant: the model `S` with the parameter values `params` and a seeded bug.
@@ -76,29 +81,24 @@ impl Instance {
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
         let model = Arc::new(model);
-        let properties = state_properties(&*model);
-        let states = properties.iter().map(|p| PropertyInfo::new(p.name, &p.expectation, ""));
-        let states = states.collect();
         let prepared = Prepared::new(Arc::clone(&model), &classes);
-        Self::of(name, model, classes, prepared, states)
+        Self::of(name, model, classes, prepared, &[])
     }
 
     fn of_spec<S: Spec>(spec: Arc<S>, classes: Classes<S>, prepared: Prepared) -> Self {
-        let states = spec.state_properties().into_iter();
-        let states = states.map(|p| PropertyInfo::new(p.name(), &p.expectation(), p.source));
-        let (states, absent) = (states.collect(), |class: &ActionClass| !spec.has(class.name));
-        let absent = S::ACTIONS.iter().map(absent).collect();
+        let sources: Vec<_> = spec.state_properties().iter().map(|it| it.source).collect();
+        let absent = classes.names.iter().map(|class| !spec.has(class)).collect();
         let steps: Option<Arc<dyn Steps>> = Some(Arc::clone(&spec) as _);
-        Self { absent, steps, ..Self::of(S::NAME, spec, classes, prepared, states) }
+        Self { absent, steps, ..Self::of(S::NAME, spec, classes, prepared, &sources) }
     }
 
-    /// A model with its properties of states.
+    /// Creates an instance whose first properties of states have these `sources`.
     fn of<M>(
         target: &'static str,
         model: Arc<M>,
         classes: Classes<M>,
         prepared: Prepared,
-        states: Vec<PropertyInfo>,
+        sources: &[&'static str],
     ) -> Self
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
@@ -106,7 +106,7 @@ impl Instance {
         let lane_of = classes.lane_of;
         Self {
             target,
-            properties: claimed(&prepared, states),
+            properties: claimed(&prepared, sources),
             prepared,
             absent: vec![false; classes.names.len()],
             lanes: classes.lanes,
@@ -294,7 +294,7 @@ impl Instance {
     /// If the trace no longer applies (see [`replay_path`]), or the model has no such property.
     pub fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let (model, classes) = (&self.prepared.model, &self.prepared.classes);
-        let path = replay_path(model, file)?;
+        let mut path = replay_path(model, file)?;
         if let Some(property) = classes.temporal(model).iter().find(|p| p.name == file.property) {
             let cycle = replay_cycle(model, file, path.last())?;
             breaks(model, property, &path, &cycle).map_err(stale)?;
@@ -305,15 +305,24 @@ impl Instance {
             None if file.property == NO_DEADLOCK => {
                 match is_deadlock(model, path.last(), classes.is_final.as_ref()) {
                     true => Verdict::Violated,
-                    false => Verdict::Holds,
+                    // The model may have a property of this name too.
+                    false => verdict_of(model, NO_DEADLOCK, path.last()).unwrap_or(Verdict::Holds),
                 }
             }
             None => verdict_of(model, &file.property, path.last())?,
             Some(property) => {
                 let before = path.steps.iter().rev().nth(1).map_or(&path.initial, |(_, s)| s);
-                let decided = path.steps.last().is_some_and(|(action, next)| {
+                let mut decided = path.steps.last().is_some_and(|(action, next)| {
                     property.is_decided_by(model, before, action, next)
                 });
+                // A check that knew the invariant as a property of states ended one step early.
+                if !decided
+                    && file.verdict == Verdict::Violated
+                    && let Some(step) = model.deciding_step(property, path.last())
+                {
+                    path.steps.push(step);
+                    decided = true;
+                }
                 match (&property.expectation, decided) {
                     (Expectation::Sometimes, false) => Verdict::Vacuous,
                     (Expectation::Sometimes, true) | (_, false) => Verdict::Holds,
@@ -326,9 +335,13 @@ impl Instance {
     }
 }
 
-/// All properties of a model, given those of its states.
-fn claimed(prepared: &Prepared, states: Vec<PropertyInfo>) -> Vec<PropertyInfo> {
+/// All properties of a model, given the sources of the first properties of states.
+fn claimed(prepared: &Prepared, sources: &[&'static str]) -> Vec<PropertyInfo> {
     let Prepared { model, classes, .. } = prepared;
+    let sources = sources.iter().copied().chain(std::iter::repeat(""));
+    let states = model.properties().into_iter().zip(sources);
+    let states = states.filter(|(p, _)| p.expectation != Expectation::Eventually);
+    let states = states.map(|(p, source)| PropertyInfo::new(p.name, &p.expectation, source));
     let no_deadlock = classes.is_final.as_ref().map(|_| {
         let source = "only a final state has no next step";
         PropertyInfo::new(NO_DEADLOCK, &Expectation::Always, source)
@@ -341,5 +354,5 @@ fn claimed(prepared: &Prepared, states: Vec<PropertyInfo>) -> Vec<PropertyInfo> 
         source: property.source,
         fairness: Some(property.fairness.name()),
     });
-    states.into_iter().chain(no_deadlock).chain(steps).chain(temporal).collect()
+    states.chain(no_deadlock).chain(steps).chain(temporal).collect()
 }

@@ -5,6 +5,7 @@
 use std::any::Any;
 use std::sync::Arc;
 
+use bisim_models::common::derived::is_derived;
 use bisim_models::common::{Plain, StepProperty, TemporalProperty};
 use stateright::{Expectation, Model, Property};
 
@@ -134,7 +135,9 @@ pub struct UntypedModel {
 }
 
 impl UntypedModel {
-    /// Erases the types of `model` and its `classes`. `mutation` is an optional seeded bug.
+    /// Erases the types of `model` and its `classes`. `mutation` is an optional seeded bug. The
+    /// steps and deadlocks of a mutant are checked only as `classes` says, so take those from
+    /// [`Classes::of_spec`].
     ///
     /// # Panics
     /// If the model has more than [`MOST_PROPERTIES`](crate::MOST_PROPERTIES) properties.
@@ -160,14 +163,17 @@ impl UntypedModel {
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
     {
-        let (properties, class_of, to_json) = (model.properties(), classes.of, classes.to_json);
+        let (mut properties, class_of, to_json) =
+            (classes.properties(&model), classes.of, classes.to_json);
+        // A derived property takes the model's own steps, so it would hold whatever the bug does.
+        properties.retain(|it| mutation.is_none() || !is_derived(it.name));
         within_limit(properties.len()).unwrap_or_else(|fault| panic!("{fault}"));
         let steps = classes.steps.iter().map(untyped_step).collect();
         let temporal = classes.temporal.iter().map(untyped_temporal).collect();
         let untyped = Classes::new(classes.names.clone(), UntypedAction::class).trusting_hash();
         let untyped = Classes { steps, temporal, ..untyped };
         let untyped = match classes.is_final.clone() {
-            None => untyped.stopping_anywhere(),
+            None => Classes { is_final: None, defers_deadlock: classes.defers_deadlock, ..untyped },
             Some(is_final) => untyped.with_final(move |model: &Self, state: &Untyped| {
                 is_final(model.get(), state.get())
             }),
@@ -238,6 +244,16 @@ impl UntypedModel {
         values.fold(1, |digest: u64, holds| {
             (digest ^ u64::from(holds)).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29)
         })
+    }
+
+    /// Returns a step from `state` that violates an `always`, or reaches a `sometimes`.
+    pub(crate) fn deciding_step(
+        &self,
+        property: &StepProperty<Self>,
+        state: &Untyped,
+    ) -> Option<(UntypedAction, Untyped)> {
+        let mut steps = self.next_steps(state).into_iter();
+        steps.find(|(action, next)| property.is_decided_by(self, state, action, next))
     }
 
     /// Returns whether a state is one of the model, in the chosen meaning of its boundary.

@@ -3,21 +3,25 @@
 use std::collections::HashSet;
 use std::net::SocketAddr;
 
-use bisim_models::common::{Model, Property};
+use bisim_models::common::{Expectation, Model, Property};
 
-use crate::{Instance, PropertyOutcome, Untyped, UntypedAction, UntypedModel};
+use crate::model::indexed::{Conditions, conditions_by_index};
+use crate::{
+    Instance, NO_DEADLOCK, Prepared, PropertyOutcome, Untyped, UntypedAction, UntypedModel,
+    is_deadlock,
+};
 
 type Found = PropertyOutcome<Untyped, UntypedAction>;
 
 impl Instance {
     /// Serves the model in Stateright's web Explorer at `address`, until the process ends. If
     /// `violated` is given, the Explorer's own search follows only that counterexample.
+    /// Otherwise it checks the properties of states, the invariants of steps and "no deadlock", but
+    /// no temporal property.
     pub fn explore(&self, address: SocketAddr, violated: Option<&Found>) {
-        let model = self.prepared().model.clone();
-        match violated.and_then(|found| Counterexample::new(&model, found)) {
-            Some(counterexample) => _ = counterexample.checker().serve(address),
-            None => _ = model.checker().serve(address),
-        }
+        let prepared = self.prepared();
+        let along = violated.and_then(|found| Browsed::along(&prepared.model, found));
+        along.unwrap_or_else(|| Browsed::whole(prepared)).checker().serve(address);
     }
 
     /// Returns the URL path at which Stateright's web Explorer shows the counterexample of
@@ -39,29 +43,58 @@ impl Instance {
     }
 }
 
-/// A model in which Stateright's search follows one path. The pages of the Explorer show every step
-/// all the same: they do not ask for the boundary.
-struct Counterexample {
+type Condition = Box<dyn Fn(&UntypedModel, &Untyped) -> bool + Send + Sync>;
+
+/// A model with the properties that the Explorer lists.
+struct Browsed {
     model: UntypedModel,
-    property: &'static str,
-    path: HashSet<Untyped>,
-    last: Untyped,
+    properties: Vec<(Expectation, &'static str, Condition)>,
+    /// The only states that Stateright's search visits, if it follows a counterexample. The pages
+    /// of the Explorer show every step all the same: they do not ask for the boundary.
+    path: Option<HashSet<Untyped>>,
 }
 
-impl Counterexample {
-    fn new(model: &UntypedModel, violated: &Found) -> Option<Self> {
+impl Browsed {
+    fn whole(Prepared { model, classes, .. }: &Prepared) -> Self {
+        let mut properties: Vec<(_, _, Condition)> = Vec::new();
+        for Property { expectation, name, condition } in model.properties() {
+            properties.push((expectation, name, Box::new(condition)));
+        }
+        for step in classes.steps.iter().filter(|it| it.expectation == Expectation::Always) {
+            let (name, step) = (step.name, step.clone());
+            let holds: Condition =
+                Box::new(move |model, state| model.deciding_step(&step, state).is_none());
+            properties.push((Expectation::Always, name, holds));
+        }
+        if let Some(is_final) = classes.is_final.clone() {
+            let holds: Condition =
+                Box::new(move |model, state| !is_deadlock(model, state, Some(&is_final)));
+            properties.push((Expectation::Always, NO_DEADLOCK, holds));
+        }
+        Self { model: model.clone(), properties, path: None }
+    }
+
+    fn along(model: &UntypedModel, violated: &Found) -> Option<Self> {
         let path = violated.path.as_ref()?;
         let states = path.steps.iter().map(|(_, state)| state).chain([&path.initial]);
+        let last = path.last().clone();
+        let holds: Condition = Box::new(move |_, state| *state != last);
         Some(Self {
             model: model.clone(),
-            property: violated.name,
-            path: states.cloned().collect(),
-            last: path.last().clone(),
+            properties: vec![(Expectation::Always, violated.name, holds)],
+            path: Some(states.cloned().collect()),
         })
+    }
+
+    const CONDITIONS: Conditions<Self, Untyped> = conditions_by_index!();
+
+    fn nth<const N: usize>(&self, state: &Untyped) -> bool {
+        let (_, _, holds) = &self.properties[N];
+        holds(&self.model, state)
     }
 }
 
-impl Model for Counterexample {
+impl Model for Browsed {
     type State = Untyped;
     type Action = UntypedAction;
 
@@ -78,10 +111,19 @@ impl Model for Counterexample {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        vec![Property::always(self.property, |this: &Self, state| *state != this.last)]
+        let named = self.properties.iter().zip(Self::CONDITIONS.concat());
+        let properties = named.map(|((expectation, name, _), condition)| Property {
+            expectation: expectation.clone(),
+            name,
+            condition,
+        });
+        properties.collect()
     }
 
     fn within_boundary(&self, state: &Untyped) -> bool {
-        self.path.contains(state)
+        match &self.path {
+            Some(path) => path.contains(state),
+            None => self.model.within_boundary(state),
+        }
     }
 }

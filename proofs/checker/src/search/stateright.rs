@@ -23,7 +23,7 @@ use crate::search::memory;
 use crate::search::progress::Progress;
 use crate::{
     ActionCount, Classes, Cut, Engine, NO_DEADLOCK, Options, Outcome, Path, PlainAction,
-    PropertyOutcome, PropertyVerdict, omission_probability, state_properties,
+    PropertyOutcome, PropertyVerdict, omission_probability,
 };
 
 /// Explores `model` with Stateright's own search: depth first if `options.engine` is
@@ -42,7 +42,7 @@ where
     let temporal = classes.temporal(&model).into_iter().filter(|_| options.temporal);
     let temporal = temporal.map(|property| PropertyOutcome::undecided(property.name));
     let whole = Whole::new(model, classes, Arc::clone(&stop));
-    let (properties, taken) = (state_properties(&*whole.model), Arc::clone(&whole.taken));
+    let (properties, taken) = (whole.properties.clone(), Arc::clone(&whole.taken));
     let steps = Arc::clone(&whole.steps);
     let mut builder = whole.checker().threads(options.workers.max(1));
     if !options.keep_going {
@@ -179,7 +179,8 @@ struct Whole<M: Model> {
 
 impl<M: Model> Whole<M> {
     fn new(model: Arc<M>, classes: &Classes<M>, stop: Arc<AtomicBool>) -> Self {
-        let properties = state_properties(&*model);
+        let mut properties = classes.properties(&model);
+        properties.retain(|property| property.expectation != Expectation::Eventually);
         within_limit(properties.len()).unwrap_or_else(|fault| panic!("{fault}"));
         let steps = classes.steps.iter().map(|property| (property.clone(), AtomicBool::new(false)));
         let taken = classes.names.iter().map(|_| AtomicU64::new(0)).collect();

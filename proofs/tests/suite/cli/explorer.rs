@@ -57,6 +57,19 @@ fn the_explorer_serves_a_model() {
     assert!(ask(&explorer.address, "GET /.states/").contains("wait_group"));
 }
 
+/// The model has no property of states, and Stateright stops when no property is left to decide.
+#[test]
+fn the_explorer_checks_steps_and_deadlocks_in_every_state() {
+    let mut explorer = Explorer::of("explore-whole", "alternating-bit");
+    ask(&explorer.address, "POST /.runtocompletion");
+    let mut status = Value::Null;
+    explorer.child.wait_until(WORK, |_| {
+        status = serde_json::from_str(&ask(&explorer.address, "GET /.status")).expect("JSON");
+        status["unique_state_count"] == 240
+    });
+    assert!(status["properties"].to_string().contains(r#""no deadlock",null"#), "{status}");
+}
+
 /// The Explorer has the counterexample of `check`, not a longer one of Stateright's search.
 #[test]
 fn the_explorer_opens_the_counterexample() {

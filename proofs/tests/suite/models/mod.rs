@@ -5,6 +5,7 @@ mod counts;
 mod ghosts;
 mod hash_ring;
 mod paxos;
+mod plain;
 mod raft;
 mod temporal;
 

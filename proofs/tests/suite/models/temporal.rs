@@ -1,7 +1,8 @@
 //! Temporal properties of the models: some hold, and some need not.
 
-use bisim_models::common::Strength;
-use bisim_proofs::checker::{Options, PropertyVerdict, Verdict};
+use bisim_models::common::{Spec, Strength};
+use bisim_models::lock::mutex::Mutex;
+use bisim_proofs::checker::{Check, Options, PropertyVerdict, Verdict};
 use bisim_proofs::evidence::BugOptions;
 use bisim_proofs::report::TraceFile;
 
@@ -125,4 +126,13 @@ fn a_cycle_that_does_not_come_back_is_none() {
         cycles += 1;
     }
     assert!(cycles > 0);
+}
+
+#[test]
+fn a_check_of_a_spec_decides_what_the_command_does() {
+    let params = params(&target("mutex"), &[("endless", 1)]);
+    let report = Check::of_spec(Mutex::new(&params).unwrap()).run();
+    assert_eq!(report.properties[report.violated.unwrap()].info.name, "every call ends");
+    let of_command = check(&target("mutex"), &params, &Options::default());
+    assert_eq!((report.verdict, report.violated), (of_command.verdict, of_command.violated));
 }

@@ -100,7 +100,7 @@ impl<M: Model> Search<M> {
         eraser: Eraser<M>,
     ) -> Self {
         let (mut goals, mut properties) = (Vec::new(), Vec::new());
-        for property in model.properties() {
+        for property in classes.properties(&model) {
             match property.expectation {
                 Expectation::Eventually => goals.push(property),
                 _ => properties.push(property),
