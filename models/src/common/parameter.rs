@@ -233,6 +233,11 @@ impl Params {
         self.at_most(name, u8::MAX)
     }
 
+    /// Returns the value of a bound, if the first value beyond it fits a byte too.
+    pub(crate) fn byte_bound(&self, name: &str) -> Result<u8, ParameterError> {
+        self.at_most(name, u8::MAX - 1)
+    }
+
     /// Returns the value of a parameter, if a [`SmallSet`](super::SmallSet) can have that size.
     pub(crate) fn set_size(&self, name: &str) -> Result<u8, ParameterError> {
         self.at_most(name, super::SmallSet::CAPACITY as u8)

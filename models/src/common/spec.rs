@@ -220,7 +220,7 @@ pub trait Spec: Model<State: Value, Action: Value> + Send + Sync + 'static {
 /// crate `bisim-checker` decides them all.
 #[macro_export]
 macro_rules! spec_model {
-    (@$properties:ident [$($generics:tt)*] $spec:ty, $state:ty, $action:ty) => {
+    (@($properties:path) [$($generics:tt)*] $spec:ty, $state:ty, $action:ty) => {
         impl<$($generics)*> $crate::common::Model for $spec {
             type State = $state;
             type Action = $action;
@@ -240,7 +240,7 @@ macro_rules! spec_model {
             }
 
             fn properties(&self) -> Vec<$crate::common::Property<Self>> {
-                $crate::common::derived::$properties(self)
+                $properties(self)
             }
 
             #[inline]
@@ -250,10 +250,14 @@ macro_rules! spec_model {
         }
     };
     ([$($generics:tt)*] $spec:ty, $state:ty, $action:ty) => {
-        $crate::spec_model!(@state_properties [$($generics)*] $spec, $state, $action);
+        $crate::spec_model!(
+            @($crate::common::derived::state_properties) [$($generics)*] $spec, $state, $action
+        );
     };
     ([$($generics:tt)*] $spec:ty, $state:ty, $action:ty, all_invariants) => {
-        $crate::spec_model!(@all_invariants [$($generics)*] $spec, $state, $action);
+        $crate::spec_model!(
+            @($crate::common::derived::all_invariants) [$($generics)*] $spec, $state, $action
+        );
     };
     ($spec:ty, $state:ty, $action:ty $(, $form:ident)?) => {
         $crate::spec_model!([] $spec, $state, $action $(, $form)?);

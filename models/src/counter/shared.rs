@@ -129,7 +129,7 @@ impl SharedCounter {
         let reply = if exact < 0 || exact > self.largest.into() && !self.wraps {
             Err(state.value)
         } else {
-            next.value = self.wrapped(exact);
+            next.value = if self.wraps { self.wrapped(exact) } else { exact as u64 };
             Ok(next.value)
         };
         next.threads[thread] = Thread::Applied(call, reply);

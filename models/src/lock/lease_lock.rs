@@ -173,7 +173,10 @@ impl Spec for LeaseLock {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        Ok(Self { clients: params.byte("clients")?, max_revision: params.byte("max_revision")? })
+        Ok(Self {
+            clients: params.byte("clients")?,
+            max_revision: params.byte_bound("max_revision")?,
+        })
     }
 
     fn initial(&self) -> Vec<State> {

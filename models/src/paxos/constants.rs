@@ -51,6 +51,9 @@ impl Constants {
     }
 
     pub(super) fn try_from_params(params: &Params) -> Result<Self, ParameterError> {
+        if params.get("acceptors") == 0 {
+            return Err(ParameterError("acceptors=0 leaves no quorum: use at least 1".to_owned()));
+        }
         Ok(Self::new(
             params.at_most("acceptors", 16)?,
             params.byte("values")?,

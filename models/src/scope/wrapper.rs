@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::Scopes;
-use crate::common::derived::{Conditions, conditions};
+use crate::common::derived::{self, Conditions, conditions};
 use crate::common::{
     ActionClass, Disabled, Draft, Parameter, ParameterError, Params, Property, Spec, StateProperty,
     StepProperty, Symmetry, TemporalProperty,
@@ -34,9 +34,17 @@ impl<S: Scopes> Scoped<S> {
         (self.properties[index].property.condition)(&self.model, state)
             && (index < self.first_situation || self.model.within(state))
     }
+
+    /// Returns the properties for Stateright, with the derived ones only if the model has them.
+    fn exported_properties(&self) -> Vec<Property<Self>> {
+        match self.model.properties().iter().any(|it| derived::is_derived(it.name)) {
+            true => derived::all_invariants(self),
+            false => derived::state_properties(self),
+        }
+    }
 }
 
-spec_model!([S: Scopes] Scoped<S>, S::State, S::Action, all_invariants);
+spec_model!(@(Self::exported_properties) [S: Scopes] Scoped<S>, S::State, S::Action);
 
 impl<S: Scopes> Spec for Scoped<S> {
     const NAME: &'static str = S::NAME;

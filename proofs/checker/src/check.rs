@@ -124,6 +124,9 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
 
     /// Creates a check of all that a [`Spec`] claims, as `bisim check` does: its properties of
     /// states and of steps, its temporal properties, and that it has no deadlock.
+    ///
+    /// The trace files of the report do not record the parameters, so replay them with
+    /// [`Instance::replay`].
     pub fn of_spec(spec: M) -> Self
     where
         M: Spec,

@@ -125,3 +125,11 @@ fn a_counterexample_that_ends_before_the_wrong_step_replays() {
         }
     }
 }
+
+#[test]
+fn a_replay_takes_no_step_from_outside_the_bounds() {
+    let report = Check::of_spec(count(9, 4)).run();
+    let file = report.properties[report.violated.unwrap()].file.as_ref().unwrap();
+    let mended = Instance::of_model("count", count(9, 5), Classes::of_spec(&count(9, 5)));
+    assert_eq!(mended.replay(file).unwrap().verdict, Verdict::Holds);
+}

@@ -15,3 +15,7 @@ pub use bisim_small;
 
 // For each small file, a macro such as `raft_copies!`. The module `edits` describes them.
 include!(concat!(env!("OUT_DIR"), "/copies.rs"));
+
+#[cfg(doctest)]
+#[doc = include_str!("../../../docs/one-pair.md")]
+mod one_pair {}

@@ -139,7 +139,8 @@ impl Spec for Bakery {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let (processes, max_number) = (params.set_size("processes")?, params.byte("max_number")?);
+        let (processes, max_number) =
+            (params.set_size("processes")?, params.byte_bound("max_number")?);
         let flicker = params.flag("flicker");
         Ok(Self { processes, max_number, flicker })
     }

@@ -205,7 +205,7 @@ impl Spec for LamportMutex {
     }
 
     fn new(params: &Params) -> Result<Self, ParameterError> {
-        let max_clock = params.byte("max_clock")?;
+        let max_clock = params.byte_bound("max_clock")?;
         Ok(Self { processes: params.set_size("processes")?.into(), max_clock })
     }
 

@@ -174,6 +174,11 @@ impl<C: Payload> Spec for Gossip<C> {
         }
     }
 
+    /// A single node has no peer to gossip with, so it stops after its last update.
+    fn is_final(&self, _: &State<C>) -> bool {
+        self.nodes == 1
+    }
+
     fn state_properties(&self) -> Vec<StateProperty<Self>> {
         let mut properties = vec![
             StateProperty::always("a node knows its own part best", CRDT, |_, s: &State<C>| {

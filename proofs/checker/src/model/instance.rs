@@ -318,6 +318,7 @@ impl Instance {
                 // A check that knew the invariant as a property of states ended one step early.
                 if !decided
                     && file.verdict == Verdict::Violated
+                    && !self.ends_outside(&path)
                     && let Some(step) = model.deciding_step(property, path.last())
                 {
                     path.steps.push(step);

@@ -254,6 +254,7 @@ where
     }
 
     fn evaluate(&self, (_, state): &mut Self::Run, seen: &mut Seen) -> Result<(), String> {
+        seen.goals.has_strategy = !self.0.must_be_offered;
         seen.evaluate(Owner::Model, self.0.model, state)
     }
 

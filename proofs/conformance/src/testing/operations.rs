@@ -252,6 +252,7 @@ where
 
     fn evaluate(&self, (code, state): &mut Self::Run, seen: &mut Seen) -> Result<(), String> {
         self.each.iter().for_each(|check| check(code, state));
+        seen.goals.has_strategy = self.strategy.is_some();
         seen.evaluate(Owner::Model, self.model, state)
     }
 

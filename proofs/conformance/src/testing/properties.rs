@@ -1,7 +1,8 @@
 //! The properties of a model on the states that a check visits.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use bisim_models::common::derived::is_derived;
 use stateright::{Expectation, Model};
 
 use super::Report;
@@ -23,13 +24,21 @@ struct Goal {
     has_held: bool,
 }
 
-/// The goals of a check, by owner and position. Their names need not be distinct.
+/// The goals of a check.
 #[derive(Default)]
-pub(super) struct Goals(BTreeMap<(Owner, usize), Goal>);
+pub(super) struct Goals {
+    /// The goals by owner and position. Their names need not be distinct.
+    all: BTreeMap<(Owner, usize), Goal>,
+    /// True if a strategy replaces `Model::actions`, which may then be too long to list. The
+    /// properties that `spec_model!` derives would list it in every state, so they are skipped.
+    pub(super) has_strategy: bool,
+    /// The names of the skipped properties.
+    skipped: BTreeSet<&'static str>,
+}
 
 impl Goals {
     pub(super) fn begin_run(&mut self) {
-        self.0.values_mut().for_each(|goal| goal.has_held = false);
+        self.all.values_mut().for_each(|goal| goal.has_held = false);
     }
 
     /// Notes the goals that hold in a state. Returns the first invariant that does not.
@@ -40,6 +49,10 @@ impl Goals {
         state: &M::State,
     ) -> Option<&'static str> {
         for (position, property) in model.properties().into_iter().enumerate() {
+            if self.has_strategy && is_derived(property.name) {
+                self.skipped.insert(property.name);
+                continue;
+            }
             let (name, holds) = (property.name, (property.condition)(model, state));
             let is_eventually = match property.expectation {
                 Expectation::Always if holds => continue,
@@ -48,7 +61,7 @@ impl Goals {
                 Expectation::Eventually => true,
             };
             let new = Goal { name, is_eventually, is_reached: false, has_held: false };
-            let goal = self.0.entry((owner, position)).or_insert(new);
+            let goal = self.all.entry((owner, position)).or_insert(new);
             goal.is_reached |= holds;
             goal.has_held |= holds;
         }
@@ -57,12 +70,12 @@ impl Goals {
 
     /// Returns the first `eventually` property that has not held in the current run.
     pub(super) fn pending(&self) -> Option<&'static str> {
-        self.0.values().find(|goal| goal.is_eventually && !goal.has_held).map(|goal| goal.name)
+        self.all.values().find(|goal| goal.is_eventually && !goal.has_held).map(|goal| goal.name)
     }
 
     /// Ends a check without a failure. It is vacuous if it has `missed` something, or a goal.
     pub(super) fn conclude(&self, mut report: Report, mut missed: Vec<String>) -> Report {
-        for Goal { name, is_eventually, is_reached, .. } in self.0.values() {
+        for Goal { name, is_eventually, is_reached, .. } in self.all.values() {
             let unreached = format!("\"{name}\" is not reached");
             if !is_reached && !missed.contains(&unreached) {
                 missed.push(unreached);
@@ -72,6 +85,13 @@ impl Goals {
                      to check that it holds in all"
                 ));
             }
+        }
+        if !self.skipped.is_empty() {
+            report.notes.push(format!(
+                "not checked, because a strategy replaces the model's actions: {:?}; use \
+                 `checker::Check::of_spec` to check them",
+                self.skipped
+            ));
         }
         report.unless_vacuous(missed)
     }

@@ -1,8 +1,9 @@
-//! Every model as a program sees it that uses only Stateright and `bisim-models`.
+//! Every model on the routes that know only Stateright's `Model`.
 
 use std::fs;
 use std::sync::Arc;
 
+use bisim_conformance::{Operations, Test};
 use bisim_models::common::{
     ActionClass, Disabled, Expectation, Kind, Parameter, ParameterError, Params, Preset, Spec,
     StateProperty, StepProperty,
@@ -11,6 +12,7 @@ use bisim_models::hash_ring::ring::{Action, HashRing, State};
 use bisim_models::{
     channel, classics, counter, hash_ring, lock, paxos, raft, rpc, scheduler, service, zab,
 };
+use proptest::strategy::Just;
 use stateright::{Checker, Model};
 
 const BASELINES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../baselines");
@@ -98,6 +100,13 @@ fn stateright_checks_every_model_to_its_baseline() {
     let files = fs::read_dir(BASELINES).unwrap().map(|file| file.unwrap().path());
     assert_eq!(checks.len(), files.filter(|it| it.extension() == Some("toml".as_ref())).count());
     checks.iter().for_each(|check| check());
+}
+
+#[test]
+fn a_single_gossiping_node_has_no_deadlock() {
+    type Lone = counter::gossip::Gossip<counter::gossip::GCounter>;
+    let model = Lone::new(&quick::<Lone>().with("nodes", 1)).unwrap();
+    model.checker().spawn_bfs().join().assert_no_discovery("no deadlock");
 }
 
 #[test]
@@ -190,4 +199,15 @@ impl Spec for Modulo {
 #[should_panic = "a look-up finds the first point at or after the key"]
 fn stateright_names_the_invariant_that_a_wrong_look_up_violates() {
     Modulo::new(&quick::<Modulo>()).unwrap().checker().spawn_bfs().join().assert_properties();
+}
+
+#[test]
+fn a_sampler_checks_the_invariants_of_steps_or_says_that_it_does_not() {
+    let (model, test) = (Modulo::new(&quick::<Modulo>()).unwrap(), Test::new().seed(1).cases(32));
+    let operations = || Operations::new(&model, |_| (), |(), _| {});
+    let report = test.run(&operations()).to_string();
+    assert!(report.contains("at or after the key\" is violated"), "{report}");
+    let drawn = operations().strategy(|_| Just(Action::LookUp { key: 0, node: None }));
+    let report = test.run(&drawn).to_string();
+    assert!(report.contains("not checked, because a strategy"), "{report}");
 }
