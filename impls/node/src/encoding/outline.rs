@@ -22,6 +22,10 @@ pub(super) struct Map {
     pub(super) names_hash: u64,
     /// The sum of the fields' [`Field::label_hash`].
     labels_hash: u64,
+    /// The same sum over the fields whose values are strings.
+    strings_hash: u64,
+    /// A hash of the path, and of the strings of all enclosing maps, which include their enum tags.
+    pub(super) scope_hash: u64,
     /// The hash of the first field's value if that is a string, as the tag of an enum is.
     pub(super) tag_hash: Option<u64>,
     /// The index of the enclosing field in [`Outline::fields`].
@@ -72,6 +76,12 @@ impl<'a> Outline<'a> {
     pub(super) fn of(bytes: &'a [u8]) -> Option<Self> {
         let mut walk = Walk::new(bytes);
         walk.value(0, None)?;
+        let Outline { maps, fields, .. } = &mut walk.outline;
+        for index in 0..maps.len() {
+            let outer = maps[index].parent.map(|parent| &maps[fields[parent].map]);
+            let outer_hash = outer.map_or(0, |map| combine(map.scope_hash, map.strings_hash));
+            maps[index].scope_hash = combine(maps[index].path, outer_hash);
+        }
         Some(walk.outline)
     }
 
@@ -189,6 +199,9 @@ impl<'a> Walk<'a> {
         let map = &mut self.outline.maps[map];
         if map.names_hash == 0 {
             map.tag_hash = string_hash;
+        }
+        if string_hash.is_some() {
+            map.strings_hash = map.strings_hash.wrapping_add(label_hash);
         }
         map.labels_hash = map.labels_hash.wrapping_add(label_hash);
         map.names_hash = map.names_hash.wrapping_add(key_hash);

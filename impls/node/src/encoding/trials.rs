@@ -6,13 +6,13 @@
 use std::ops::Range;
 use std::panic::catch_unwind;
 
-use super::outline::{Map, Summary};
+use super::outline::{Field, Map, Summary};
 use super::read::count_errors;
 use super::{Token, compact};
 
 /// The bytes that the trials of one value may decode, and the least number of trials.
 const TRIAL_BYTES: usize = 16 << 20;
-const MIN_TRIALS: usize = 32;
+pub(super) const MIN_TRIALS: usize = 32;
 
 /// A key that no type declares.
 const ODD_KEY: Token<'_> = Token::Str("\0is this field read?");
@@ -73,6 +73,10 @@ impl<'a> Trials<'a> {
 
     pub(super) fn ignores_removal(&mut self, entry: &Range<usize>) -> bool {
         self.ignores_edit([entry.clone()], &[])
+    }
+
+    pub(super) fn ignores_removal_of_all(&mut self, fields: &[&Field<'_>]) -> bool {
+        self.ignores_edit(fields.iter().map(|field| field.bytes.clone()), &[])
     }
 
     /// Replaces each outermost range with `tokens`, and returns whether the type ignores that.

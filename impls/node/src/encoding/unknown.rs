@@ -18,7 +18,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::outline::{Field, Map, Outline, Summary};
-use super::trials::{RoundTrip, Trials};
+use super::trials::{MIN_TRIALS, RoundTrip, Trials};
 use super::write::Writer;
 use super::{Token, decode, encode};
 
@@ -99,6 +99,9 @@ fn missing_fields<'o, 'a>(before: &'o Outline<'a>, after: &Outline<'_>) -> Vec<&
         });
     let fields_at = counts(after.fields.iter().map(|field| field.path));
     let fields_in = counts(after.fields.iter().map(|field| after.context(field)));
+    let scope = |field: &Field<'_>| after.maps[field.map].scope_hash;
+    let fields_in_scope = counts(after.fields.iter().map(|it| (scope(it), after.context(it))));
+    let maps_in_scope = counts(after.maps.iter().map(|map| map.scope_hash));
     let maps_at = counts(after.maps.iter().map(|map| map.path));
     let maps_with = counts(after.maps.iter().map(|map| map.content_hash));
     Vec::from_iter(before.fields.iter().filter(|field| {
@@ -107,7 +110,12 @@ fn missing_fields<'o, 'a>(before: &'o Outline<'a>, after: &Outline<'_>) -> Vec<&
         let has_moved = maps_at(map.path) == 0 && maps_with(map.content_hash) > 0;
         let is_missing =
             fields_at(field.path) == 0 || lacking_after(map, field) > lacking_before(map, field);
-        lost_copies(map) > 0 && !has_moved && is_missing && fields_in(before.context(field)) == 0
+        // A variant's tag may be in an enclosing map, unless decoding has changed its strings.
+        let written = match maps_in_scope(map.scope_hash) {
+            0 => fields_in(before.context(field)),
+            _ => fields_in_scope((map.scope_hash, before.context(field))),
+        };
+        lost_copies(map) > 0 && !has_moved && is_missing && written == 0
     }))
 }
 
@@ -133,6 +141,15 @@ impl<'o, 'a> Search<'o, 'a> {
             if self.trials.are_spent() {
                 return suspected.or((rank == 0).then_some(Unknown::Suspected(field.name)));
             } else if !self.trials.ignores_entry(map, Token::Str(field.name)) {
+                // The contents of a field that is dropped on purpose must not use up the trials.
+                let is_within =
+                    |it: &Field<'_>| before.ancestors(it).any(|it| it.name == field.name);
+                if pending.iter().filter(|(_, other)| is_within(other)).count() > MIN_TRIALS {
+                    let named = before.fields.iter().filter(|it| it.name == field.name);
+                    if self.trials.ignores_removal_of_all(&Vec::from_iter(named)) {
+                        pending.retain(|(_, other)| !is_within(other));
+                    }
+                }
                 let has_more = pending.iter().any(|(_, other)| other.map == field.map);
                 if has_more && !self.trials.ignores_unknown_fields(map) {
                     pending.retain(|(_, other)| other.map != field.map);

@@ -55,6 +55,27 @@ fn a_field_of_any_type_can_be_dropped_on_purpose() {
     assert_eq!(ignored::<Dropping<BTreeMap<String, Item>>>(json!({"old": many})), None);
     assert_eq!(ignored::<Dropping<BTreeMap<String, Value>>>(json!({"old": many})), None);
     assert_eq!(ignored::<Twins>(json!({"old": many, "tip": 1})).unwrap(), "tip");
+
+    type Rows = Vec<Dropping<BTreeMap<String, Value>>>;
+    let mut rows = Vec::from_iter((0..2000).map(|key| json!({"old": {key.to_string(): 1}})));
+    assert_eq!(ignored::<Rows>(json!(rows)), None);
+    rows.push(json!({"tip": 1}));
+    assert_eq!(ignored::<Rows>(json!(rows)).unwrap(), "tip");
+}
+
+#[test]
+fn a_variant_with_the_same_content_hides_no_loss() {
+    #[derive(Serialize, Deserialize)]
+    #[serde(tag = "kind", content = "with")]
+    enum Order {
+        Pickup { price: u64 },
+        Delivery { price: u64, tip: u64 },
+    }
+
+    let order = |kind| json!({"kind": kind, "with": {"price": 1, "tip": 15}});
+    for kinds in [["Pickup", "Delivery"], ["Delivery", "Pickup"]] {
+        assert_eq!(ignored::<Vec<Order>>(json!(kinds.map(order))).unwrap(), "tip");
+    }
 }
 
 #[test]
