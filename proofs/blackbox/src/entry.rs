@@ -30,9 +30,14 @@ impl Test {
         let seed = variable("BISIM_SEED")?.unwrap_or(self.seed);
         let runs = variable("PROPTEST_CASES")?.unwrap_or(self.runs);
         let test = Self { seed, runs, ..self.clone() };
-        watchdog::supervise(test, run::execute::<S>, &|| false).map_err(|failure| {
+        let show = |line: &str| eprintln!("{line}");
+        watchdog::supervise(test, run::execute::<S>, &show, &|| false).map_err(|mut failure| {
+            if failure.property() == Some(Property::Determinism) {
+                failure = failure
+                    .with("To test the server as it is, add `.skip(Property::Determinism)`.");
+            }
             let failure = failure.replayed_by(cargo_command);
-            if failure.property() == Some(Property::NoHang) {
+            if failure.has_hung {
                 // The test harness would keep the output of `eprintln!` to itself.
                 _ = writeln!(io::stderr(), "{failure}");
                 process::exit(101);

@@ -16,6 +16,7 @@ mod run;
 mod shrink;
 mod report;
 mod search;
+mod evidence;
 mod watchdog;
 mod entry;
 #[cfg(feature = "command")]

@@ -43,6 +43,11 @@ pub struct Failure {
     text: String,
     /// The seed from which the test fails again, if a property is broken.
     seed: Option<u64>,
+    /// Whether a call to a server has not returned, so that its thread may still be running.
+    pub(crate) has_hung: bool,
+    /// The [`Outcome::printed`] of the run that the report shows.
+    #[cfg_attr(not(feature = "command"), allow(dead_code, reason = "only the command shows it"))]
+    pub(crate) printed: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -63,7 +68,7 @@ impl Failure {
     }
 
     pub(crate) fn new(kind: Kind, text: String) -> Self {
-        Self { kind, text, seed: None }
+        Self { kind, text, seed: None, has_hung: false, printed: String::new() }
     }
 
     pub(crate) fn unusable(why: String) -> Self {
@@ -87,21 +92,21 @@ impl Failure {
         let rules = rule.iter().chain(restarts.then_some(&Rule::SURVIVE));
         let citations = rules.flat_map(|rule| rule.cite(is_raft));
         lines.extend(citations.map(|citation| format!("related rule: {citation}")));
-        Self { kind: Kind::Broken(*property), text: lines.join("\n"), seed: Some(seed) }
+        let failure = Self::new(Kind::Broken(*property), lines.join("\n"));
+        Self { seed: Some(seed), printed: outcome.printed.clone(), ..failure }
     }
 
     /// Reports that the run with this seed has had two outcomes.
-    pub(crate) fn nondeterministic(first: Option<&Violation>, seed: u64) -> Self {
+    pub(crate) fn nondeterministic(seed: u64) -> Self {
         let property = Property::Determinism;
-        let once = first.map_or(String::new(), |it| format!(" In one execution, {}.", it.harm));
         let text = format!(
-            "{}: repeating a run with the same calls gave different views or messages.{once}\n\
+            "{}: repeating a run with the same calls gave different views or messages.\n\
              The usual causes are random numbers that do not come from the seed, a real clock, \
              the order of a hash map, other threads, and state that outlives its server.\n\
              broken property: {property}",
             property.verdict()
         );
-        Self { kind: Kind::Broken(property), text, seed: Some(seed) }
+        Self { seed: Some(seed), ..Self::new(Kind::Broken(property), text) }
     }
 
     /// Appends a paragraph to the report.

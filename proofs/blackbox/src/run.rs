@@ -6,7 +6,7 @@ use std::mem;
 use fastrand::Rng;
 
 use crate::cluster::{Cluster, Event, Setting};
-use crate::property::Stop;
+use crate::property::{Stop, Violation};
 use crate::transcript::Transcript;
 use crate::{Property, Server, View, faults};
 
@@ -34,8 +34,8 @@ pub(crate) enum Script {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Record {
     Nothing,
-    Digest,
     Transcript,
+    TranscriptAndDigest,
 }
 
 #[derive(Default)]
@@ -53,12 +53,14 @@ pub(crate) struct Outcome {
     pub(crate) ticks: u64,
     pub(crate) digest: Option<u64>,
     pub(crate) lines: Vec<String>,
+    /// The text that child processes wrote to their standard error during the run.
+    pub(crate) printed: String,
 }
 
 impl Outcome {
-    pub(crate) fn broken(&self) -> Option<Property> {
+    pub(crate) fn violation(&self) -> Option<&Violation> {
         match &self.stop {
-            Some(Stop::Broken(violation)) => Some(violation.property),
+            Some(Stop::Broken(violation)) => Some(violation),
             _ => None,
         }
     }
@@ -69,8 +71,8 @@ pub(crate) type Execute = fn(&Run, Setting<'_>, Record) -> Outcome;
 
 pub(crate) fn execute<S: Server>(run: &Run, setting: Setting<'_>, record: Record) -> Outcome {
     let mut cluster = Cluster::<S>::new(setting, run.servers);
-    cluster.digest = (record == Record::Digest).then(DefaultHasher::new);
-    cluster.transcript = (record == Record::Transcript).then(Transcript::default);
+    cluster.digest = (record == Record::TranscriptAndDigest).then(DefaultHasher::new);
+    cluster.transcript = (record != Record::Nothing).then(Transcript::default);
     let mut outcome = Outcome::default();
     let stop = follow(run, &mut cluster, &mut outcome).err();
     Outcome {

@@ -6,16 +6,13 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use fastrand::Rng;
 
 use crate::cluster::Setting;
-use crate::property::{Stop, Violation};
+use crate::property::Stop;
 use crate::report::Kind;
 use crate::run::{Execute, Outcome, Record, Run, Script};
-use crate::shrink::shrink;
-use crate::{Failure, Property, Summary, Test};
+use crate::{Failure, Property, Summary, Test, evidence};
 
 /// The least number of ticks that counts as longer than an election timeout.
 const TIMEOUT: u64 = 40;
-/// The number of calls after which shrinking stops.
-const SHRINKING: u64 = 1_000_000;
 
 /// A test in progress. One thread runs it, and the watchdog reads it.
 pub(crate) struct Search {
@@ -30,8 +27,8 @@ pub(crate) struct Status {
     /// The number of runs that have been started for any purpose.
     pub(crate) serial: u64,
     pub(crate) summary: Summary,
-    /// The `serial` of the failed run, once it is being shrunk.
-    pub(crate) shrinking_since: Option<u64>,
+    /// Once a run has failed: its `serial`, and the report of the smallest failing run so far.
+    pub(crate) failure: Option<(u64, Failure)>,
     run: Run,
     /// See [`Setting::timeout`]. The first election may raise it.
     timeout: u64,
@@ -43,12 +40,19 @@ impl Search {
         let servers = 3.clamp(*test.servers.start(), *test.servers.end());
         let run = Run { seed: 0, servers, script: Script::FirstElection };
         let summary = Summary::default();
-        let status = Status { serial: 0, summary, shrinking_since: None, run, timeout: TIMEOUT };
+        let status = Status { serial: 0, summary, failure: None, run, timeout: TIMEOUT };
         Self { test, execute, calls: AtomicU64::new(0), status: Mutex::new(status) }
     }
 
     pub(crate) fn status(&self) -> MutexGuard<'_, Status> {
         self.status.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Keeps a failure for the watchdog, which reports it if shrinking is interrupted or hangs.
+    pub(crate) fn keep(&self, failure: &Failure) {
+        let mut status = self.status();
+        let serial = status.failure.as_ref().map_or(status.serial, |(serial, _)| *serial);
+        status.failure = Some((serial, failure.clone()));
     }
 
     pub(crate) fn run(&self) -> Result<Summary, Failure> {
@@ -94,7 +98,7 @@ impl Search {
         rng.choice(sizes.collect::<Vec<_>>()).expect("the range is not empty")
     }
 
-    fn execute(&self, run: &Run, record: Record) -> Outcome {
+    pub(crate) fn execute(&self, run: &Run, record: Record) -> Outcome {
         let mut status = self.status();
         (status.serial, status.run) = (status.serial + 1, run.clone());
         self.calls.store(0, Relaxed);
@@ -105,44 +109,27 @@ impl Search {
 
     /// Executes a run, and a second time for comparison if it `is_compared`.
     fn check(&self, run: &Run, is_compared: bool) -> Result<Outcome, Failure> {
-        let is_compared = is_compared && self.test.checks(Property::Determinism);
-        let record = if is_compared { Record::Digest } else { Record::Nothing };
+        if !self.test.checks(Property::Determinism) {
+            // A failure may never happen again.
+            return self.check_once(run, Record::Transcript);
+        } else if !is_compared {
+            return self.check_once(run, Record::Nothing);
+        }
+        let outcome = self.check_once(run, Record::TranscriptAndDigest)?;
+        if self.check_once(run, Record::TranscriptAndDigest)?.digest != outcome.digest {
+            return Err(Failure::nondeterministic(run.seed));
+        }
+        Ok(outcome)
+    }
+
+    fn check_once(&self, run: &Run, record: Record) -> Result<Outcome, Failure> {
         let outcome = self.execute(run, record);
         match &outcome.stop {
             Some(Stop::Unusable(why)) => Err(Failure::unusable(why.clone())),
             Some(Stop::Broken(violation)) if self.test.checks(violation.property) => {
-                Err(self.explain(run, &outcome, violation))
-            }
-            _ if is_compared && self.execute(run, record).digest != outcome.digest => {
-                Err(Failure::nondeterministic(None, run.seed))
+                Err(evidence::explain(self, run, &outcome, violation))
             }
             _ => Ok(outcome),
-        }
-    }
-
-    /// Shrinks a failing run, and reports it.
-    fn explain(&self, run: &Run, outcome: &Outcome, violation: &Violation) -> Failure {
-        let serial = self.status().serial;
-        self.status().shrinking_since = Some(serial);
-        let mut calls = 0;
-        let mut fails = |run: &Run| {
-            let is_allowed = calls < SHRINKING && self.test.servers.contains(&run.servers);
-            let outcome = is_allowed.then(|| self.execute(run, Record::Nothing))?;
-            calls += self.calls.load(Relaxed);
-            (outcome.broken() == Some(violation.property)).then_some(outcome)
-        };
-        let is_long = matches!(run.script, Script::Burst) && violation.property.verdict() == "slow";
-        let smallest = if is_long { run.clone() } else { shrink(run, outcome, &mut fails) };
-        let shown = self.execute(&smallest, Record::Transcript);
-        match &shown.stop {
-            Some(Stop::Broken(again)) if again.property == violation.property => {
-                Failure::broken(again, &shown, run.seed)
-            }
-            _ if self.test.checks(Property::Determinism) => {
-                Failure::nondeterministic(Some(violation), run.seed)
-            }
-            _ => Failure::broken(violation, outcome, run.seed)
-                .with("The failure could not be reproduced, so its events are not shown."),
         }
     }
 
@@ -154,11 +141,7 @@ impl Search {
         drop(status);
         let setting = Setting { test, timeout, calls, hangs_in: Some(self.calls.load(Relaxed)) };
         let shown = (self.execute)(&run, setting, Record::Transcript);
-        match &shown.stop {
-            Some(Stop::Broken(violation)) if violation.property == Property::NoHang => {
-                Some(Failure::broken(violation, &shown, run.seed))
-            }
-            _ => None,
-        }
+        let violation = shown.violation().filter(|it| test.checks(it.property))?;
+        Some(Failure::broken(violation, &shown, run.seed))
     }
 }

@@ -29,6 +29,7 @@ enum Abandoned {
 pub(crate) fn supervise(
     test: Test,
     execute: Execute,
+    show_progress: &dyn Fn(&str),
     is_interrupted: &dyn Fn() -> bool,
 ) -> Result<Summary, Failure> {
     let patience = if test.checks(Property::NoHang) { test.patience } else { Duration::MAX };
@@ -37,38 +38,55 @@ pub(crate) fn supervise(
     let pulse = || {
         let status = search.status();
         if shown.elapsed() >= PROGRESS {
-            match status.shrinking_since {
-                Some(first) => {
-                    eprintln!("shrinking a failing run: {} attempts so far", status.serial - first)
+            show_progress(&match status.failure {
+                Some((first, _)) => {
+                    format!("shrinking a failing run: {} attempts so far", status.serial - first)
                 }
-                None => {
-                    eprintln!("{} of {} runs have passed", status.summary.runs, search.test.runs)
-                }
-            }
+                None => format!("{} of {} runs have passed", status.summary.runs, search.test.runs),
+            });
             shown = Instant::now();
         }
         (!is_interrupted()).then(|| (status.serial, search.calls.load(Relaxed)))
     };
-    match watch(move || worker.run(), patience, pulse) {
-        Ok(result) => result,
-        Err(Abandoned::Interrupted) => {
-            let status = search.status();
-            let then = status.shrinking_since.map_or("", |_| "; the next run has failed");
-            let text = format!("interrupted: {}{then}", status.summary);
-            Err(Failure::new(Kind::Interrupted, text))
+    let reason = match watch(move || worker.run(), patience, pulse) {
+        Ok(result) => return result,
+        Err(reason) => reason,
+    };
+    let smallest = search.status().failure.clone().map(|(_, failure)| failure);
+    let mut failure = match (&reason, smallest) {
+        (Abandoned::Interrupted, Some(failure)) => {
+            failure.with("interrupted: this is the smallest failing run so far")
         }
-        Err(Abandoned::Stalled) => {
-            let calls = Arc::new(AtomicU64::new(0));
-            let counter = Arc::clone(&calls);
-            let pulse = || Some((0, calls.load(Relaxed)));
-            let failure = watch(move || search.explain_hang(&counter), patience, pulse);
-            Err(failure.ok().flatten().unwrap_or_else(|| {
-                let text = "stuck: a call to a server does not return, but not reproducibly\n\
-                            broken property: no-hang";
-                Failure::new(Kind::Broken(Property::NoHang), text.to_owned())
-            }))
+        (Abandoned::Interrupted, None) => {
+            Failure::new(Kind::Interrupted, format!("interrupted: {}", search.status().summary))
         }
+        (Abandoned::Stalled, Some(failure)) => {
+            failure.with("Shrinking has stopped early, because a call to a server does not return.")
+        }
+        (Abandoned::Stalled, None) => explain_hang(search, patience, is_interrupted),
+    };
+    match reason {
+        Abandoned::Interrupted => failure.kind = Kind::Interrupted,
+        Abandoned::Stalled => failure.has_hung = true,
     }
+    Err(failure)
+}
+
+/// Reports the run in which a call hangs. Its repetition may hang too, so it is watched.
+fn explain_hang(
+    search: Arc<Search>,
+    patience: Duration,
+    is_interrupted: &dyn Fn() -> bool,
+) -> Failure {
+    let calls = Arc::new(AtomicU64::new(0));
+    let counter = Arc::clone(&calls);
+    let pulse = || (!is_interrupted()).then(|| (0, calls.load(Relaxed)));
+    let failure = watch(move || search.explain_hang(&counter), patience, pulse);
+    failure.ok().flatten().unwrap_or_else(|| {
+        let text = "stuck: a call to a server does not return, but not reproducibly\n\
+                    broken property: no-hang";
+        Failure::new(Kind::Broken(Property::NoHang), text.to_owned())
+    })
 }
 
 /// Runs `work` on a new thread, for as long as `pulse` keeps returning new values.

@@ -1,7 +1,10 @@
 //! The command `bisim-blackbox`, which runs each server as a child process.
 
 mod child;
+mod guard;
 mod protocol;
+mod reply;
+mod stderr;
 
 use std::ffi::OsString;
 use std::io::{self, Write as _};
@@ -16,7 +19,7 @@ use clap::{Parser, value_parser};
 use signal_hook::consts::{SIGINT, SIGTERM};
 
 use crate::report::Kind;
-use crate::{Property, Test, run, watchdog};
+use crate::{Failure, Property, Test, watchdog};
 
 /// Tests an implementation of Raft, Paxos or another replicated log, written in any language.
 ///
@@ -79,6 +82,44 @@ impl Arguments {
         self.skip.iter().copied().fold(test, Test::skip)
     }
 
+    /// Appends the likely mistakes of the adapter to a failure with this exit code. `hung` is the
+    /// end of the standard error of a server that has not replied.
+    fn add_hints(&self, mut failure: Failure, code: u8, hung: &str) -> Failure {
+        let property = failure.property();
+        if property == Some(Property::Determinism) {
+            return failure.with("To test the server as it is, pass --skip determinism.");
+        } else if failure.has_hung {
+            return failure.with(&format!(
+                "The server has not replied for {} s. Reply to every request, at least with {{}}, \
+                 end the line and flush it, and do not read from the terminal; or raise \
+                 --patience.{hung}",
+                self.patience
+            ));
+        }
+        let is_idle = property == Some(Property::Progress) || failure.kind == Kind::Vacuous;
+        if is_idle && !protocol::HAS_LED.load(Relaxed) {
+            return failure.with(
+                "No reply had `\"leads\": true`. A server gets proposals only after it says so.",
+            );
+        }
+        if code == 2
+            && protocol::KEEPS_LEADING.load(Relaxed)
+            && !protocol::HAS_STEPPED_DOWN.load(Relaxed)
+        {
+            failure = failure.with(
+                "No leader has replied with `\"leads\": false`. A field that is left out keeps its \
+                 value, so write it when the server steps down.",
+            );
+        }
+        if code == 2 && !self.no_disk && !protocol::HAS_SAVED.load(Relaxed) {
+            failure = failure.with(
+                "No reply had a `disk` field, so a restarted server loses all its state. Put the \
+                 durable state in that field, or pass --no-disk.",
+            );
+        }
+        failure
+    }
+
     /// Returns this command line with another seed.
     fn with_seed(&self, seed: u64) -> String {
         let mut words: Vec<_> = std::env::args_os().map(|word| quote(&word)).collect();
@@ -122,12 +163,19 @@ pub fn main() -> ExitCode {
         _ = writeln!(io::stderr(), "error: cannot start {program}: {error}; {cure}");
         return 69.into();
     }
-    let execute = run::execute::<protocol::Process>;
-    let result = watchdog::supervise(arguments.test(), execute, &|| is_interrupted.load(Relaxed));
+    let show = |line: &str| {
+        if writeln!(io::stderr(), "{line}").is_err_and(|it| it.kind() == io::ErrorKind::BrokenPipe)
+        {
+            is_interrupted.store(true, Relaxed);
+        }
+    };
+    let result = watchdog::supervise(arguments.test(), protocol::execute, &show, &|| {
+        is_interrupted.load(Relaxed)
+    });
     let hung = child::end();
     let (text, code) = match result {
         Ok(summary) => (summary.to_string(), 0),
-        Err(mut failure) => {
+        Err(failure) => {
             let code = match failure.kind {
                 Kind::Unusable | Kind::Broken(Property::Determinism) => 1,
                 Kind::Broken(Property::MessageBudget | Property::CatchUpBudget) => 4,
@@ -135,18 +183,8 @@ pub fn main() -> ExitCode {
                 Kind::Vacuous => 3,
                 Kind::Interrupted => 130,
             };
-            if failure.property() == Some(Property::NoHang) {
-                failure = failure.with(&format!(
-                    "The server has not replied for {} s. Reply to every request, at least with \
-                     {{}}, end the line and flush it; or raise --patience.{hung}",
-                    arguments.patience
-                ));
-            } else if code == 2 && !arguments.no_disk && !protocol::HAS_SAVED.load(Relaxed) {
-                failure = failure.with(
-                    "No reply had a `disk` field, so a restarted server loses all its state. Put \
-                     the durable state in that field, or pass --no-disk.",
-                );
-            }
+            _ = write!(io::stderr(), "{}", failure.printed);
+            let failure = arguments.add_hints(failure, code, &hung);
             (failure.replayed_by(|seed| arguments.with_seed(seed)).to_string(), code)
         }
     };

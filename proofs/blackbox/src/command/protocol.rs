@@ -1,15 +1,17 @@
 //! A child process as a [`Server`]. `docs/blackbox-protocol.md` specifies the lines.
 
-use std::collections::BTreeMap;
+use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::{fmt, panic};
 
-use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::child::{Child, LONGEST_LINE};
+use super::child::Child;
+use super::reply::{Reply, read};
+use crate::cluster::Setting;
 use crate::property::Stop;
+use crate::run::{self, Outcome, Record, Run};
 use crate::transcript::shorten;
 use crate::{Outbox, Property, Server, View};
 
@@ -17,6 +19,24 @@ use crate::{Outbox, Property, Server, View};
 static HAS_REPLIED: AtomicBool = AtomicBool::new(false);
 /// Whether any child has saved a state.
 pub(super) static HAS_SAVED: AtomicBool = AtomicBool::new(false);
+/// Whether any child has been a leader.
+pub(super) static HAS_LED: AtomicBool = AtomicBool::new(false);
+/// Whether any leader has replied that it no longer leads.
+pub(super) static HAS_STEPPED_DOWN: AtomicBool = AtomicBool::new(false);
+/// Whether any leader has left out `leads` in a reply that changes its term, or in any reply if it
+/// shows no term but has peers.
+pub(super) static KEEPS_LEADING: AtomicBool = AtomicBool::new(false);
+
+thread_local! {
+    /// The standard error of the current run. Each server adds its part when it is dropped.
+    static PRINTED: RefCell<String> = const { RefCell::new(String::new()) };
+}
+
+/// Executes a run on child processes.
+pub(super) fn execute(run: &Run, setting: Setting<'_>, record: Record) -> Outcome {
+    let outcome = run::execute::<Process>(run, setting, record);
+    Outcome { printed: PRINTED.take(), ..outcome }
+}
 
 /// Any JSON value, as its sender wrote it.
 #[derive(Clone)]
@@ -26,21 +46,6 @@ impl fmt::Debug for Json {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(self.0.get())
     }
-}
-
-/// A line of a child. A field of the state that is left out keeps its value.
-#[derive(Default, Deserialize)]
-#[serde(default, deny_unknown_fields, expecting = "an object")]
-struct Reply {
-    send: Option<Vec<(usize, Box<RawValue>)>>,
-    disconnect: Option<Vec<usize>>,
-    disk: Option<Box<RawValue>>,
-    leads: Option<bool>,
-    committed: Option<Vec<Option<u64>>>,
-    term: Option<u64>,
-    log: Option<Vec<(u64, Option<u64>)>>,
-    commit: Option<u64>,
-    snapshot: Option<(u64, u64)>,
 }
 
 pub(super) struct Process {
@@ -72,7 +77,8 @@ impl Process {
         let request = format!("{{\"type\":{fields}}}\n");
         let mut child = self.child.take().expect("a failure ends the run");
         let line = child.exchange(&request);
-        let fault = match read(&line, child.surplus()).and_then(|reply| self.apply(reply, out)) {
+        let reply = read(&line, child.surplus(), fields.starts_with(r#""start""#));
+        let fault = match reply.and_then(|reply| self.apply(reply, out)) {
             Ok(()) => {
                 HAS_REPLIED.store(true, Relaxed);
                 return self.child = Some(child);
@@ -105,6 +111,12 @@ impl Process {
         }
         HAS_SAVED.fetch_or(reply.disk.is_some(), Relaxed);
         let state = &mut self.state;
+        if state.leads == Some(true) {
+            let may_step_down = reply.term > state.term || state.term.is_none() && self.servers > 1;
+            KEEPS_LEADING.fetch_or(may_step_down && reply.leads.is_none(), Relaxed);
+            HAS_STEPPED_DOWN.fetch_or(reply.leads == Some(false), Relaxed);
+        }
+        HAS_LED.fetch_or(reply.leads == Some(true), Relaxed);
         state.disk = reply.disk.or(state.disk.take());
         state.leads = reply.leads.or(state.leads);
         state.committed = reply.committed.or(state.committed.take());
@@ -120,36 +132,6 @@ impl Process {
         }
         Ok(())
     }
-}
-
-/// Parses a line, or returns the end of the sentence "The server has replied with".
-fn read(line: &[u8], surplus: &[u8]) -> Result<Reply, String> {
-    let shown = |line: &[u8]| shorten(&String::from_utf8_lossy(line), 100);
-    let cure = "Write one reply for each request, as docs/blackbox-protocol.md specifies it, and \
-                all other text to standard error.";
-    if line.len() > LONGEST_LINE {
-        return Err(format!("a line of over {} MiB. {cure}", LONGEST_LINE >> 20));
-    }
-    let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line);
-    if !line.trim_ascii_start().starts_with(b"{") {
-        return Err(format!("the text `{}`. {cure}", shown(line)));
-    }
-    let reply = serde_json::from_slice(line).map_err(|why| {
-        let why = shorten(&why.to_string(), 250);
-        let part = bad_field(line).map_or_else(|| shown(line), |field| shown(field.as_bytes()));
-        format!("`{part}`: {why}. {cure}")
-    })?;
-    if !surplus.is_empty() {
-        return Err(format!("a second line, `{}`. {cure}", shown(surplus)));
-    }
-    Ok(reply)
-}
-
-/// Returns a field of a line that no reply can have, as an object of its own.
-fn bad_field(line: &[u8]) -> Option<String> {
-    let fields: BTreeMap<String, &RawValue> = serde_json::from_slice(line).ok()?;
-    let mut objects = fields.iter().map(|(name, value)| format!("{{{name:?}: {value}}}"));
-    objects.find(|object| serde_json::from_str::<Reply>(object).is_err())
 }
 
 /// Ends the run. Unlike a panic, this carries a reason that is not about Rust code.
@@ -206,6 +188,11 @@ impl Server for Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        self.child.take().into_iter().for_each(Child::give_back);
+        let Some(mut child) = self.child.take() else { return };
+        if let Some(lines) = child.stderr.take() {
+            let part = format!("server {} has printed in the run below:{lines}\n", self.id);
+            PRINTED.with_borrow_mut(|printed| printed.push_str(&part));
+        }
+        child.give_back();
     }
 }

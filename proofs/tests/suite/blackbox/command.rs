@@ -74,7 +74,7 @@ fn a_bad_line_is_named_with_its_request() {
         (r"printf '{}\n{}\n'", "a second line"),
         ("yes | tr -d '\\n'", "a line of over 16 MiB"),
         (r#"echo '{"sent": []}'; read -r _"#, "unknown field `sent`"),
-        (r#"echo '{"leads": true, "commit": -1}'; read -r _"#, r#"`{"commit": -1}`: invalid"#),
+        (r#"echo '{"leads": true, "commit": -1}'; read -r _"#, r#"`{"commit": -1}`: `commit`"#),
         (
             r#"echo '{"send": [[1, 0]]}'; read -r _"#,
             "a message for server 1, but the ids are 0 to 0",
