@@ -4,6 +4,7 @@ use std::collections::VecDeque;
 use std::hash::{DefaultHasher, Hash};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+use crate::clients::Clients;
 use crate::network::{Delivery, Label, Network};
 use crate::property::{Rule, Stop};
 use crate::safety::History;
@@ -22,22 +23,45 @@ pub(crate) struct Event {
 pub(crate) enum Action {
     /// One tick passes for a server.
     Tick(usize),
-    /// Time passes for a server until it sends, but at most [`Setting::timeout`].
+    /// Time passes for a server until it sends, but at most [`Timing::timeout`].
     Wait(usize),
+    /// Time passes for a server until it sends, but at most [`Timing::lag`].
+    Work(usize),
     /// A server gets the next command, if it leads.
     Propose(usize),
+    /// A server gets an earlier command again, if it leads. The age of the latest command is 0.
+    Retry {
+        id: usize,
+        age: u64,
+    },
+    Read(usize),
     Restart(usize),
     Deliver(Label),
     /// The ordered link between two servers breaks.
     Break(usize, usize),
 }
 
+/// The durations that the first run of a test measures.
+#[derive(Clone, Copy)]
+pub(crate) struct Timing {
+    /// A number of ticks that is longer than an election timeout.
+    pub(crate) timeout: u64,
+    /// The ticks that a server may need to act on an input, or 0 if it acts at once.
+    pub(crate) lag: u64,
+}
+
+/// Returns the least values. Measurements only raise them.
+impl Default for Timing {
+    fn default() -> Self {
+        Self { timeout: 40, lag: 0 }
+    }
+}
+
 /// The values that stay the same during a run.
 #[derive(Clone, Copy)]
 pub(crate) struct Setting<'a> {
     pub(crate) test: &'a Test,
-    /// A number of ticks that is longer than an election timeout.
-    pub(crate) timeout: u64,
+    pub(crate) timing: Timing,
     /// The number of calls that this run has begun, for the watchdog.
     pub(crate) calls: &'a AtomicU64,
     /// The number of a call that is known not to return. The run stops before it.
@@ -56,6 +80,7 @@ pub(crate) struct Cluster<'a, S: Server> {
     pub(crate) setting: Setting<'a>,
     servers: Vec<S>,
     pub(crate) history: History<'a>,
+    pub(crate) clients: Clients,
     pub(crate) network: Network<S::Message>,
     /// The events so far. Ticks without an effect are left out, and the others became waits.
     pub(crate) events: Vec<Event>,
@@ -64,7 +89,7 @@ pub(crate) struct Cluster<'a, S: Server> {
     pub(crate) digest: Option<DefaultHasher>,
     /// The name of the current event.
     name: usize,
-    /// Whether the current event has sent a message or changed a view.
+    /// Whether the current event has sent a message or a reply, or changed a view.
     has_effect: bool,
     outbox: Outbox<S::Message>,
     /// The inputs that the current event still has to deliver, each with its receiver.
@@ -78,6 +103,7 @@ impl<'a, S: Server> Cluster<'a, S> {
             setting,
             servers: Vec::new(),
             history: History::new(setting.test, servers),
+            clients: Clients::default(),
             network: Network::new(setting.test.delivery),
             events: Vec::new(),
             transcript: None,
@@ -103,6 +129,16 @@ impl<'a, S: Server> Cluster<'a, S> {
         Ok(())
     }
 
+    /// Returns the first server that leads.
+    pub(crate) fn leader(&self) -> Option<usize> {
+        self.history.views.iter().position(|view| view.leads)
+    }
+
+    /// Returns whether the latest event has sent a message to another server.
+    pub(crate) fn has_sent(&self) -> bool {
+        self.network.in_flight.back().is_some_and(|packet| packet.label.cause == self.name)
+    }
+
     /// Plays a new event.
     pub(crate) fn act(&mut self, action: Action) -> Result<(), Stop> {
         self.play(Event { name: self.name + 1, action })
@@ -116,17 +152,17 @@ impl<'a, S: Server> Cluster<'a, S> {
         match action {
             Action::Tick(id) | Action::Wait(id) => {
                 self.record(Action::Wait(id), |_| format!("time passes for server {id}"));
-                let ticks = if action == Action::Tick(id) { 1 } else { self.setting.timeout };
-                self.call(id, |server, out| {
-                    _ = (0..ticks).find(|_| {
-                        server.tick(out);
-                        !out.items.is_empty()
-                    });
-                })?;
+                let ticks =
+                    if action == Action::Tick(id) { 1 } else { self.setting.timing.timeout };
+                self.tick_until_sent(id, ticks)?;
                 if action == Action::Tick(id) && !self.has_effect {
                     self.events.pop();
                     self.transcript.iter_mut().for_each(|transcript| transcript.retract(name));
                 }
+            }
+            Action::Work(id) => {
+                self.record(action, |_| format!("a moment passes for server {id}"));
+                self.tick_until_sent(id, self.setting.timing.lag)?;
             }
             Action::Propose(id) if self.history.views[id].leads => {
                 self.history.proposed += 1;
@@ -134,7 +170,20 @@ impl<'a, S: Server> Cluster<'a, S> {
                 self.record(action, |_| format!("server {id} gets the command c{command}"));
                 self.call(id, |server, out| server.propose(command, out))?;
             }
-            Action::Propose(_) => {}
+            Action::Retry { id, age }
+                if self.history.views[id].leads && self.history.proposed > 0 =>
+            {
+                let command = self.history.proposed.saturating_sub(age).max(1);
+                self.clients.retry(command);
+                self.record(action, |_| format!("server {id} gets the command c{command} again"));
+                self.call(id, |server, out| server.propose(command, out))?;
+            }
+            Action::Propose(_) | Action::Retry { .. } => {}
+            Action::Read(id) => {
+                let read = self.clients.begin_read();
+                self.record(action, |_| format!("server {id} gets read {read}"));
+                self.call(id, |server, out| server.begin_read(read, out))?;
+            }
             Action::Restart(id) => {
                 self.record(action, |_| format!("server {id} restarts"));
                 self.call(id, S::restart)?;
@@ -153,6 +202,15 @@ impl<'a, S: Server> Cluster<'a, S> {
             }
         }
         self.deliver_echoes()
+    }
+
+    fn tick_until_sent(&mut self, id: usize, most_ticks: u64) -> Result<(), Stop> {
+        self.call(id, |server, out| {
+            _ = (0..most_ticks).find(|_| {
+                server.tick(out);
+                !out.items.is_empty()
+            });
+        })
     }
 
     fn record(&mut self, action: Action, sentence: impl FnOnce(&Transcript) -> String) {
@@ -196,7 +254,7 @@ impl<'a, S: Server> Cluster<'a, S> {
         Ok(())
     }
 
-    /// Calls a server, sends its messages, and checks its new view.
+    /// Calls a server, sends its messages, and checks its new view and its replies.
     fn call(
         &mut self,
         id: usize,
@@ -232,12 +290,20 @@ impl<'a, S: Server> Cluster<'a, S> {
                 None => {}
             }
         }
-        if view == self.history.views[id] {
+        let has_changed = view != self.history.views[id];
+        if !has_changed && self.outbox.replies.is_empty() {
             return Ok(());
         }
         self.has_effect = true;
-        self.transcript.iter_mut().for_each(|transcript| transcript.change(id, &view));
-        self.history.observe(id, view)
+        if has_changed {
+            self.transcript.iter_mut().for_each(|it| it.effect(id, view.describe()));
+            self.history.observe(id, view)?;
+        }
+        for reply in self.outbox.replies.drain(..) {
+            self.transcript.iter_mut().for_each(|it| it.effect(id, reply));
+            self.clients.receive(id, reply, self.history.proposed);
+        }
+        self.clients.check(&self.history, self.setting.test)
     }
 }
 

@@ -5,15 +5,18 @@
 //! stands for election, when a leader has *news* (it has won, got a command or committed), and when
 //! a server has lost entries. Each run draws its own rates, because a bug usually needs many faults
 //! of one kind and few of the others.
+//!
+//! Some servers act on an input only at a later tick, when a write finishes or a batch leaves. They
+//! get those ticks, or else the faults would end most rounds before anything is committed.
 
 use fastrand::Rng;
 
-use crate::cluster::{Action, Cluster};
+use crate::cluster::{Action, Cluster, Setting};
 use crate::network::{Delivery, Label};
 use crate::property::Stop;
 use crate::{Server, View};
 
-/// The number of events in a run, for each server.
+/// The number of events in a run, for each server. [`Action::Work`] does not count.
 const EVENTS: usize = 100;
 
 /// The probabilities of one run, in percent.
@@ -35,10 +38,18 @@ struct Rates {
     /// A group without a leader dissolves, for each unit of its age. This is low in some runs,
     /// because with pre-vote or leases an election needs the timers of several servers.
     give_up: u32,
+    /// A server that lags gets time for its inputs, when the group has no messages.
+    work: u32,
+    /// A server that lags gets that time at once, if an input has changed its view.
+    work_at_once: u32,
+    /// Clients read when a leader has news, or when time passes.
+    read: u32,
+    /// A client retries a command at those moments.
+    retry: u32,
 }
 
 impl Rates {
-    fn draw(rng: &mut Rng) -> Self {
+    fn draw(rng: &mut Rng, Setting { test, timing, .. }: Setting<'_>) -> Self {
         let mut one_of = |rates: &[u32]| rates[rng.usize(..rates.len())];
         Self {
             delay: one_of(&[0, 0, 0, 10]),
@@ -49,6 +60,10 @@ impl Rates {
             regroup: one_of(&[10, 60, 60]),
             flood: one_of(&[0, 90, 90]),
             give_up: one_of(&[2, 15, 15]),
+            work: if timing.lag > 0 { one_of(&[50, 100, 100, 100]) } else { 0 },
+            work_at_once: if timing.lag > 0 { one_of(&[0, 90, 100]) } else { 0 },
+            read: if test.reads { one_of(&[0, 10, 40]) } else { 0 },
+            retry: if test.retries { one_of(&[0, 10, 40]) } else { 0 },
         }
     }
 }
@@ -66,15 +81,29 @@ struct Faults<'c, 'a, S: Server> {
     leaders: Vec<usize>,
     /// The number of times that time has passed since the latest election or change of the group.
     age: u32,
+    /// The distinct servers that lag, and have had an input since their last tick.
+    busy: Vec<usize>,
+    /// The number of events at which the faults end.
+    length: usize,
 }
 
 /// Plays random events on a cluster.
 pub(crate) fn play<S: Server>(cluster: &mut Cluster<'_, S>, mut rng: Rng) -> Result<(), Stop> {
-    let (size, rates) = (cluster.size(), Rates::draw(&mut rng));
+    let (size, rates) = (cluster.size(), Rates::draw(&mut rng, cluster.setting));
     let (group, candidates, leaders) = ((0..size).collect(), Vec::new(), Vec::new());
-    let mut faults = Faults { cluster, rng, rates, group, candidates, leaders, age: 0 };
+    let mut faults = Faults {
+        cluster,
+        rng,
+        rates,
+        group,
+        candidates,
+        leaders,
+        age: 0,
+        busy: Vec::new(),
+        length: EVENTS * size,
+    };
     faults.regroup()?;
-    while faults.cluster.events.len() < EVENTS * size {
+    while faults.cluster.events.len() < faults.length {
         faults.step()?;
     }
     Ok(())
@@ -83,6 +112,11 @@ pub(crate) fn play<S: Server>(cluster: &mut Cluster<'_, S>, mut rng: Rng) -> Res
 impl<S: Server> Faults<'_, '_, S> {
     fn percent(&mut self, rate: u32) -> bool {
         self.rng.u32(..100) < rate
+    }
+
+    /// Like [`percent`](Self::percent), but a feature that is off does not change the run of a seed.
+    fn optional(&mut self, rate: u32) -> bool {
+        rate > 0 && self.percent(rate)
     }
 
     fn view(&self, id: usize) -> &View {
@@ -109,6 +143,14 @@ impl<S: Server> Faults<'_, '_, S> {
             return self.act(label.to, Action::Deliver(label));
         }
         let open = self.in_flight(true);
+        if open.is_empty()
+            && let Some(position) = self.busy.iter().position(|id| self.group.contains(id))
+        {
+            let id = self.busy.remove(position);
+            // The heartbeats of a leader and their responses could fill the whole run.
+            let rate = if self.view(id).leads { self.rates.work / 2 } else { self.rates.work };
+            return if self.percent(rate) { self.act(id, Action::Work(id)) } else { Ok(()) };
+        }
         match self.rng.choice(open).filter(|_| !self.percent(self.rates.haste)) {
             None => self.pass_time(),
             Some(label) if self.percent(self.rates.delay) => self.delay(label),
@@ -137,16 +179,48 @@ impl<S: Server> Faults<'_, '_, S> {
         if self.percent(self.age * if leader.is_some() { 15 } else { self.rates.give_up }) {
             return self.regroup();
         }
+        leader.map_or(Ok(()), |id| self.ask(id))?;
         let candidate = self.candidates.pop().filter(|&id| !self.view(id).leads);
         let id = candidate.or(leader.filter(|_| self.percent(95))).unwrap_or_else(|| self.member());
         let proposes = self.view(id).leads && self.percent(55);
         self.act(id, if proposes { Action::Propose(id) } else { Action::Wait(id) })
     }
 
+    /// Plays an event at the server `id`, and notes whether that server may have work left.
+    fn apply(&mut self, id: usize, action: Action) -> Result<(), Stop> {
+        self.length += usize::from(action == Action::Work(id));
+        self.busy.retain(|&it| it != id);
+        if self.rates.work > 0 && !matches!(action, Action::Work(_) | Action::Wait(_)) {
+            self.busy.push(id);
+        }
+        self.cluster.act(action)
+    }
+
+    /// Lets clients retry a command at `leader`, and read.
+    fn ask(&mut self, leader: usize) -> Result<(), Stop> {
+        if self.optional(self.rates.retry) {
+            let age = if self.rng.bool() { 0 } else { self.rng.u64(..8) };
+            self.apply(leader, Action::Retry { id: leader, age })?;
+        }
+        if self.optional(self.rates.read) {
+            // A former leader may be stale, and a new one may not know what is committed.
+            for id in 0..self.cluster.size() {
+                if self.view(id).leads || self.percent(15) {
+                    self.apply(id, Action::Read(id))?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Plays an event at the server `id`, and then the faults that its new state invites.
     fn act(&mut self, id: usize, action: Action) -> Result<(), Stop> {
         let old = self.view(id).clone();
-        self.cluster.act(action)?;
+        self.apply(id, action)?;
+        let is_silent = self.busy.contains(&id) && !self.cluster.has_sent();
+        if is_silent && *self.view(id) != old && self.percent(self.rates.work_at_once) {
+            self.apply(id, Action::Work(id))?;
+        }
         let new = self.view(id);
         let has_won = new.has_won_since(&old);
         let has_news = has_won || new.commit() > old.commit() || action == Action::Propose(id);
@@ -171,6 +245,7 @@ impl<S: Server> Faults<'_, '_, S> {
     }
 
     fn disturb_leader(&mut self, id: usize, has_won: bool) -> Result<(), Stop> {
+        self.ask(id)?;
         if self.percent(self.rates.propose + if has_won { 30 } else { 0 }) {
             return self.act(id, Action::Propose(id));
         }
@@ -202,7 +277,7 @@ impl<S: Server> Faults<'_, '_, S> {
         let mut labels: Vec<_> = late.filter(|label| label.to == id).collect();
         self.rng.shuffle(&mut labels);
         let earlier = self.cluster.network.in_flight.len();
-        labels.into_iter().take(20).try_for_each(|it| self.cluster.act(Action::Deliver(it)))?;
+        labels.into_iter().take(20).try_for_each(|it| self.apply(id, Action::Deliver(it)))?;
         self.cluster.network.in_flight.truncate(earlier);
         Ok(())
     }

@@ -8,8 +8,6 @@ use crate::network::Delivery;
 use crate::property::{Rule, Stop};
 use crate::{Property, Server};
 
-/// The most ticks until a new cluster has its first leader.
-const FIRST_ELECTION: u64 = 10_000;
 /// The number of timeouts without progress after which the servers count as stuck.
 const PATIENCE: u64 = 60;
 /// The most changes of leader among servers that are all connected.
@@ -20,19 +18,6 @@ const BURST: u64 = 500;
 const BATCHES: u32 = 20;
 
 impl<S: Server> Cluster<'_, S> {
-    /// Lets a new cluster elect a leader, and returns the number of ticks that it took.
-    pub(crate) fn first_election(&mut self) -> Result<u64, Stop> {
-        let all = self.connect(None, "the servers start, and there are no faults")?;
-        for tick in 0..FIRST_ELECTION {
-            if self.history.elections > 0 {
-                return Ok(tick);
-            }
-            self.tick(&all)?;
-        }
-        let harm = format!("no server has become leader after {FIRST_ELECTION} ticks");
-        Err(Stop::broken(Property::Progress, Rule::ELECT, harm))
-    }
-
     /// Ends the faults. The bare majority from the server `first` on must commit, and then all.
     pub(crate) fn recover(&mut self, first: usize) -> Result<(), Stop> {
         if self.network.delivery != Delivery::Ordered {
@@ -45,6 +30,8 @@ impl<S: Server> Cluster<'_, S> {
         self.break_links_outside(&group)?;
         self.commit(&group)?;
         let all = self.connect(Some(&group), "all servers are connected again")?;
+        self.catch_up_idle(&all)?;
+        self.read_at(&all)?;
         self.commit(&all)?;
         self.keep_leader(&all)
     }
@@ -53,7 +40,7 @@ impl<S: Server> Cluster<'_, S> {
     pub(crate) fn burst(&mut self) -> Result<(), Stop> {
         let all = self.connect(None, "the servers start, and there are no faults")?;
         self.commit(&all)?;
-        let Some(&leader) = all.iter().find(|&&id| self.history.views[id].leads) else {
+        let Some(leader) = self.leader() else {
             return Ok(());
         };
         let absent = (all.len() > 2).then_some((leader + 1) % all.len());
@@ -65,30 +52,77 @@ impl<S: Server> Cluster<'_, S> {
         (0..BURST).try_for_each(|_| self.act(Action::Propose(leader)))?;
         self.commit(&group)?;
         self.connect(Some(&group), "all servers are connected again")?;
-        let batches = self.commit(&all)?;
+        let batches = self.catch_up_idle(&all)?.max(self.commit(&all)?);
         if batches > BATCHES {
             let harm = format!(
                 "a server that is {BURST} commands behind needs {batches} batches to catch up, \
-                 and waits for a timer after each; the limit is {BATCHES} batches"
+                 and waits for a timer after each; the limit is {BATCHES} batches\n\
+                 hint: send the next batch when the last one is acknowledged, or send larger \
+                 batches; if this pace is intended, skip the property `catch-up-budget`"
             );
             self.setting.test.fail(Property::CatchUpBudget, Rule::SEND, harm)?;
         }
         Ok(())
     }
 
-    fn remark(&mut self, sentence: &str) {
+    /// Gives each server of `group` a read, if the test has reads.
+    fn read_at(&mut self, group: &[usize]) -> Result<(), Stop> {
+        let readers = if self.setting.test.reads { group } else { &[] };
+        readers.iter().try_for_each(|&id| self.act(Action::Read(id)))
+    }
+
+    /// Waits without a new command until all have committed as much as their leader, if the test
+    /// asks for that. Returns the number of ticks in which the slowest server got closer.
+    fn catch_up_idle(&mut self, all: &[usize]) -> Result<u32, Stop> {
+        let (test, patience) = (self.setting.test, PATIENCE * self.setting.timing.timeout);
+        if !test.idle_catch_up || !test.checks(Property::IdleCatchUp) {
+            return Ok(0);
+        }
+        let earlier = self.history.highest_commit();
+        let (mut waited, mut reached, mut batches) = (0, 0, 0);
+        loop {
+            let views = &self.history.views;
+            // A new leader may need a command to learn all that is committed.
+            let goal = views.iter().filter(|it| it.leads).map(|it| it.commit().min(earlier)).max();
+            let (slowest, id) =
+                all.iter().map(|&id| (views[id].commit(), id)).min().unwrap_or_default();
+            if slowest.min(earlier) > reached {
+                (waited, reached, batches) = (0, slowest.min(earlier), batches + 1);
+            }
+            match goal {
+                Some(goal) if slowest >= goal => return Ok(batches),
+                _ if waited < patience => waited += 1,
+                // The check of progress follows, and reports a lasting lack of a leader.
+                None => return Ok(batches),
+                Some(goal) => {
+                    let harm = format!(
+                        "after {patience} ticks without faults or new commands, server {id} has \
+                         committed up to index {slowest}, but its leader up to index {goal}"
+                    );
+                    return Err(Stop::broken(Property::IdleCatchUp, Rule::SEND, harm));
+                }
+            }
+            self.tick(all)?;
+        }
+    }
+
+    pub(crate) fn remark(&mut self, sentence: &str) {
         self.transcript.iter_mut().for_each(|transcript| transcript.remark(sentence));
     }
 
     /// Connects all servers, after only `group` was connected, and returns their ids.
-    fn connect(&mut self, group: Option<&[usize]>, remark: &str) -> Result<Vec<usize>, Stop> {
+    pub(crate) fn connect(
+        &mut self,
+        group: Option<&[usize]>,
+        remark: &str,
+    ) -> Result<Vec<usize>, Stop> {
         self.remark(remark);
         group.map_or(Ok(()), |group| self.break_links_outside(group))?;
         Ok((0..self.size()).collect())
     }
 
     /// Breaks the ordered links that carry nothing while only `group` is connected.
-    fn break_links_outside(&mut self, group: &[usize]) -> Result<(), Stop> {
+    pub(crate) fn break_links_outside(&mut self, group: &[usize]) -> Result<(), Stop> {
         if self.network.delivery == Delivery::Ordered {
             for (a, b) in (0..self.size()).flat_map(|b| (0..b).map(move |a| (a, b))) {
                 if !group.contains(&a) || !group.contains(&b) {
@@ -103,7 +137,7 @@ impl<S: Server> Cluster<'_, S> {
     /// which the slowest of them got closer to the entries that were committed before.
     fn commit(&mut self, group: &[usize]) -> Result<u32, Stop> {
         let (earlier, first) = (self.history.highest_commit(), self.history.proposed + 1);
-        let timeout = self.setting.timeout;
+        let timeout = self.setting.timing.timeout;
         // The term, the command and the tick of the latest proposal to each server.
         let mut asked = vec![None; self.size()];
         let (mut deadline, mut reached, mut batches) = (PATIENCE * timeout, 0, 0);
@@ -153,7 +187,7 @@ impl<S: Server> Cluster<'_, S> {
                 (rule, what[usize::from(new.is_some())])
             }
         };
-        let ticks = PATIENCE * self.setting.timeout;
+        let ticks = PATIENCE * self.setting.timing.timeout;
         let harm = format!("after {ticks} ticks without faults, the servers {group:?} {what}");
         Stop::broken(Property::Progress, rule, harm)
     }
@@ -168,7 +202,7 @@ impl<S: Server> Cluster<'_, S> {
         };
         'change: for _ in 0..=CHANGES {
             let (elections, _) = leaders(self);
-            for _ in 0..self.setting.timeout {
+            for _ in 0..self.setting.timing.timeout {
                 self.tick(all)?;
                 if leaders(self) != (elections, true) {
                     self.commit(all)?;
@@ -181,14 +215,14 @@ impl<S: Server> Cluster<'_, S> {
         Err(Stop::broken(Property::StableLeader, Rule::SEND, harm))
     }
 
-    fn tick(&mut self, group: &[usize]) -> Result<(), Stop> {
+    pub(crate) fn tick(&mut self, group: &[usize]) -> Result<(), Stop> {
         group
             .iter()
             .try_for_each(|&id| self.act(Action::Tick(id)).and_then(|()| self.settle(group)))
     }
 
     /// Delivers the messages within `group` until none is left, and loses the others.
-    fn settle(&mut self, group: &[usize]) -> Result<(), Stop> {
+    pub(crate) fn settle(&mut self, group: &[usize]) -> Result<(), Stop> {
         let (size, commands) = (self.size(), self.history.proposed as usize);
         let mut budget = 2_000 + 40 * size * commands;
         if !self.setting.test.checks(Property::MessageBudget) {

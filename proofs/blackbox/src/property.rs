@@ -42,11 +42,22 @@ pub enum Property {
     /// A server is deterministic: when a run is repeated with the same calls, the server reports
     /// the same [state](crate::View) and sends messages to the same receivers.
     Determinism,
+    /// An [acknowledged](crate::Outbox::acknowledge) command is committed, ahead of all commands
+    /// that are proposed after the reply. A [refused](crate::Outbox::refuse) one is never committed.
+    Replies,
+    /// A [read](crate::Test::reads) returns a committed command, and misses no command that was
+    /// acknowledged or read before it began.
+    Reads,
+    /// No command is applied twice, although clients [retry](crate::Test::retries).
+    AtMostOnce,
+    /// A reconnected server catches up with its leader
+    /// [without a new command](crate::Test::idle_catch_up).
+    IdleCatchUp,
 }
 
 impl Property {
     /// Every property with its name.
-    pub(crate) const NAMED: [(Self, &str); 14] = [
+    pub(crate) const NAMED: [(Self, &str); 18] = [
         (Self::Agreement, "agreement"),
         (Self::Validity, "validity"),
         (Self::ElectionSafety, "election-safety"),
@@ -61,12 +72,16 @@ impl Property {
         (Self::NoPanic, "no-panic"),
         (Self::NoHang, "no-hang"),
         (Self::Determinism, "determinism"),
+        (Self::Replies, "replies"),
+        (Self::Reads, "reads"),
+        (Self::AtMostOnce, "at-most-once"),
+        (Self::IdleCatchUp, "idle-catch-up"),
     ];
 
     /// Returns the word for a server that breaks this property.
     pub(crate) fn verdict(self) -> &'static str {
         match self {
-            Self::Progress | Self::NoHang => "stuck",
+            Self::Progress | Self::IdleCatchUp | Self::NoHang => "stuck",
             Self::StableLeader => "unstable",
             Self::MessageBudget | Self::CatchUpBudget => "slow",
             Self::NoPanic => "crashed",

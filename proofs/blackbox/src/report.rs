@@ -6,6 +6,7 @@ use std::fmt;
 use crate::cluster::Action;
 use crate::property::{Rule, Violation};
 use crate::run::Outcome;
+use crate::tally::Tally;
 use crate::{Property, View};
 
 /// The statistics of a test that found no violation.
@@ -22,16 +23,17 @@ pub struct Summary {
     pub commands: u64,
     /// Whether the servers returned a [`View::raft`], so that Raft's own properties were checked.
     pub is_raft: bool,
+    pub(crate) tally: Tally,
 }
 
 impl fmt::Display for Summary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { runs, events, elections, commands, is_raft } = self;
+        let Self { runs, events, elections, commands, is_raft, tally } = self;
         let what = if *is_raft { "Raft" } else { "a replicated log" };
         write!(
             f,
             "no violation in {runs} runs of {what}: {events} events, {elections} elections and \
-             {commands} committed commands"
+             {commands} committed commands{tally}"
         )
     }
 }

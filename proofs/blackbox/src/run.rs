@@ -5,8 +5,9 @@ use std::mem;
 
 use fastrand::Rng;
 
-use crate::cluster::{Cluster, Event, Setting};
+use crate::cluster::{Cluster, Event, Setting, Timing};
 use crate::property::{Stop, Violation};
+use crate::tally::Tally;
 use crate::transcript::Transcript;
 use crate::{Property, Server, View, faults};
 
@@ -20,7 +21,7 @@ pub(crate) struct Run {
 
 #[derive(Clone)]
 pub(crate) enum Script {
-    /// A new cluster elects a leader, without faults.
+    /// A new cluster elects a leader, and its timers are measured.
     FirstElection,
     /// The seed decides the faults, and whether the cluster must then recover.
     Random,
@@ -49,8 +50,9 @@ pub(crate) struct Outcome {
     pub(crate) elections: u64,
     /// The number of committed commands.
     pub(crate) commands: u64,
-    /// The duration of [`Script::FirstElection`].
-    pub(crate) ticks: u64,
+    /// The measurements of [`Script::FirstElection`].
+    pub(crate) timing: Timing,
+    pub(crate) tally: Tally,
     pub(crate) digest: Option<u64>,
     pub(crate) lines: Vec<String>,
     /// The text that child processes wrote to their standard error during the run.
@@ -80,6 +82,7 @@ pub(crate) fn execute<S: Server>(run: &Run, setting: Setting<'_>, record: Record
         events: mem::take(&mut cluster.events),
         elections: cluster.history.elections,
         commands: cluster.history.commands() as u64,
+        tally: cluster.clients.tally(&cluster.history, setting.test),
         views: mem::take(&mut cluster.history.views),
         digest: cluster.digest.as_ref().map(Hasher::finish),
         lines: cluster.transcript.take().map(Transcript::finish).unwrap_or_default(),
@@ -95,7 +98,7 @@ fn follow<S: Server>(
     let mut rng = Rng::with_seed(run.seed);
     cluster.start(rng.u64(..))?;
     let first = match &run.script {
-        Script::FirstElection => return cluster.first_election().map(|it| outcome.ticks = it),
+        Script::FirstElection => return cluster.measure(&mut outcome.timing),
         Script::Burst => return cluster.burst(),
         Script::Random => {
             faults::play(cluster, rng.fork())?;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::mem;
+use std::ops::RangeInclusive;
 
 use crate::property::{Rule, Stop};
 use crate::view::Entry;
@@ -22,6 +23,13 @@ pub(crate) struct History<'a> {
     entries: BTreeMap<(u64, u64), (u64, u64)>,
     /// The first commit of each index. An index that was only seen inside snapshots is missing.
     committed: BTreeMap<u64, Commit>,
+    /// The first and the last index of each command in `committed`, except for the no-op.
+    indices: BTreeMap<u64, (u64, u64)>,
+    /// The ascending ranges that were committed inside a snapshot, each with `proposed` at that
+    /// time. Each range has an index that is missing in `committed`.
+    gaps: Vec<(RangeInclusive<u64>, u64)>,
+    /// A server with peers that has led two terms without a view between them.
+    never_stepped_down: Option<usize>,
 }
 
 #[derive(Clone, Copy)]
@@ -35,9 +43,20 @@ struct Commit {
 
 impl<'a> History<'a> {
     pub(crate) fn new(test: &'a Test, servers: usize) -> Self {
-        let (leaders, entries, committed) = Default::default();
+        let (leaders, entries, committed, indices, gaps) = Default::default();
         let views = vec![View::default(); servers];
-        Self { test, views, proposed: 0, elections: 0, leaders, entries, committed }
+        Self {
+            test,
+            views,
+            proposed: 0,
+            elections: 0,
+            leaders,
+            entries,
+            committed,
+            indices,
+            gaps,
+            never_stepped_down: None,
+        }
     }
 
     /// Returns the number of commands that have been committed.
@@ -58,8 +77,49 @@ impl<'a> History<'a> {
         self.views.iter().map(View::commit).chain(seen).max().unwrap_or(0)
     }
 
+    /// Returns the first and the last index at which a view has shown `command` as committed.
+    pub(crate) fn indices(&self, command: u64) -> Option<(u64, u64)> {
+        self.indices.get(&command).copied()
+    }
+
+    /// Returns the ranges of indices in which a snapshot may hide `command`.
+    pub(crate) fn gaps_for(&self, command: u64) -> impl Iterator<Item = &RangeInclusive<u64>> {
+        let gaps = self.gaps.iter().filter(move |(_, proposed)| (1..=*proposed).contains(&command));
+        gaps.map(|(gap, _)| gap)
+    }
+
+    /// Returns the first committed index that may hold `command`, or `u64::MAX` if none may.
+    pub(crate) fn earliest_index(&self, command: u64) -> u64 {
+        let shown = self.indices(command).map_or(u64::MAX, |(first, _)| first);
+        self.gaps_for(command).next().map_or(shown, |gap| shown.min(*gap.start()))
+    }
+
+    /// Returns the index and the command of the first commit of a command greater than `command`.
+    pub(crate) fn first_commit_above(&self, command: u64) -> Option<(u64, u64)> {
+        self.indices.range(command + 1..).map(|(&later, &(first, _))| (first, later)).min()
+    }
+
     /// Records a changed view of the server `id`, and checks the properties.
     pub(crate) fn observe(&mut self, id: usize, new: View) -> Result<(), Stop> {
+        if self.views.len() > 1 && self.views[id].leads && new.has_won_since(&self.views[id]) {
+            self.never_stepped_down = Some(id);
+        }
+        let known = self.highest_commit().max(self.gaps.last().map_or(0, |(gap, _)| *gap.end()));
+        if new.snapshot.0 > known {
+            self.gaps.push((known + 1..=new.snapshot.0, self.proposed));
+        }
+        let mut result = self.check_view(id, new);
+        self.gaps.retain(|(gap, _)| gap.clone().any(|index| !self.committed.contains_key(&index)));
+        if let (Err(Stop::Broken(violation)), Some(id)) = (&mut result, self.never_stepped_down) {
+            violation.harm += &format!(
+                "\nhint: `leads` stayed true when server {id} entered a new term; check that a \
+                 former leader reports it as false"
+            );
+        }
+        result
+    }
+
+    fn check_view(&mut self, id: usize, new: View) -> Result<(), Stop> {
         let old = mem::replace(&mut self.views[id], new);
         let new = &self.views[id];
         let has_won = new.has_won_since(&old);
@@ -167,6 +227,13 @@ impl<'a> History<'a> {
             );
             let rule = if view.leads { Rule::COMMIT } else { Rule::LEARN };
             self.test.fail(Property::Agreement, rule, harm)?;
+        } else if entry.command != 0 {
+            let (first, last) = self.indices.entry(entry.command).or_insert((index, index));
+            (*first, *last) = (index.min(*first), index.max(*last));
+            if first != last && self.test.retries && view.term.is_none() {
+                let harm = format!("{entry} is applied twice, at the indices {first} and {last}");
+                self.test.fail(Property::AtMostOnce, Rule::APPEND, harm)?;
+            }
         }
         Ok(())
     }

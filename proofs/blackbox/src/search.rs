@@ -5,14 +5,11 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use fastrand::Rng;
 
-use crate::cluster::Setting;
+use crate::cluster::{Setting, Timing};
 use crate::property::Stop;
 use crate::report::Kind;
 use crate::run::{Execute, Outcome, Record, Run, Script};
 use crate::{Failure, Property, Summary, Test, evidence};
-
-/// The least number of ticks that counts as longer than an election timeout.
-const TIMEOUT: u64 = 40;
 
 /// A test in progress. One thread runs it, and the watchdog reads it.
 pub(crate) struct Search {
@@ -30,17 +27,16 @@ pub(crate) struct Status {
     /// Once a run has failed: its `serial`, and the report of the smallest failing run so far.
     pub(crate) failure: Option<(u64, Failure)>,
     run: Run,
-    /// See [`Setting::timeout`]. The first election may raise it.
-    timeout: u64,
+    timing: Timing,
 }
 
 impl Search {
     pub(crate) fn new(test: Test, execute: Execute) -> Self {
-        // No seed changes the timeout, so a failing run repeats when it is the first one.
+        // No seed changes the timing, so a failing run repeats when it is the first one.
         let servers = 3.clamp(*test.servers.start(), *test.servers.end());
         let run = Run { seed: 0, servers, script: Script::FirstElection };
         let summary = Summary::default();
-        let status = Status { serial: 0, summary, failure: None, run, timeout: TIMEOUT };
+        let status = Status { serial: 0, summary, failure: None, run, timing: Timing::default() };
         Self { test, execute, calls: AtomicU64::new(0), status: Mutex::new(status) }
     }
 
@@ -57,8 +53,8 @@ impl Search {
 
     pub(crate) fn run(&self) -> Result<Summary, Failure> {
         let first = self.status().run.clone();
-        let ticks = self.check(&first, true)?.ticks;
-        self.status().timeout = TIMEOUT.max(4 * ticks);
+        let timing = self.check(&first, true)?.timing;
+        self.status().timing = timing;
 
         let mut seed = self.test.seed;
         for number in 0..self.test.runs {
@@ -70,6 +66,7 @@ impl Search {
             summary.events += outcome.events.len() as u64;
             summary.elections += outcome.elections;
             summary.commands += outcome.commands;
+            summary.tally.merge(&outcome.tally);
             summary.is_raft |= outcome.views.iter().any(|view| view.term.is_some());
             seed = rng.u64(..1_000_000_000_000);
         }
@@ -81,7 +78,10 @@ impl Search {
         let lack = match (summary.elections, summary.commands) {
             (0, _) => "no server became leader",
             (_, 0) => "no command was committed",
-            _ => return Ok(summary),
+            _ => {
+                let vacuity = summary.tally.vacuity(&self.test);
+                return vacuity.map_or(Ok(summary), |text| Err(Failure::new(Kind::Vacuous, text)));
+            }
         };
         let runs = summary.runs;
         let text = format!(
@@ -102,9 +102,9 @@ impl Search {
         let mut status = self.status();
         (status.serial, status.run) = (status.serial + 1, run.clone());
         self.calls.store(0, Relaxed);
-        let (test, timeout, calls) = (&self.test, status.timeout, &self.calls);
+        let (test, timing, calls) = (&self.test, status.timing, &self.calls);
         drop(status);
-        (self.execute)(run, Setting { test, timeout, calls, hangs_in: None }, record)
+        (self.execute)(run, Setting { test, timing, calls, hangs_in: None }, record)
     }
 
     /// Executes a run, and a second time for comparison if it `is_compared`.
@@ -137,9 +137,9 @@ impl Search {
     /// `calls` counts the calls of the repetition.
     pub(crate) fn explain_hang(&self, calls: &AtomicU64) -> Option<Failure> {
         let status = self.status();
-        let (test, run, timeout) = (&self.test, status.run.clone(), status.timeout);
+        let (test, run, timing) = (&self.test, status.run.clone(), status.timing);
         drop(status);
-        let setting = Setting { test, timeout, calls, hangs_in: Some(self.calls.load(Relaxed)) };
+        let setting = Setting { test, timing, calls, hangs_in: Some(self.calls.load(Relaxed)) };
         let shown = (self.execute)(&run, setting, Record::Transcript);
         let violation = shown.violation().filter(|it| test.checks(it.property))?;
         Some(Failure::broken(violation, &shown, run.seed))

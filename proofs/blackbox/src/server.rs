@@ -1,6 +1,6 @@
 //! The trait that connects a server to the tests.
 
-use std::fmt::Debug;
+use std::fmt::{self, Debug};
 
 use crate::View;
 
@@ -29,6 +29,7 @@ pub trait Server: Sized + 'static {
     /// Handles a client's command, which is never 0. The server may drop it.
     ///
     /// The tests call this only while [`view`](Self::view) reports that the server is the leader.
+    /// To have replies checked, call [`Outbox::acknowledge`] or [`Outbox::refuse`], now or later.
     fn propose(&mut self, command: u64, out: &mut Outbox<Self::Message>);
 
     /// Simulates a crash and a restart: the server must discard all state that is not durable.
@@ -45,21 +46,51 @@ pub trait Server: Sized + 'static {
         let _ = (peer, out);
     }
 
+    /// Handles a client's linearizable read, whose unique number is `read`. The server may pass the
+    /// result to [`Outbox::answer`], now or later. The default implementation drops the read.
+    ///
+    /// The tests call this only after [`Test::reads`](crate::Test::reads), and also on servers that
+    /// do not lead.
+    fn begin_read(&mut self, read: u64, out: &mut Outbox<Self::Message>) {
+        let _ = (read, out);
+    }
+
     /// Returns the part of the server's state that the tests check.
     fn view(&self) -> View;
 }
 
-/// The messages that a server sends during one call.
+/// A reply of a server to a client.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Reply {
+    Acknowledge(u64),
+    Refuse(u64),
+    Answer { read: u64, command: u64 },
+}
+
+/// Writes the predicate of a sentence about the server.
+impl fmt::Display for Reply {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Acknowledge(command) => write!(f, "acknowledges c{command}"),
+            Self::Refuse(command) => write!(f, "refuses c{command}"),
+            Self::Answer { read, command: 0 } => write!(f, "answers read {read} with no command"),
+            Self::Answer { read, command } => write!(f, "answers read {read} with c{command}"),
+        }
+    }
+}
+
+/// The messages and the replies to clients that a server sends during one call.
 #[derive(Debug)]
 pub struct Outbox<M> {
     servers: usize,
     /// Each receiver, which is below `servers`, with its message. `None` closes the link.
     pub(crate) items: Vec<(usize, Option<M>)>,
+    pub(crate) replies: Vec<Reply>,
 }
 
 impl<M> Outbox<M> {
     pub(crate) fn new(servers: usize) -> Self {
-        Self { servers, items: Vec::new() }
+        Self { servers, items: Vec::new(), replies: Vec::new() }
     }
 
     /// Sends `message` to the server with the id `to`. A message to the sender itself arrives
@@ -80,6 +111,24 @@ impl<M> Outbox<M> {
     #[track_caller]
     pub fn disconnect(&mut self, peer: usize) {
         self.push(peer, None);
+    }
+
+    /// Tells the client that `command` is committed. Does nothing for the no-op 0.
+    pub fn acknowledge(&mut self, command: u64) {
+        self.replies.push(Reply::Acknowledge(command));
+    }
+
+    /// Tells the client that `command` will never be committed, unless the client retries it.
+    ///
+    /// Do not call this if the outcome is unknown, as after a timeout or a loss of leadership.
+    pub fn refuse(&mut self, command: u64) {
+        self.replies.push(Reply::Refuse(command));
+    }
+
+    /// Returns the result of a [read](Server::begin_read) to its client. `command` is the last
+    /// command that the state machine has applied, not counting no-ops, or 0 if there is none.
+    pub fn answer(&mut self, read: u64, command: u64) {
+        self.replies.push(Reply::Answer { read, command });
     }
 
     #[track_caller]

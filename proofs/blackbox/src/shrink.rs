@@ -86,6 +86,9 @@ impl Shrinker<'_> {
                 Action::Tick(id) => Action::Tick(moved(id)?),
                 Action::Wait(id) => Action::Wait(moved(id)?),
                 Action::Propose(id) => Action::Propose(moved(id)?),
+                Action::Work(id) => Action::Work(moved(id)?),
+                Action::Read(id) => Action::Read(moved(id)?),
+                Action::Retry { id, age } => Action::Retry { id: moved(id)?, age },
                 Action::Restart(id) => Action::Restart(moved(id)?),
                 Action::Break(a, b) => Action::Break(moved(a)?, moved(b)?),
                 Action::Deliver(it) => {

@@ -20,6 +20,9 @@ pub struct Test {
     pub(crate) servers: RangeInclusive<usize>,
     pub(crate) delivery: Delivery,
     pub(crate) restarts: bool,
+    pub(crate) reads: bool,
+    pub(crate) retries: bool,
+    pub(crate) idle_catch_up: bool,
     pub(crate) patience: Duration,
     pub(crate) skipped: Vec<Property>,
 }
@@ -39,6 +42,9 @@ impl Test {
             servers: 1..=5,
             delivery: Delivery::Any,
             restarts: true,
+            reads: false,
+            retries: false,
+            idle_catch_up: false,
             patience: Duration::from_secs(10),
             skipped: Vec::new(),
         }
@@ -85,8 +91,29 @@ impl Test {
         Self { restarts: false, ..self }
     }
 
+    /// Lets clients [read](crate::Server::begin_read), and checks [`Property::Reads`].
+    ///
+    /// The clocks of the servers drift without bound, so reads under a lease fail this check.
+    pub fn reads(self) -> Self {
+        Self { reads: true, ..self }
+    }
+
+    /// Lets clients propose a recent command again, as after a lost reply, and checks
+    /// [`Property::AtMostOnce`]. Each command stands for a client of its own.
+    ///
+    /// That check needs a [`View::new`](crate::View::new) of the applied commands. The log in a
+    /// [`View::raft`](crate::View::raft) may repeat a command, so it leaves the check undecided.
+    pub fn retries(self) -> Self {
+        Self { retries: true, ..self }
+    }
+
+    /// Holds new commands back after a partition heals, and checks [`Property::IdleCatchUp`].
+    pub fn idle_catch_up(self) -> Self {
+        Self { idle_catch_up: true, ..self }
+    }
+
     /// Turns off the check of `property`. Skipping [`Property::Progress`] also skips the fault-free
-    /// phases, which check `StableLeader`, `MessageBudget` and `CatchUpBudget`.
+    /// phases, which check `StableLeader`, `MessageBudget`, `CatchUpBudget` and `IdleCatchUp`.
     pub fn skip(mut self, property: Property) -> Self {
         self.skipped.push(property);
         self

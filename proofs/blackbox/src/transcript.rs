@@ -1,9 +1,8 @@
 //! A run as numbered sentences.
 
 use std::collections::BTreeMap;
-use std::fmt::Debug;
+use std::fmt::{Debug, Display};
 
-use crate::View;
 use crate::network::Packet;
 
 /// The events of a run, each with the views that it has changed.
@@ -39,9 +38,10 @@ impl Transcript {
         format!("server {} receives{again} from {} (event {sent}): {message}", label.to, label.from)
     }
 
-    pub(crate) fn change(&mut self, id: usize, view: &View) {
+    /// Adds a new view or a reply of the server `id` to the latest event.
+    pub(crate) fn effect(&mut self, id: usize, predicate: impl Display) {
         if let Some(paragraph) = self.paragraphs.last_mut() {
-            *paragraph += &format!("\n        {id} {}", view.describe());
+            *paragraph += &format!("\n        {id} {predicate}");
         }
     }
 

@@ -42,6 +42,10 @@ impl View {
     /// `term` is the current term, and `leads` is whether the server is the leader. `log` lists the
     /// term and the command of each entry, committed or not. `commit` is the commit index; the
     /// first entry has index 1.
+    ///
+    /// Show the log that the server acts on, including entries that it has yet to write to disk.
+    /// The disk alone may still hold replaced entries below `commit`, which would break
+    /// [`Agreement`](crate::Property::Agreement).
     pub fn raft(
         term: u64,
         leads: bool,
