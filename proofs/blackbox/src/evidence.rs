@@ -37,7 +37,7 @@ pub(crate) fn explain(
 ) -> Failure {
     let (property, failure) = (violation.property, Failure::broken(violation, outcome, run.seed));
     search.keep(&failure);
-    let repeats = search.test.checks(Property::Determinism);
+    let repeats = search.demands_determinism.load(Relaxed);
     let mut evidence = Evidence { search, property, failure, repeats, calls: 0 };
     evidence.repeats = repeats && evidence.record(run).is_some();
 

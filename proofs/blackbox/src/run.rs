@@ -57,6 +57,8 @@ pub(crate) struct Outcome {
     pub(crate) lines: Vec<String>,
     /// The text that child processes wrote to their standard error during the run.
     pub(crate) printed: String,
+    /// Whether a child process has declared that its runs may not repeat.
+    pub(crate) waives_determinism: bool,
 }
 
 impl Outcome {

@@ -1,6 +1,6 @@
 //! The runs of one test, up to the first failure.
 
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use fastrand::Rng;
@@ -17,6 +17,8 @@ pub(crate) struct Search {
     execute: Execute,
     /// The number of calls that the current run has begun.
     pub(crate) calls: AtomicU64,
+    /// Whether runs must repeat. The test or the server can waive that.
+    pub(crate) demands_determinism: AtomicBool,
     status: Mutex<Status>,
 }
 
@@ -37,7 +39,14 @@ impl Search {
         let run = Run { seed: 0, servers, script: Script::FirstElection };
         let summary = Summary::default();
         let status = Status { serial: 0, summary, failure: None, run, timing: Timing::default() };
-        Self { test, execute, calls: AtomicU64::new(0), status: Mutex::new(status) }
+        let demands_determinism = test.checks(Property::Determinism).into();
+        Self {
+            test,
+            execute,
+            calls: AtomicU64::new(0),
+            demands_determinism,
+            status: Mutex::new(status),
+        }
     }
 
     pub(crate) fn status(&self) -> MutexGuard<'_, Status> {
@@ -109,14 +118,16 @@ impl Search {
 
     /// Executes a run, and a second time for comparison if it `is_compared`.
     fn check(&self, run: &Run, is_compared: bool) -> Result<Outcome, Failure> {
-        if !self.test.checks(Property::Determinism) {
+        if !self.demands_determinism.load(Relaxed) {
             // A failure may never happen again.
             return self.check_once(run, Record::Transcript);
         } else if !is_compared {
             return self.check_once(run, Record::Nothing);
         }
         let outcome = self.check_once(run, Record::TranscriptAndDigest)?;
-        if self.check_once(run, Record::TranscriptAndDigest)?.digest != outcome.digest {
+        if !outcome.waives_determinism
+            && self.check_once(run, Record::TranscriptAndDigest)?.digest != outcome.digest
+        {
             return Err(Failure::nondeterministic(run.seed));
         }
         Ok(outcome)
@@ -124,6 +135,7 @@ impl Search {
 
     fn check_once(&self, run: &Run, record: Record) -> Result<Outcome, Failure> {
         let outcome = self.execute(run, record);
+        self.demands_determinism.fetch_and(!outcome.waives_determinism, Relaxed);
         match &outcome.stop {
             Some(Stop::Unusable(why)) => Err(Failure::unusable(why.clone())),
             Some(Stop::Broken(violation)) if self.test.checks(violation.property) => {

@@ -86,6 +86,9 @@ impl Arguments {
     /// end of the standard error of a server that has not replied.
     fn add_hints(&self, mut failure: Failure, code: u8, hung: &str) -> Failure {
         let property = failure.property();
+        if let Some(hint) = property.and_then(|it| protocol::HINTS.get()?.get(&it.to_string())) {
+            failure = failure.with(hint);
+        }
         if property == Some(Property::Determinism) {
             return failure.with("To test the server as it is, pass --skip determinism.");
         } else if failure.has_hung {

@@ -1,7 +1,9 @@
 //! A child process as a [`Server`]. `docs/blackbox-protocol.md` specifies the lines.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::{fmt, panic};
 
@@ -26,6 +28,10 @@ pub(super) static HAS_STEPPED_DOWN: AtomicBool = AtomicBool::new(false);
 /// Whether any leader has left out `leads` in a reply that changes its term, or in any reply if it
 /// shows no term but has peers.
 pub(super) static KEEPS_LEADING: AtomicBool = AtomicBool::new(false);
+/// Whether any child has declared that its runs may not repeat.
+static WAIVES_DETERMINISM: AtomicBool = AtomicBool::new(false);
+/// The first hints that a child has given, by the name of their property.
+pub(super) static HINTS: OnceLock<BTreeMap<String, String>> = OnceLock::new();
 
 thread_local! {
     /// The standard error of the current run. Each server adds its part when it is dropped.
@@ -35,7 +41,8 @@ thread_local! {
 /// Executes a run on child processes.
 pub(super) fn execute(run: &Run, setting: Setting<'_>, record: Record) -> Outcome {
     let outcome = run::execute::<Process>(run, setting, record);
-    Outcome { printed: PRINTED.take(), ..outcome }
+    let waives_determinism = WAIVES_DETERMINISM.load(Relaxed);
+    Outcome { printed: PRINTED.take(), waives_determinism, ..outcome }
 }
 
 /// Any JSON value, as its sender wrote it.
@@ -115,6 +122,10 @@ impl Process {
             let may_step_down = reply.term > state.term || state.term.is_none() && self.servers > 1;
             KEEPS_LEADING.fetch_or(may_step_down && reply.leads.is_none(), Relaxed);
             HAS_STEPPED_DOWN.fetch_or(reply.leads == Some(false), Relaxed);
+        }
+        WAIVES_DETERMINISM.fetch_or(reply.deterministic == Some(false), Relaxed);
+        if let Some(hints) = reply.hints {
+            HINTS.get_or_init(|| hints);
         }
         HAS_LED.fetch_or(reply.leads == Some(true), Relaxed);
         state.disk = reply.disk.or(state.disk.take());

@@ -16,6 +16,8 @@ pub(super) struct Reply {
     pub(super) disconnect: Option<Vec<usize>>,
     pub(super) disk: Option<Box<RawValue>>,
     pub(super) leads: Option<bool>,
+    pub(super) deterministic: Option<bool>,
+    pub(super) hints: Option<BTreeMap<String, String>>,
     pub(super) committed: Option<Vec<Option<u64>>>,
     pub(super) term: Option<u64>,
     pub(super) log: Option<Vec<(u64, Option<u64>)>>,
@@ -77,7 +79,8 @@ fn form(name: &str) -> Option<&'static str> {
     Some(match name {
         "send" => r#"a list of pairs of an integer id and a message, such as [[1, "vote"]]"#,
         "disconnect" => "a list of integer ids, such as [1, 2]",
-        "leads" => "true or false",
+        "leads" | "deterministic" => "true or false",
+        "hints" => r#"an object of properties and texts, such as {"progress": "Check the timer."}"#,
         "committed" => "a list of commands, which are integers from 0 up, such as [7, 8]",
         "term" | "commit" => "an integer from 0 up, without quotes or a decimal point, such as 1",
         "log" => "a list of pairs of integers, a term and a command, such as [[1, 7], [2, 8]]",
