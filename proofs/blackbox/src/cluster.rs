@@ -8,7 +8,7 @@ use crate::clients::Clients;
 use crate::network::{Delivery, Label, Network};
 use crate::property::{Rule, Stop};
 use crate::safety::History;
-use crate::transcript::Transcript;
+use crate::transcript::{Paragraphs, Transcript};
 use crate::{Outbox, Property, Server, Test, panics};
 
 /// A step of a run.
@@ -64,6 +64,8 @@ pub(crate) struct Setting<'a> {
     pub(crate) timing: Timing,
     /// The number of calls that this run has begun, for the watchdog.
     pub(crate) calls: &'a AtomicU64,
+    /// The text of the run's transcript, if it has one, for the watchdog.
+    pub(crate) paragraphs: &'a Paragraphs,
     /// The number of a call that is known not to return. The run stops before it.
     pub(crate) hangs_in: Option<u64>,
 }

@@ -86,9 +86,9 @@ impl Evidence<'_> {
         while repetitions < REPETITIONS && self.calls < limit {
             repetitions += 1;
             failures += u32::from(self.record(smallest).is_some());
-        }
-        if self.repeats && failures == repetitions {
-            return self.failure;
+            if self.repeats && failures == repetitions {
+                return self.failure;
+            }
         }
         self.failure.with(&format!(
             "This run failed again in {failures} of {repetitions} repetitions. The replay may pass \

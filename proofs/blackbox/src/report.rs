@@ -3,11 +3,14 @@
 use std::error::Error;
 use std::fmt;
 
-use crate::cluster::Action;
+use crate::cluster::{Action, Event};
 use crate::property::{Rule, Violation};
 use crate::run::Outcome;
 use crate::tally::Tally;
 use crate::{Property, View};
+
+/// The most events that a report shows of a run that cannot be repeated.
+const SHOWN_EVENTS: usize = 1_000;
 
 /// The statistics of a test that found no violation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -84,7 +87,11 @@ impl Failure {
         let legend = if is_raft { " (c1@2 is the command 1 in an entry of term 2)" } else { "" };
         let (size, plural) = (outcome.views.len(), if outcome.views.len() == 1 { "" } else { "s" });
         let mut lines = vec![format!("a run of {size} server{plural}{legend}:")];
-        lines.extend(outcome.lines.iter().cloned());
+        lines.extend(if outcome.lines.is_empty() {
+            outline(&outcome.events)
+        } else {
+            outcome.lines.clone()
+        });
         lines.push("at the end:".to_owned());
         let views = outcome.views.iter().map(View::describe).enumerate();
         lines.extend(views.map(|(id, view)| format!("        {id} {view}")));
@@ -96,6 +103,15 @@ impl Failure {
         lines.extend(citations.map(|citation| format!("related rule: {citation}")));
         let failure = Self::new(Kind::Broken(*property), lines.join("\n"));
         Self { seed: Some(seed), printed: outcome.printed.clone(), ..failure }
+    }
+
+    /// Reports a call that does not return, after the events with these `paragraphs`.
+    pub(crate) fn unrepeated_hang(paragraphs: &[String], seed: u64) -> Self {
+        let verdict = "stuck: the last call to a server does not return, in a run that does not \
+                       repeat\nbroken property: no-hang";
+        let shown = &paragraphs[paragraphs.len().saturating_sub(SHOWN_EVENTS)..];
+        let text = [shown, &[verdict.to_owned()]].concat().join("\n");
+        Self { seed: Some(seed), ..Self::new(Kind::Broken(Property::NoHang), text) }
     }
 
     /// Reports that the run with this seed has had two outcomes.
@@ -122,6 +138,33 @@ impl Failure {
         let Some(seed) = self.seed else { return self };
         self.with(&format!("replay: {}", command(seed)))
     }
+}
+
+/// Describes the last events of a run that had no transcript, without their messages and views.
+fn outline(events: &[Event]) -> Vec<String> {
+    let mut proposed = 0_u64;
+    let mut describe = |action| match action {
+        Action::Tick(id) | Action::Wait(id) | Action::Work(id) => {
+            format!("time passes for server {id}")
+        }
+        Action::Propose(id) => {
+            proposed += 1;
+            format!("server {id} gets the command c{proposed}")
+        }
+        Action::Retry { id, .. } => format!("server {id} gets an earlier command again"),
+        Action::Read(id) => format!("server {id} gets a read"),
+        Action::Restart(id) => format!("server {id} restarts"),
+        Action::Deliver(label) => {
+            let sent = events.partition_point(|it| it.name <= label.cause);
+            format!("server {} receives from {} (event {sent})", label.to, label.from)
+        }
+        Action::Break(a, b) => format!("the link between servers {a} and {b} breaks"),
+    };
+    let lines =
+        (1..).zip(events).map(|(number, it)| format!("{number:>4}  {}", describe(it.action)));
+    let note = "      (to record the messages and views of every run, skip `determinism`)";
+    let note = events.last().map(|_| note.to_owned());
+    lines.skip(events.len().saturating_sub(SHOWN_EVENTS)).chain(note).collect()
 }
 
 impl fmt::Display for Failure {

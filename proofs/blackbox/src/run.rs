@@ -76,7 +76,8 @@ pub(crate) type Execute = fn(&Run, Setting<'_>, Record) -> Outcome;
 pub(crate) fn execute<S: Server>(run: &Run, setting: Setting<'_>, record: Record) -> Outcome {
     let mut cluster = Cluster::<S>::new(setting, run.servers);
     cluster.digest = (record == Record::TranscriptAndDigest).then(DefaultHasher::new);
-    cluster.transcript = (record != Record::Nothing).then(Transcript::default);
+    cluster.transcript =
+        (record != Record::Nothing).then(|| Transcript::new(setting.paragraphs.clone()));
     let mut outcome = Outcome::default();
     let stop = follow(run, &mut cluster, &mut outcome).err();
     Outcome {

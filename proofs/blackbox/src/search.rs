@@ -9,6 +9,7 @@ use crate::cluster::{Setting, Timing};
 use crate::property::Stop;
 use crate::report::Kind;
 use crate::run::{Execute, Outcome, Record, Run, Script};
+use crate::transcript::Paragraphs;
 use crate::{Failure, Property, Summary, Test, evidence};
 
 /// A test in progress. One thread runs it, and the watchdog reads it.
@@ -29,6 +30,8 @@ pub(crate) struct Status {
     /// Once a run has failed: its `serial`, and the report of the smallest failing run so far.
     pub(crate) failure: Option<(u64, Failure)>,
     run: Run,
+    /// The transcript of `run` so far. It stays empty if the run records nothing.
+    paragraphs: Paragraphs,
     timing: Timing,
 }
 
@@ -38,7 +41,8 @@ impl Search {
         let servers = 3.clamp(*test.servers.start(), *test.servers.end());
         let run = Run { seed: 0, servers, script: Script::FirstElection };
         let summary = Summary::default();
-        let status = Status { serial: 0, summary, failure: None, run, timing: Timing::default() };
+        let (paragraphs, timing) = Default::default();
+        let status = Status { serial: 0, summary, failure: None, run, paragraphs, timing };
         let demands_determinism = test.checks(Property::Determinism).into();
         Self {
             test,
@@ -110,10 +114,12 @@ impl Search {
     pub(crate) fn execute(&self, run: &Run, record: Record) -> Outcome {
         let mut status = self.status();
         (status.serial, status.run) = (status.serial + 1, run.clone());
+        let paragraphs = &Paragraphs::default();
+        status.paragraphs = paragraphs.clone();
         self.calls.store(0, Relaxed);
         let (test, timing, calls) = (&self.test, status.timing, &self.calls);
         drop(status);
-        (self.execute)(run, Setting { test, timing, calls, hangs_in: None }, record)
+        (self.execute)(run, Setting { test, timing, calls, paragraphs, hangs_in: None }, record)
     }
 
     /// Executes a run, and a second time for comparison if it `is_compared`.
@@ -145,15 +151,24 @@ impl Search {
         }
     }
 
+    /// Reports that the current call does not return, with the events that its run has recorded.
+    pub(crate) fn unrepeated_hang(&self) -> Failure {
+        let status = self.status();
+        Failure::unrepeated_hang(&status.paragraphs.lock(), status.run.seed)
+    }
+
     /// Reports that the current call does not return, by repeating its run up to that call.
-    /// `calls` counts the calls of the repetition.
+    /// `calls` counts the calls of the repetition. Returns `None` if that takes another course.
     pub(crate) fn explain_hang(&self, calls: &AtomicU64) -> Option<Failure> {
         let status = self.status();
         let (test, run, timing) = (&self.test, status.run.clone(), status.timing);
+        let (recorded, paragraphs) = (status.paragraphs.lock().clone(), &Paragraphs::default());
         drop(status);
-        let setting = Setting { test, timing, calls, hangs_in: Some(self.calls.load(Relaxed)) };
+        let setting =
+            Setting { test, timing, calls, paragraphs, hangs_in: Some(self.calls.load(Relaxed)) };
         let shown = (self.execute)(&run, setting, Record::Transcript);
-        let violation = shown.violation().filter(|it| test.checks(it.property))?;
-        Some(Failure::broken(violation, &shown, run.seed))
+        let violation = shown.violation().filter(|it| it.property == Property::NoHang)?;
+        let is_same = recorded.is_empty() || recorded == *paragraphs.lock();
+        is_same.then(|| Failure::broken(violation, &shown, run.seed))
     }
 }

@@ -2,14 +2,24 @@
 
 use std::collections::BTreeMap;
 use std::fmt::{Debug, Display};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::network::Packet;
+
+/// The text of each event or remark. Clones share it, so that it can be read while a call hangs.
+#[derive(Clone, Default)]
+pub(crate) struct Paragraphs(Arc<Mutex<Vec<String>>>);
+
+impl Paragraphs {
+    pub(crate) fn lock(&self) -> MutexGuard<'_, Vec<String>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
 
 /// The events of a run, each with the views that it has changed.
 #[derive(Default)]
 pub(crate) struct Transcript {
-    /// The text of each event or remark.
-    paragraphs: Vec<String>,
+    paragraphs: Paragraphs,
     /// The number that each event is shown with, by its name.
     numbers: BTreeMap<usize, usize>,
     /// The position in `paragraphs` of each remark.
@@ -17,16 +27,21 @@ pub(crate) struct Transcript {
 }
 
 impl Transcript {
+    /// Creates a transcript that writes to `paragraphs`, which must be empty.
+    pub(crate) fn new(paragraphs: Paragraphs) -> Self {
+        Self { paragraphs, ..Self::default() }
+    }
+
     pub(crate) fn event(&mut self, name: usize, sentence: &str) {
         let number = self.numbers.len() + 1;
         self.numbers.insert(name, number);
-        self.paragraphs.push(format!("{number:>4}  {sentence}"));
+        self.paragraphs.lock().push(format!("{number:>4}  {sentence}"));
     }
 
     /// Removes the latest event, which had no effect.
     pub(crate) fn retract(&mut self, name: usize) {
         self.numbers.remove(&name);
-        self.paragraphs.pop();
+        self.paragraphs.lock().pop();
     }
 
     /// Returns the sentence for the arrival of a message.
@@ -40,29 +55,30 @@ impl Transcript {
 
     /// Adds a new view or a reply of the server `id` to the latest event.
     pub(crate) fn effect(&mut self, id: usize, predicate: impl Display) {
-        if let Some(paragraph) = self.paragraphs.last_mut() {
+        if let Some(paragraph) = self.paragraphs.lock().last_mut() {
             *paragraph += &format!("\n        {id} {predicate}");
         }
     }
 
     /// Begins a phase without faults.
     pub(crate) fn remark(&mut self, sentence: &str) {
-        self.remarks.push(self.paragraphs.len());
-        self.paragraphs.push(format!("      {sentence}"));
+        self.remarks.push(self.paragraphs.lock().len());
+        self.paragraphs.lock().push(format!("      {sentence}"));
     }
 
     /// Returns the lines. Of a long phase without faults, only the ends are shown.
-    pub(crate) fn finish(mut self) -> Vec<String> {
-        let (mut end, mut kept_last) = (self.paragraphs.len(), 8);
+    pub(crate) fn finish(self) -> Vec<String> {
+        let mut paragraphs = self.paragraphs.lock().clone();
+        let (mut end, mut kept_last) = (paragraphs.len(), 8);
         for &remark in self.remarks.iter().rev() {
             let middle = remark + 5..end.saturating_sub(kept_last);
             if middle.len() > 4 {
                 let gap = format!("      ({} events are left out)", middle.len());
-                self.paragraphs.splice(middle, [gap]);
+                paragraphs.splice(middle, [gap]);
             }
             (end, kept_last) = (remark, 2);
         }
-        self.paragraphs
+        paragraphs
     }
 }
 

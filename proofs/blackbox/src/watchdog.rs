@@ -78,15 +78,12 @@ fn explain_hang(
     patience: Duration,
     is_interrupted: &dyn Fn() -> bool,
 ) -> Failure {
+    let unrepeated = search.unrepeated_hang();
     let calls = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&calls);
     let pulse = || (!is_interrupted()).then(|| (0, calls.load(Relaxed)));
     let failure = watch(move || search.explain_hang(&counter), patience, pulse);
-    failure.ok().flatten().unwrap_or_else(|| {
-        let text = "stuck: a call to a server does not return, but not reproducibly\n\
-                    broken property: no-hang";
-        Failure::new(Kind::Broken(Property::NoHang), text.to_owned())
-    })
+    failure.ok().flatten().unwrap_or(unrepeated)
 }
 
 /// Runs `work` on a new thread, for as long as `pulse` keeps returning new values.

@@ -46,6 +46,15 @@ struct Arguments {
     /// Never restart a server. Use this if the program saves no durable state.
     #[arg(long)]
     no_disk: bool,
+    /// Send `read` requests, and check that their results are linearizable.
+    #[arg(long)]
+    reads: bool,
+    /// Propose some commands again, and check that `committed` has none of them twice.
+    #[arg(long)]
+    retries: bool,
+    /// Check that a reconnected server catches up without a new command.
+    #[arg(long)]
+    idle_catch_up: bool,
     /// Do not check these properties, separated by commas.
     #[arg(long, value_name = "PROPERTY", value_delimiter = ',', value_parser = property())]
     skip: Vec<Property>,
@@ -79,6 +88,9 @@ impl Arguments {
         test = if self.no_duplicates { test.no_duplicates() } else { test };
         test = if self.ordered_links { test.ordered_links() } else { test };
         test = if self.no_disk { test.no_disk() } else { test };
+        test = if self.reads { test.reads() } else { test };
+        test = if self.retries { test.retries() } else { test };
+        test = if self.idle_catch_up { test.idle_catch_up() } else { test };
         self.skip.iter().copied().fold(test, Test::skip)
     }
 
@@ -98,12 +110,6 @@ impl Arguments {
                  --patience.{hung}",
                 self.patience
             ));
-        }
-        let is_idle = property == Some(Property::Progress) || failure.kind == Kind::Vacuous;
-        if is_idle && !protocol::HAS_LED.load(Relaxed) {
-            return failure.with(
-                "No reply had `\"leads\": true`. A server gets proposals only after it says so.",
-            );
         }
         if code == 2
             && protocol::KEEPS_LEADING.load(Relaxed)

@@ -21,8 +21,6 @@ use crate::{Outbox, Property, Server, View};
 static HAS_REPLIED: AtomicBool = AtomicBool::new(false);
 /// Whether any child has saved a state.
 pub(super) static HAS_SAVED: AtomicBool = AtomicBool::new(false);
-/// Whether any child has been a leader.
-pub(super) static HAS_LED: AtomicBool = AtomicBool::new(false);
 /// Whether any leader has replied that it no longer leads.
 pub(super) static HAS_STEPPED_DOWN: AtomicBool = AtomicBool::new(false);
 /// Whether any leader has left out `leads` in a reply that changes its term, or in any reply if it
@@ -40,6 +38,8 @@ thread_local! {
 
 /// Executes a run on child processes.
 pub(super) fn execute(run: &Run, setting: Setting<'_>, record: Record) -> Outcome {
+    // A transcript costs little beside the pipes, and a failure may never happen again.
+    let record = if record == Record::Nothing { Record::Transcript } else { record };
     let outcome = run::execute::<Process>(run, setting, record);
     let waives_determinism = WAIVES_DETERMINISM.load(Relaxed);
     Outcome { printed: PRINTED.take(), waives_determinism, ..outcome }
@@ -116,6 +116,12 @@ impl Process {
             }
             out.items.push((to, item));
         }
+        out.replies.append(&mut self.unsent.replies);
+        reply.acknowledge.into_iter().flatten().flatten().for_each(|it| out.acknowledge(it));
+        reply.refuse.into_iter().flatten().flatten().for_each(|it| out.refuse(it));
+        for (read, command) in reply.answer.into_iter().flatten() {
+            out.answer(read, command.unwrap_or(0));
+        }
         HAS_SAVED.fetch_or(reply.disk.is_some(), Relaxed);
         let state = &mut self.state;
         if state.leads == Some(true) {
@@ -127,7 +133,6 @@ impl Process {
         if let Some(hints) = reply.hints {
             HINTS.get_or_init(|| hints);
         }
-        HAS_LED.fetch_or(reply.leads == Some(true), Relaxed);
         state.disk = reply.disk.or(state.disk.take());
         state.leads = reply.leads.or(state.leads);
         state.committed = reply.committed.or(state.committed.take());
@@ -183,6 +188,10 @@ impl Server for Process {
 
     fn reconnect(&mut self, peer: usize, out: &mut Outbox<Json>) {
         self.call(&format!(r#""reconnect","peer":{peer}"#), out);
+    }
+
+    fn begin_read(&mut self, read: u64, out: &mut Outbox<Json>) {
+        self.call(&format!(r#""read","read":{read}"#), out);
     }
 
     fn view(&self) -> View {

@@ -14,6 +14,9 @@ use crate::transcript::shorten;
 pub(super) struct Reply {
     pub(super) send: Option<Vec<(usize, Box<RawValue>)>>,
     pub(super) disconnect: Option<Vec<usize>>,
+    pub(super) acknowledge: Option<Vec<Option<u64>>>,
+    pub(super) refuse: Option<Vec<Option<u64>>>,
+    pub(super) answer: Option<Vec<(u64, Option<u64>)>>,
     pub(super) disk: Option<Box<RawValue>>,
     pub(super) leads: Option<bool>,
     pub(super) deterministic: Option<bool>,
@@ -81,9 +84,12 @@ fn form(name: &str) -> Option<&'static str> {
         "disconnect" => "a list of integer ids, such as [1, 2]",
         "leads" | "deterministic" => "true or false",
         "hints" => r#"an object of properties and texts, such as {"progress": "Check the timer."}"#,
-        "committed" => "a list of commands, which are integers from 0 up, such as [7, 8]",
+        "committed" | "acknowledge" | "refuse" => {
+            "a list of commands, which are integers from 0 up, such as [7, 8]"
+        }
         "term" | "commit" => "an integer from 0 up, without quotes or a decimal point, such as 1",
         "log" => "a list of pairs of integers, a term and a command, such as [[1, 7], [2, 8]]",
+        "answer" => "a list of pairs of integers, a read and a command, such as [[1, 7]]",
         "snapshot" => "a pair of integers, an index and a term, such as [5, 1]",
         _ => return None,
     })

@@ -1,8 +1,8 @@
 //! The command `bisim-blackbox`, on children that are shell scripts.
 
-use std::fs;
 use std::process::{Command, Stdio};
 use std::time::Duration;
+use std::{fs, io};
 
 use bisim_test_support::{Process, output};
 
@@ -19,10 +19,31 @@ esac; done"#;
 const INVENTS: &str = "log=${log:-9999}";
 
 fn command(options: &str, on_proposal: &str) -> Command {
+    let mut command = program(options, &["sh", "-c", SERVER]);
+    command.env("ON", on_proposal);
+    command
+}
+
+fn program(options: &str, words: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_bisim-blackbox-under-test"));
     command.args(["--servers", "1", "--no-disk", "--runs", "2"]).args(options.split_whitespace());
-    command.args(["--", "sh", "-c", SERVER]).env("ON", on_proposal);
+    command.arg("--").args(words);
     command
+}
+
+/// Tests a server with a fixed reply to each of these types of request, and `{}` to the others.
+fn replying(options: &str, replies: &[(&str, &str)]) -> Command {
+    let arms = replies.iter().map(|(kind, reply)| format!("*{kind}*) echo '{reply}' ;;"));
+    let arms: String = arms.collect();
+    let script = format!("while read -r line; do case $line in {arms} *) echo {{}}; esac; done");
+    program(options, &["sh", "-c", &script])
+}
+
+/// Returns the path of a file that does not exist yet.
+fn new_file(name: &str) -> String {
+    let file = format!("{}/blackbox-{name}", env!("CARGO_TARGET_TMPDIR"));
+    _ = fs::remove_file(&file);
+    file
 }
 
 /// Asserts the exit code and some parts of the output, and returns the output.
@@ -53,6 +74,87 @@ fn a_violation_is_shrunk_and_its_printed_command_repeats_it() {
 }
 
 #[test]
+fn only_the_prints_of_the_shrunk_run_are_shown() {
+    let printed = "server 0 has printed in the run below:\n    hello\na run of 1 server";
+    ends(&mut command("", &format!("echo hello >&2; {INVENTS}")), 2, &[printed]);
+}
+
+#[test]
+fn a_child_that_does_not_repeat_itself_is_told_the_option() {
+    let once = "[ $((n += 1)) -gt 1 ] || log=0";
+    ends(&mut command("", once), 1, &["nondeterministic", "pass --skip determinism"]);
+    ends(&mut command("--skip determinism,progress", once), 0, &["no violation"]);
+}
+
+#[test]
+fn null_at_the_start_is_an_empty_log() {
+    for (start, propose) in [
+        (r#"{"leads":true,"term":1,"log":null,"commit":0}"#, r#"{"log":[[1,1]],"commit":1}"#),
+        (r#"{"leads":true,"committed":null,"log":null}"#, r#"{"committed":[1]}"#),
+    ] {
+        let mut command = replying("--skip progress", &[("start", start), ("propose", propose)]);
+        ends(&mut command, 0, &["2 committed commands"]);
+    }
+}
+
+#[test]
+fn a_missing_leads_gets_a_hint() {
+    let start = ("start", r#"{"term":0,"log":[],"commit":0}"#);
+    ends(&mut replying("", &[start]), 2, &["stuck", "`leads` was never true"]);
+    // Server 0 leads term 1, until server 1 announces that it leads term 2.
+    let first = (r#"id\":0"#, r#"{"leads":true,"term":1,"log":[],"commit":0,"send":[[1,0]]}"#);
+    let second = (r#"from\":0"#, r#"{"leads":true,"term":2,"send":[[0,0]]}"#);
+    for (deposed, has_hint) in [(r#"{"term":2}"#, true), (r#"{"term":2,"leads":true}"#, false)] {
+        let mut command = replying("--servers 2", &[first, start, second, ("receive", deposed)]);
+        let text = ends(&mut command, 2, &["election-safety"]);
+        assert_eq!(text.contains(r#"`"leads": false`"#), has_hint, "{text}");
+    }
+}
+
+/// A log of one server that replies to clients. It applies a command if `$IS_NEW`, gives it in the
+/// field `$REPLY`, and answers a read with `$RESULT`.
+const SERVICE: &str = r#"
+while read -r line; do n=${line##*:}; n=${n%?}; case $line in
+    *'"start"'*) log=0 last=0; echo '{"leads": true, "committed": []}' ;;
+    *'"propose"'*) [ $(($IS_NEW)) = 0 ] || log=$log,$n last=$n
+        echo "{\"committed\": [$log], \"$REPLY\": [$n]}" ;;
+    '{"type":"read","read":'*) echo "{\"answer\": [[$n, $(($RESULT))]]}" ;;
+    *) echo '{}' ;;
+esac; done"#;
+
+#[test]
+fn replies_reads_and_retries_are_checked() {
+    let service = || {
+        let mut command =
+            program("--reads --retries --runs 5 --skip progress", &["sh", "-c", SERVICE]);
+        command.envs([("IS_NEW", "n > last"), ("REPLY", "acknowledge"), ("RESULT", "last")]);
+        command
+    };
+    ends(&mut service(), 0, &["no violation", "acknowledge", "reads", "retrie"]);
+    ends(service().env("IS_NEW", "n > last && n > 1"), 2, &["acknowledges c1, but"]);
+    ends(service().env("REPLY", "refuse"), 2, &["refuses c1, but", "property: replies"]);
+    ends(service().env("RESULT", "0"), 2, &["misses c1", "property: reads"]);
+    ends(service().env("IS_NEW", "1"), 2, &["property: at-most-once"]);
+    ends(&mut command("--reads --skip progress", ""), 3, &["vacuous"]);
+}
+
+#[test]
+fn a_follower_that_waits_for_the_next_command_fails_idle_catch_up() {
+    // Server 0 always leads, and sends its state only when it gets a command.
+    let script = r#"
+    while read -r line; do n=${line##*:}; n=${n%?}; case $line in
+        *'"id":0'*) echo '{"leads": true, "committed": []}' ;;
+        *'"start"'*) echo '{"committed": []}' ;;
+        *'"propose"'*) printf '{"snapshot": [%d, 0], "committed": [%d],' $((n - 1)) $n
+            echo "\"send\": [[1, $n], [2, $n]]}" ;;
+        *'"receive"'*) echo "{\"snapshot\": [$n, 0]}" ;;
+        *) echo '{}' ;;
+    esac; done"#;
+    let mut command = program("--servers 3 --runs 0 --idle-catch-up", &["sh", "-c", script]);
+    ends(&mut command, 2, &["property: idle-catch-up"]);
+}
+
+#[test]
 fn a_child_that_never_saves_is_told_so() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_bisim-blackbox-under-test"));
     command.args(["--servers", "1", "--", "sh", "-c", SERVER]);
@@ -79,6 +181,8 @@ fn a_bad_line_is_named_with_its_request() {
             r#"echo '{"send": [[1, 0]]}'; read -r _"#,
             "a message for server 1, but the ids are 0 to 0",
         ),
+        (r#"echo '{"term": 1.0}'; read -r _"#, "`term` must be an integer from 0 up, without"),
+        (r#"echo '{"send": [["0", 0]]}'; read -r _"#, "`send` must be a list of pairs of an int"),
         (r#"echo '{"term": 1}'; read -r _"#, "either `committed`, or `term`, `log` and `commit`"),
     ] {
         let request = r#"error: server 0 has replied to {"type":"propose","command":1} with "#;
@@ -104,19 +208,51 @@ fn is_running(id: &str) -> bool {
 
 #[test]
 fn a_hang_is_reported_and_no_process_is_left() {
-    let hang = "sleep 1000 & echo \"waits for $!\" >&2; wait";
-    let parts = ["server 0 gets the command c1\n", "does not return", "--patience", "no-hang"];
-    let text = ends(&mut command("--patience 5", hang), 2, &parts);
-    let id = text.split("    waits for ").nth(1).and_then(|it| it.lines().next()).unwrap();
-    let mut clock = Process::spawn(Command::new("sleep").arg("1000"));
-    clock.wait_until(Duration::MAX / 2, |_| !is_running(id));
+    // `timeout` leaves its process group. A read from the terminal sends SIGTTIN to the group.
+    for (wrapper, hang) in [(["timeout", "1000"], "wait"), (["env", "--"], "kill -s TTIN 0; wait")]
+    {
+        let mut command = program("--patience 5", &[&wrapper[..], &["sh", "-c", SERVER]].concat());
+        command.env("ON", format!("sleep 1000 & echo \"waits for $!\" >&2; {hang}"));
+        let parts = ["server 0 gets the command c1\n", "does not return", "--patience", "no-hang"];
+        let text = ends(&mut command, 2, &parts);
+        let id = text.split("    waits for ").nth(1).and_then(|it| it.lines().next()).unwrap();
+        let mut clock = Process::spawn(Command::new("sleep").arg("1000"));
+        clock.wait_until(Duration::MAX / 2, |_| !is_running(id));
+    }
+}
+
+#[test]
+fn a_hang_that_does_not_repeat_shows_the_execution_that_hung() {
+    let once = r#"[ -e "$FILE" ] || case $log in "") log=0 ;; *) : >"$FILE"; sleep 1000; esac"#;
+    let mut command = command("--patience 5 --skip determinism", once);
+    let parts = ["committed [no-op c1]", "gets the command c2\nstuck: ", "replay: "];
+    ends(command.env("FILE", new_file("hung")), 2, &parts);
+}
+
+#[test]
+fn a_failure_survives_an_interrupt_or_a_hang_during_shrinking() {
+    for (options, then, code, part) in [
+        ("--skip no-hang", "kill -s INT $PPID;", 130, "interrupted: this is the smallest"),
+        ("--patience 5", "", 2, "Shrinking has stopped early"),
+    ] {
+        let script = format!("[ $((n += 1)) -lt 4 ] || {{ {then} sleep 1000; }}; {INVENTS}");
+        let parts = ["gets the command c1\n", "property: validity", part, "--seed 0 -- sh"];
+        ends(&mut command(options, &script), code, &parts);
+    }
+}
+
+#[test]
+fn a_closed_pipe_ends_the_command_quietly() {
+    let (_, writer) = io::pipe().unwrap();
+    let mut command = command("--skip no-hang", "sleep 1000");
+    let process = Process::spawn(command.stdout(writer.try_clone().unwrap()).stderr(writer));
+    assert_eq!(process.ends_within(Duration::from_secs(60)).status.code(), Some(141));
 }
 
 #[test]
 fn a_signal_ends_the_children_too() {
     for (signal, code) in [("INT", Some(130)), ("KILL", None)] {
-        let file = format!("{}/blackbox-{signal}", env!("CARGO_TARGET_TMPDIR"));
-        _ = fs::remove_file(&file);
+        let file = new_file(signal);
         let mut command = command("--skip no-hang", "echo $$ >\"$FILE\"; exec sleep 1000");
         let mut process = Process::spawn(command.env("FILE", &file).stdout(Stdio::piped()));
         let id = || fs::read_to_string(&file).unwrap_or_default();

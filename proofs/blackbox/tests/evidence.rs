@@ -1,0 +1,66 @@
+//! A failure shows an execution that has failed, even if the server does not repeat itself.
+
+use std::cell::Cell;
+
+use bisim_blackbox::{Outbox, Property, Server, Test, View};
+
+thread_local! {
+    /// The number of servers that were created. Each test runs its servers on a thread of its own.
+    static CREATED: Cell<u64> = const { Cell::new(0) };
+}
+
+/// A log of one server. It invents a command in the executions `FIRST`, `FIRST + PERIOD` and so on.
+struct Flaky<const FIRST: u64, const PERIOD: u64> {
+    invents: bool,
+    log: Vec<u64>,
+}
+
+impl<const FIRST: u64, const PERIOD: u64> Server for Flaky<FIRST, PERIOD> {
+    type Message = ();
+
+    fn new(_: usize, _: usize, _: u64) -> Self {
+        let since = CREATED.replace(CREATED.get() + 1).checked_sub(FIRST);
+        Self { invents: since.is_some_and(|it| it.is_multiple_of(PERIOD)), log: Vec::new() }
+    }
+
+    fn tick(&mut self, _: &mut Outbox<()>) {}
+
+    fn receive(&mut self, _: usize, (): (), _: &mut Outbox<()>) {}
+
+    fn propose(&mut self, command: u64, _: &mut Outbox<()>) {
+        self.log.push(if self.invents && command == 3 { 9999 } else { command });
+    }
+
+    fn restart(&mut self, _: &mut Outbox<()>) {}
+
+    fn view(&self) -> View {
+        View::new(true, self.log.iter().copied())
+    }
+}
+
+/// Returns the reports with and without the check of determinism.
+fn reports<S: Server>() -> [String; 2] {
+    [Test::new(), Test::new().skip(Property::Determinism)].map(|test| {
+        let failure = test.servers(1..=1).run::<S>().expect_err("the fault is found");
+        assert_eq!(failure.property(), Some(Property::Validity), "{failure}");
+        failure.to_string()
+    })
+}
+
+#[test]
+fn a_violation_that_happens_once_keeps_its_events() {
+    // These are the two executions of a compared run, and a run that is not compared.
+    let all = [reports::<Flaky<2, 0>>(), reports::<Flaky<3, 0>>(), reports::<Flaky<50, 0>>()];
+    for report in all.as_flattened() {
+        assert!(report.contains("server 0 gets the command c3\n"), "{report}");
+        assert!(report.contains("failed again in 0 of 10 repetitions"), "{report}");
+    }
+}
+
+#[test]
+fn a_violation_that_happens_sometimes_is_shrunk_and_counted() {
+    for report in reports::<Flaky<50, 5>>() {
+        assert!(report.contains("   3  server 0 gets the command c3\n"), "{report}");
+        assert!(report.contains("failed again in 2 of 10 repetitions"), "{report}");
+    }
+}
