@@ -137,7 +137,7 @@ impl Clients {
 type Verdict = Result<bool, String>;
 
 impl Claim {
-    /// Decides whether `command` is committed before all commands that were proposed after the reply.
+    /// Decides whether `command` is committed ahead of all that were proposed after the reply.
     fn committed(&self, command: u64, log: &History<'_>) -> Verdict {
         if command == 0 {
             return Ok(true);
@@ -160,5 +160,54 @@ fn refused(command: u64, log: &History<'_>) -> Verdict {
     match log.indices(command) {
         Some((index, _)) => Err(format!("it is committed at index {index}")),
         None => Ok(false),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Reply::Acknowledge;
+    use super::*;
+    use crate::View;
+
+    /// Shows a view after three proposals, and begins a read before each reply. Returns the report.
+    fn report(view: &View, replies: &[Reply]) -> String {
+        let test = Test::new();
+        let (mut log, mut clients) = (History::new(&test, 1), Clients::default());
+        log.proposed = 3;
+        log.observe(0, view.clone()).unwrap();
+        for &reply in replies {
+            clients.begin_read();
+            clients.receive(0, reply, log.proposed);
+        }
+        if let Err(Stop::Broken(violation)) = clients.check(&log, &test) {
+            return violation.harm;
+        }
+        let tally = clients.tally(&log, &test);
+        tally.vacuity(&test).unwrap_or(tally.to_string())
+    }
+
+    #[test]
+    fn a_reply_fails_only_if_no_log_behind_the_view_explains_it() {
+        let answer = |read, command| Reply::Answer { read, command };
+        let (plain, repeated) = (View::new(true, [1, 2]), View::new(true, [1, 2, 1]));
+        let hidden = View::new(true, []).after_snapshot(u64::MAX, 0);
+        for (view, replies, part) in [
+            (&plain, &[answer(1, 1)][..], "reads: 1 checked"),
+            (&plain, &[Acknowledge(2), answer(1, 1)], "reads: 1 checked"),
+            (&plain, &[Acknowledge(2), answer(2, 1)], "misses c2"),
+            (&plain, &[answer(1, 2), answer(2, 1)], "misses c2"),
+            (&plain, &[Acknowledge(3), answer(2, 2)], "misses c3"),
+            (&repeated, &[Acknowledge(2), answer(2, 1)], "reads: 1 checked"),
+            (&repeated, &[Acknowledge(1), answer(2, 2)], "reads: 1 checked"),
+            (&hidden, &[Acknowledge(2)], "vacuous: the check of `replies`"),
+            (&hidden, &[answer(1, 2), answer(2, 1)], "vacuous: the check of `reads`"),
+            (&hidden, &[Acknowledge(2), answer(2, 0)], "misses c2"),
+            (&plain, &[Acknowledge(u64::MAX)], "no client proposed it"),
+            (&plain, &[answer(0, 1)], "no client began that read"),
+            (&plain, &[answer(u64::MAX, 1)], "no client began that read"),
+        ] {
+            let report = report(view, replies);
+            assert!(report.contains(part), "{replies:?}: {report}");
+        }
     }
 }

@@ -48,12 +48,15 @@ pub(crate) struct Timing {
     pub(crate) timeout: u64,
     /// The ticks that a server may need to act on an input, or 0 if it acts at once.
     pub(crate) lag: u64,
+    /// The number of waits that a server needs to win an election. It is high if followers send
+    /// periodic messages, because each of them ends a wait.
+    pub(crate) election_waits: usize,
 }
 
 /// Returns the least values. Measurements only raise them.
 impl Default for Timing {
     fn default() -> Self {
-        Self { timeout: 40, lag: 0 }
+        Self { timeout: 40, lag: 0, election_waits: 0 }
     }
 }
 

@@ -8,6 +8,7 @@
 //!
 //! Some servers act on an input only at a later tick, when a write finishes or a batch leaves. They
 //! get those ticks, or else the faults would end most rounds before anything is committed.
+//! Likewise, servers that send many messages before an election get the time to hold one.
 
 use fastrand::Rng;
 
@@ -18,6 +19,8 @@ use crate::{Server, View};
 
 /// The number of events in a run, for each server. [`Action::Work`] does not count.
 const EVENTS: usize = 100;
+/// The most waits for an election that the other rates leave enough room for.
+const FEW_WAITS: usize = 4;
 
 /// The probabilities of one run, in percent.
 struct Rates {
@@ -46,6 +49,8 @@ struct Rates {
     read: u32,
     /// A client retries a command at those moments.
     retry: u32,
+    /// A new majority stays connected for an election that needs many waits.
+    long_election: u32,
 }
 
 impl Rates {
@@ -64,6 +69,7 @@ impl Rates {
             work_at_once: if timing.lag > 0 { one_of(&[0, 90, 100]) } else { 0 },
             read: if test.reads { one_of(&[0, 10, 40]) } else { 0 },
             retry: if test.retries { one_of(&[0, 10, 40]) } else { 0 },
+            long_election: if timing.election_waits > FEW_WAITS { one_of(&[0, 90, 90]) } else { 0 },
         }
     }
 }
@@ -85,12 +91,15 @@ struct Faults<'c, 'a, S: Server> {
     busy: Vec<usize>,
     /// The number of events at which the faults end.
     length: usize,
+    /// The waits that are left for a long election in the group.
+    election_waits: usize,
 }
 
 /// Plays random events on a cluster.
 pub(crate) fn play<S: Server>(cluster: &mut Cluster<'_, S>, mut rng: Rng) -> Result<(), Stop> {
     let (size, rates) = (cluster.size(), Rates::draw(&mut rng, cluster.setting));
     let (group, candidates, leaders) = ((0..size).collect(), Vec::new(), Vec::new());
+    let length = EVENTS * size * if rates.long_election > 0 { 4 } else { 1 };
     let mut faults = Faults {
         cluster,
         rng,
@@ -100,7 +109,8 @@ pub(crate) fn play<S: Server>(cluster: &mut Cluster<'_, S>, mut rng: Rng) -> Res
         leaders,
         age: 0,
         busy: Vec::new(),
-        length: EVENTS * size,
+        length,
+        election_waits: 0,
     };
     faults.regroup()?;
     while faults.cluster.events.len() < faults.length {
@@ -114,7 +124,7 @@ impl<S: Server> Faults<'_, '_, S> {
         self.rng.u32(..100) < rate
     }
 
-    /// Like [`percent`](Self::percent), but a feature that is off does not change the run of a seed.
+    /// Like [`percent`](Self::percent), but a feature that is off draws no random number.
     fn optional(&mut self, rate: u32) -> bool {
         rate > 0 && self.percent(rate)
     }
@@ -173,6 +183,11 @@ impl<S: Server> Faults<'_, '_, S> {
 
     /// Lets a timer expire, a client send a command, or an old group dissolve.
     fn pass_time(&mut self) -> Result<(), Stop> {
+        if self.election_waits > 0 && !self.group.iter().any(|&id| self.view(id).leads) {
+            self.election_waits -= 1;
+            let id = self.group[self.election_waits % self.group.len()];
+            return self.apply(id, Action::Wait(id));
+        }
         self.age += 1;
         let leaders = self.group.iter().copied().filter(|&id| self.view(id).leads);
         let leader = self.rng.choice(leaders.collect::<Vec<_>>());
@@ -322,6 +337,10 @@ impl<S: Server> Faults<'_, '_, S> {
     fn connect(&mut self, group: Vec<usize>, candidate: Option<usize>) -> Result<(), Stop> {
         // The first attempt of a candidate may only teach it the current term.
         self.candidates = candidate.map_or(Vec::new(), |id| vec![id; 2]);
+        let is_long =
+            group.len() > self.cluster.size() / 2 && self.optional(self.rates.long_election);
+        let waits = 2 * self.cluster.setting.timing.election_waits * group.len();
+        self.election_waits = if is_long { waits } else { 0 };
         (self.group, self.age) = (group, 0);
         if self.percent(60) {
             self.in_flight(false).into_iter().try_for_each(|label| self.delay(label))?;

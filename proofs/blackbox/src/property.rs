@@ -43,7 +43,7 @@ pub enum Property {
     /// the same [state](crate::View) and sends messages to the same receivers.
     Determinism,
     /// An [acknowledged](crate::Outbox::acknowledge) command is committed, ahead of all commands
-    /// that are proposed after the reply. A [refused](crate::Outbox::refuse) one is never committed.
+    /// proposed after the reply. A [refused](crate::Outbox::refuse) one is never committed.
     Replies,
     /// A [read](crate::Test::reads) returns a committed command, and misses no command that was
     /// acknowledged or read before it began.

@@ -42,7 +42,7 @@ impl Tally {
     pub(crate) fn vacuity(&self, test: &Test) -> Option<String> {
         const HIDDEN: &str = "show each command as committed before a snapshot replaces it";
         let is_hidden = |count: Count| count.checked == 0 && count.undecided > 0;
-        let (property, cure) = if is_hidden(self.acknowledgements) || is_hidden(self.refusals) {
+        let (property, cure) = if is_hidden(self.acknowledgements) {
             (Property::Replies, HIDDEN)
         } else if is_hidden(self.reads) {
             (Property::Reads, HIDDEN)

@@ -60,7 +60,7 @@ impl<S: Server> Cluster<'_, S> {
         let rest: Vec<_> = (0..self.size()).filter(|&id| !self.history.views[id].leads).collect();
         self.remark(&format!("only the servers {rest:?} are connected"));
         self.break_links_outside(&rest)?;
-        let elections = self.history.elections;
+        let (elections, start) = (self.history.elections, self.events.len());
         let ticks = if rest.len() > self.size() / 2 {
             self.tick_until(&rest, ELECTION, |it| it.history.elections > elections)?
         } else {
@@ -70,6 +70,10 @@ impl<S: Server> Cluster<'_, S> {
             self.tick_until(&rest, ELECTION, |it| it.events.len() > events)?
         };
         timing.timeout = timing.timeout.max(2 * ticks.unwrap_or(0));
+        if let Some(&winner) = rest.iter().find(|&&id| self.history.views[id].leads) {
+            let waits = self.events[start..].iter().filter(|it| it.action == Action::Wait(winner));
+            timing.election_waits = waits.count();
+        }
         Ok(())
     }
 
