@@ -3,6 +3,8 @@
 mod command;
 mod library;
 mod model;
+mod service;
+mod variants;
 
 use std::process::Command;
 use std::time::Duration;
