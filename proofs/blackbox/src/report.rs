@@ -50,6 +50,8 @@ pub struct Failure {
     seed: Option<u64>,
     /// Whether a call to a server has not returned, so that its thread may still be running.
     pub(crate) has_hung: bool,
+    /// Whether a signal has ended the test, possibly while it was shrinking this failure.
+    pub(crate) is_interrupted: bool,
     /// The [`Outcome::printed`] of the run that the report shows.
     #[cfg_attr(not(feature = "command"), allow(dead_code, reason = "only the command shows it"))]
     pub(crate) printed: String,
@@ -73,7 +75,14 @@ impl Failure {
     }
 
     pub(crate) fn new(kind: Kind, text: String) -> Self {
-        Self { kind, text, seed: None, has_hung: false, printed: String::new() }
+        Self {
+            kind,
+            text,
+            seed: None,
+            has_hung: false,
+            is_interrupted: false,
+            printed: String::new(),
+        }
     }
 
     pub(crate) fn unusable(why: String) -> Self {

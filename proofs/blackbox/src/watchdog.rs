@@ -66,7 +66,7 @@ pub(crate) fn supervise(
         (Abandoned::Stalled, None) => explain_hang(search, patience, is_interrupted),
     };
     match reason {
-        Abandoned::Interrupted => failure.kind = Kind::Interrupted,
+        Abandoned::Interrupted => failure.is_interrupted = true,
         Abandoned::Stalled => failure.has_hung = true,
     }
     Err(failure)

@@ -186,6 +186,7 @@ pub fn main() -> ExitCode {
         Ok(summary) => (summary.to_string(), 0),
         Err(failure) => {
             let code = match failure.kind {
+                _ if failure.is_interrupted => 130,
                 Kind::Unusable | Kind::Broken(Property::Determinism) => 1,
                 Kind::Broken(Property::MessageBudget | Property::CatchUpBudget) => 4,
                 Kind::Broken(_) => 2,
