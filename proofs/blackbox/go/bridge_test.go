@@ -1,0 +1,83 @@
+package bridge
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+)
+
+const tick = `{"type":"tick"}`
+
+func start(seed int) string {
+	return fmt.Sprintf(`{"type":"start","servers":2,"seed":%d,"disk":null}`, seed)
+}
+
+func receive(message string) string { return `{"type":"receive","from":1,"message":` + message + `}` }
+
+type handlers struct{}
+
+func (handlers) IsNil(args *struct{ Entries []int }, reply *bool) { *reply = args.Entries == nil }
+
+func (handlers) Fail(int, *int) error { return errors.New("full") }
+
+// converse sends requests to a server that runs task after each start, and returns the replies.
+func converse(t *testing.T, task func(*Host), requests ...string) []string {
+	var output bytes.Buffer
+	input := strings.NewReader(strings.Join(requests, "\n"))
+	s := session{tick: time.Second, in: json.NewDecoder(input), out: json.NewEncoder(&output)}
+	s.start = func(host *Host) Server {
+		go task(host)
+		read := func(read uint64) { host.Answer(read, 7) }
+		return Server{handlers{}, host.Refuse, read, func() View { return Committed(false, nil) }}
+	}
+	s.serve(t)
+	return strings.Split(output.String(), "\n")
+}
+
+func expect(t *testing.T, got any, want string) {
+	t.Helper()
+	if fmt.Sprint(got) != want {
+		t.Errorf("got %v, want %s", got, want)
+	}
+}
+
+func TestACrashFreezesTimers(t *testing.T) {
+	ticksBySeed := map[int64]int{}
+	converse(t, func(host *Host) {
+		for range time.Tick(time.Second) {
+			ticksBySeed[host.Seed]++
+		}
+	}, start(1), tick, start(2), tick, tick)
+	expect(t, ticksBySeed, "map[1:1 2:2]")
+}
+
+func TestTheClockStartsFromTheSeed(t *testing.T) {
+	var now []int64
+	converse(t, func(*Host) { now = append(now, time.Now().UnixMilli()) }, start(1), start(2), start(1))
+	expect(t, []bool{now[0] == now[1], now[0] == now[2]}, "[false true]")
+}
+
+func TestACallEndsWithItsOwnResponseOrATimeout(t *testing.T) {
+	var results []any
+	response := receive(`{"call":"1.1.1","body":7}`)
+	converse(t, func(host *Host) {
+		var number int
+		err := host.Call(1, "Get", nil, &number, time.Second)
+		results = append(results, number, err)
+	}, start(1), response, response, start(2), response, tick, start(3), receive(`{"call":"3.1.1","error":"full"}`))
+	expect(t, results, "[7 <nil> 0 the call timed out 0 full]")
+}
+
+func TestRepliesHoldOnlyTheNewOutput(t *testing.T) {
+	replies := converse(t, func(*Host) {}, start(1),
+		receive(`{"call":"a","method":"IsNil","body":{"Entries":[]}}`),
+		receive(`{"call":"b","method":"Fail","body":0}`),
+		`{"type":"propose","command":3}`, `{"type":"read","read":4}`, `{"type":"reconnect","peer":1}`)
+	expect(t, replies[1], `{"send":[[1,{"body":true,"call":"a"}]]}`)
+	expect(t, replies[2], `{"send":[[1,{"body":0,"error":"full","call":"b"}]]}`)
+	expect(t, replies[3:6], `[{"refuse":[3]} {"answer":[[4,7]]} {}]`)
+}

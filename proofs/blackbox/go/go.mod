@@ -1,0 +1,3 @@
+module bisim/bridge
+
+go 1.25
