@@ -25,6 +25,8 @@ mod entry;
 #[cfg(feature = "command")]
 #[doc(hidden)]
 pub mod command;
+#[cfg(feature = "tokio")]
+pub mod tokio;
 
 pub use property::Property;
 pub use report::{Failure, Summary};

@@ -104,7 +104,7 @@ pub(crate) enum Stop {
     /// A property is broken.
     Broken(Violation),
     /// The servers cannot be tested. The text gives the cause and the cure.
-    #[cfg_attr(not(feature = "command"), expect(dead_code, reason = "only child processes are"))]
+    #[cfg_attr(not(feature = "command"), allow(dead_code, reason = "only the bridges use it"))]
     Unusable(String),
 }
 
