@@ -6,7 +6,7 @@ use crate::View;
 
 /// One server of the replicated log under test. Implement this trait as an adapter for your code.
 ///
-/// The tests simulate the network and the clock, and make one call at a time. A server must be
+/// The tests simulate the network and the clock, and make one call at a time. A server should be
 /// deterministic: the same calls must lead to the same messages and views. A call that saves state
 /// must do so before it returns.
 pub trait Server: Sized + 'static {

@@ -124,6 +124,7 @@ fn a_panic_is_a_failure_with_its_location() {
 #[test]
 fn a_server_that_does_not_repeat_itself_is_named() {
     fails::<Faulty<USES_A_CLOCK>>(&short(), Some(Property::Determinism), "a real clock");
+    fails::<Faulty<USES_A_CLOCK>>(&short(), Some(Property::Determinism), "add `.skip(");
     short().skip(Property::Determinism).check::<Faulty<USES_A_CLOCK>>();
 }
 
