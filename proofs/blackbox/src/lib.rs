@@ -15,6 +15,7 @@ mod cluster;
 mod progress;
 mod timing;
 mod faults;
+mod depose;
 mod run;
 mod shrink;
 mod report;

@@ -107,6 +107,9 @@ fn follow<S: Server>(
             faults::play(cluster, rng.fork())?;
             // A recovery costs as many calls as the faults before it.
             let recovers = rng.u32(..3) == 0 && cluster.setting.test.checks(Property::Progress);
+            if !recovers {
+                cluster.depose(&mut rng)?;
+            }
             recovers.then(|| rng.usize(..run.servers))
         }
         Script::Events(events, first) => {
