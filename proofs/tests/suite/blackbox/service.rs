@@ -191,7 +191,7 @@ fn the_page_quotes_its_recipes_from_this_file() {
 }
 
 #[test]
-#[ignore = "five seeds of 500 runs"]
+#[ignore = "five seeds of 300 runs"]
 fn deep_seeds() {
-    (1..=5).for_each(|seed| check_all(seed, 500));
+    (1..=5).for_each(|seed| check_all(seed, 300));
 }

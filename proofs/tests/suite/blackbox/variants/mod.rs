@@ -80,9 +80,11 @@ fn pass_correct_designs(seed: u64, runs: u64) {
 
 fn find_bugs(seed: u64) {
     let test = Test::new;
+    // A wrong match index may also stall a follower, which would end the test first.
+    let safety = || test().skip(Property::Progress);
     for (test, features, part) in [
-        (test(), &[CountsOldAcknowledgement, WritesAtTick, NoReplies][..], "\nunsafe: "),
-        (test(), &[CountsOldAcknowledgement, Batches, NoReplies], "\nunsafe: "),
+        (safety(), &[CountsOldAcknowledgement, WritesAtTick, NoReplies][..], "\nunsafe: "),
+        (safety(), &[CountsOldAcknowledgement, Batches, NoReplies], "\nunsafe: "),
         (test().reads(), &[ReadsLocally], "property: reads"),
         (test().reads(), &[ReadsLocally, StartsFromSnapshot, Compacts], "property: reads"),
         (test().reads(), &[ReadsBeforeFirstCommit, NoOp], "property: reads"),
