@@ -2,6 +2,7 @@
 
 mod noraft;
 mod omnipaxos;
+mod openraft;
 mod raft;
 mod raft_consensus;
 mod raft_io;
