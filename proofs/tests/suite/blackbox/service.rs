@@ -19,7 +19,7 @@ fn encode(command: u64) -> Bytes {
 }
 
 fn decode(bytes: &[u8]) -> u64 {
-    u64::from_le_bytes(bytes.try_into().unwrap())
+    u64::from_le_bytes(bytes.try_into().expect("a command has eight bytes"))
 }
 
 #[derive(Clone, Default)]
@@ -163,7 +163,7 @@ impl<C: Core + 'static, const CHANGES: bool> Server for Adapter<C, CHANGES> {
 
 fn check_all(seed: u64, runs: u64) {
     let test = Test::new().seed(seed).runs(runs).reads().retries().idle_catch_up();
-    let summary = test.run::<Adapter<Raft, false>>().unwrap();
+    let summary = test.run::<Adapter<Raft, false>>().expect("Raft passes");
     println!("{summary}");
     // Members send a status on every tick, which must not keep the tests from changing leaders.
     assert!(summary.elections > 2 * runs);

@@ -50,7 +50,7 @@ static FEATURES: Mutex<&[Feature]> = Mutex::new(&[]);
 fn run(test: &Test, features: &'static [Feature]) -> Result<Summary, Failure> {
     static TURN: Mutex<()> = Mutex::new(());
     let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
-    *FEATURES.lock().unwrap() = features;
+    *FEATURES.lock().expect("no holder panics") = features;
     test.run::<replica::Replica>()
 }
 
@@ -74,7 +74,8 @@ fn pass_correct_designs(seed: u64, runs: u64) {
         println!("{features:?}: {}", result.unwrap_or_else(|it| panic!("{features:?}: {it}")));
     }
     for servers in [1..=1, 2..=2, 1..=5] {
-        run(&all().seed(seed).runs(runs / 10).servers(servers), &[SlowTimers]).unwrap();
+        run(&all().seed(seed).runs(runs / 10).servers(servers), &[SlowTimers])
+            .expect("slow timers pass");
     }
 }
 

@@ -121,7 +121,7 @@ impl Replica {
         let may_send_snapshot = !self.has(SnapshotWaitsForCommand) || self.last().1 > length;
         output.messages.into_iter().for_each(|message| self.queue(message, may_send_snapshot));
         if self.leads() && !led && self.has(NoOp) {
-            self.step(&|node| node.propose(0).unwrap());
+            self.step(&|node| node.propose(0).expect("it leads"));
         }
     }
 
@@ -237,7 +237,8 @@ impl Server for Replica {
     type Message = Message;
 
     fn new(id: usize, servers: usize, seed: u64) -> Self {
-        let (features, rng) = (*super::FEATURES.lock().unwrap(), Rng::with_seed(seed));
+        let (features, rng) =
+            (*super::FEATURES.lock().expect("no holder panics"), Rng::with_seed(seed));
         let (disk, snapshot, state) = Default::default();
         let node = Node::new(id, servers, Durable::default());
         let mut replica = Self { features, node, disk, snapshot, state, rng, timeout: 0, ticks: 0 };
