@@ -44,7 +44,7 @@ pub(crate) fn catch<T>(id: usize, call: impl FnOnce() -> T) -> Result<T, Stop> {
     })
 }
 
-/// Runs a part of a call inside [`catch`], and unwinds with its first panic even if that was caught.
+/// Runs a part of a call inside [`catch`], and unwinds with its first panic, caught or not.
 /// tokio catches the panic of a task, and later panics are often only its consequences.
 #[cfg(feature = "tokio")]
 pub(crate) fn propagate_first<T>(part: impl FnOnce() -> T) -> T {
