@@ -2,6 +2,7 @@
 
 mod brute;
 mod comments;
+mod evidence;
 mod formats;
 mod generate;
 mod input;

@@ -65,6 +65,7 @@ fn options(args: &HistoryArgs) -> Result<Options, String> {
     options.strict_cas = args.strict_cas;
     options.time = Duration::from_secs(args.seconds);
     options.memory = args.memory.saturating_mul(1 << 20);
+    options.validate().map_err(|error| error.to_string())?;
     Ok(options)
 }
 

@@ -30,6 +30,8 @@ pub(crate) struct Subhistory {
     pub(crate) requests: Vec<Request>,
     /// The same operations for the search, in which a drain is several that begin together.
     pub(crate) operations: Vec<Operation<Call>>,
+    /// The failed updates that `requests` leaves out. Only an explanation reads them.
+    pub(crate) failed: Vec<Request>,
     /// The rules by which `operations` were made from `requests`.
     shapes: Shapes,
 }
@@ -42,13 +44,33 @@ impl Subhistory {
 
     /// Returns a copy in which a read of `nil` says that there was no value.
     pub(crate) fn with_strict_nil(&self, budget: &Budget<'_>) -> Result<Self, ReadError> {
+        let mut shapes = self.shapes.clone();
+        shapes.conventions.strict_nil = true;
+        self.copy(shapes, &self.initial.0, budget)
+    }
+
+    /// Returns a copy with another initial value.
+    pub(crate) fn with_initial(
+        &self,
+        initial: &Datum,
+        budget: &Budget<'_>,
+    ) -> Result<Self, ReadError> {
+        self.shapes.check_range(initial, &self.requests)?;
+        self.copy(self.shapes.clone(), initial, budget)
+    }
+
+    fn copy(
+        &self,
+        shapes: Shapes,
+        initial: &Datum,
+        budget: &Budget<'_>,
+    ) -> Result<Self, ReadError> {
         let bytes = size_of_val(&*self.requests) + size_of_val(&*self.operations);
         budget.spend(bytes).map_err(ReadError::at(1))?;
-        let (mut shapes, requests) = (self.shapes.clone(), self.requests.clone());
-        shapes.conventions.strict_nil = true;
-        let operations = shapes.operations(&requests, &self.initial.0, budget)?;
-        let (key, initial) = (self.key.clone(), self.initial.clone());
-        Ok(Self { key, object: self.object, initial, requests, operations, shapes })
+        let (key, requests, failed) = (self.key.clone(), self.requests.clone(), Vec::new());
+        let operations = shapes.operations(&requests, initial, budget)?;
+        let initial = (initial.clone(), shapes.initial(initial, &requests)?);
+        Ok(Self { key, object: self.object, initial, requests, operations, failed, shapes })
     }
 
     /// Turns places among the operations into places among the requests. A drain stands where its
@@ -132,7 +154,8 @@ impl Plan {
         let missing = Missing::new(stores.map(|(requests, _)| requests));
         for (mut requests, object) in keys.into_iter().zip(objects) {
             let key = requests[0].key.clone();
-            requests.retain(|request| request.counts(conventions));
+            let left_out = requests.extract_if(.., |request| !request.counts(conventions));
+            let failed = left_out.filter(|request| !request.function().reads()).collect();
             requests.shrink_to_fit();
             let (own, deleted) = match object {
                 Object::KeyValue => (missing.initial.clone(), missing.deleted.clone()),
@@ -144,8 +167,8 @@ impl Plan {
             let operations = shapes.operations(&requests, initial, budget)?;
             shapes.check_range(initial, &requests)?;
             let initial = (initial.clone(), shapes.initial(initial, &requests)?);
-            let subhistory = Subhistory { key, object, initial, requests, operations, shapes };
-            plan.subhistories.push(subhistory);
+            let of_key = Subhistory { key, object, initial, requests, operations, failed, shapes };
+            plan.subhistories.push(of_key);
         }
         plan.note(conventions, &missing);
         Ok(plan)

@@ -189,6 +189,14 @@ impl Request {
         }
     }
 
+    /// Returns whether the response says that the operation took no effect.
+    pub(crate) fn has_failed(&self) -> bool {
+        match &self.answer {
+            None => self.end.is_some(),
+            Some(answer) => self.function() == Function::Cas && *answer == Datum::Bool(false),
+        }
+    }
+
     pub(crate) fn reads_nil(&self) -> bool {
         self.function() == Function::Read && self.answer == Some(Datum::Nil)
     }

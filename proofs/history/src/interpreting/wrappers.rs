@@ -20,7 +20,7 @@ fn contents(object: Object, state: &Datum) -> &[Datum] {
 }
 
 /// Returns the values that an operation has found in its object.
-fn seen(object: Object, request: &Request) -> Vec<&Datum> {
+pub(crate) fn seen(object: Object, request: &Request) -> Vec<&Datum> {
     let Some(answer) = &request.answer else { return Vec::new() };
     match request.function() {
         Function::Read | Function::Get => contents(object, answer).iter().collect(),

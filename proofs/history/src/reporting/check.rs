@@ -8,6 +8,7 @@
 //! up. That method can only find an order, which a debug build replays. A violation always comes
 //! from a search.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
@@ -15,13 +16,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use crate::budget::Budget;
+use crate::datum::Datum;
 use crate::error::ReadError;
-use crate::interpreting::plan::Plan;
+use crate::interpreting::plan::{Plan, Subhistory};
 use crate::interpreting::wrappers::refuse_other_shapes;
 use crate::options::Options;
-use crate::reading::edn::Edn;
 use crate::reading::parse::parse;
 use crate::reading::source::Pipe;
+use crate::reporting::evidence;
 use crate::reporting::report::{Outcome, Report};
 use crate::searching::decide::{Decision, decide, decide_briefly};
 use crate::searching::search::Effort;
@@ -65,8 +67,7 @@ fn check_until(
     let start = Instant::now();
     let stop = || interrupt.load(Ordering::Relaxed) || start.elapsed() >= options.time;
     let budget = Budget::new(options.memory, &stop);
-    let initial = options.initial.as_deref().map(Edn::argument).transpose();
-    let initial = initial.map_err(|why| ReadError { line: 1, why: format!("--initial: {why}") })?;
+    let initial = options.parsed_initial()?;
     let plan = parse(input, initial.as_ref(), &budget)
         .and_then(|parsed| Plan::new(parsed, options, initial.as_ref(), &budget));
     let plan = if budget.is_exhausted() { Plan::default() } else { plan? };
@@ -78,7 +79,8 @@ fn check_until(
         () if stop() => "the check reached its time limit: raise --seconds",
         () => "the check reached its memory limit: raise --memory",
     };
-    let mut report = Report { plan, decisions, limit, with_strict_nil: None };
+    let mut report =
+        Report { plan, decisions, limit, with_strict_nil: None, passing_initial: None };
     if options.strict_nil != Some(true) {
         refuse_omitted_answers(&report)?;
     }
@@ -90,7 +92,40 @@ fn check_until(
     if options.strict_nil.is_none() && report.outcome() == Outcome::Linearizable {
         report.with_strict_nil = with_strict_nil(&report.plan, effort);
     }
+    if initial.is_none() {
+        report.passing_initial = passing_initial(&report, effort);
+    }
+    for (key, decision) in report.plan.subhistories.iter().zip(&mut report.decisions) {
+        if let Decision::Conflict(conflict) = decision {
+            evidence::complete(key, conflict);
+        }
+    }
     Ok(report)
+}
+
+/// Looks for an initial value with which a violated history is linearizable: 0, or a number that
+/// the conflict has read. Each key gets only a short search.
+fn passing_initial(report: &Report, effort: Effort<'_>) -> Option<i64> {
+    let (violated, conflict) = report.keys().find_map(|key| match key.decision {
+        Decision::Conflict(conflict) => Some((key.of, conflict)),
+        _ => None,
+    })?;
+    let mut numbers = BTreeSet::from([0]);
+    if evidence::failed_write(violated, conflict).is_none() {
+        numbers.extend(evidence::numbers_read(violated, conflict));
+    }
+    numbers.into_iter().find(|number| {
+        let initial = Datum::Int(*number);
+        let passes = |key: &Subhistory| {
+            let budget = Budget::new(effort.bytes, effort.stop);
+            key.with_initial(&initial, &budget).is_ok_and(|key| {
+                let effort = Effort { bytes: budget.left(), ..effort };
+                matches!(decide_briefly(&key, effort), Decision::Order(_))
+            })
+        };
+        let mut others = report.plan.subhistories.iter().filter(|key| key.key != violated.key);
+        initial != violated.initial.0 && passes(violated) && others.all(passes)
+    })
 }
 
 /// Returns the verdict that `--strict-nil true` would give a linearizable history, unless that is

@@ -1,6 +1,7 @@
 //! The entry points that run all phases of a check, and the results that they return.
 
 pub(crate) mod check;
+mod evidence;
 pub(crate) mod judge;
 mod render;
 pub(crate) mod report;

@@ -9,6 +9,7 @@ use crate::datum::Datum;
 use crate::object::{Call, Function, Object};
 use crate::reading::entry::Verb;
 use crate::reading::number::number;
+use crate::reporting::evidence::{failed_write, unfinished_writes};
 use crate::reporting::report::{KeyReport, Outcome, Report, Span};
 use crate::searching::decide::Decision;
 use crate::searching::explain::accesses;
@@ -17,6 +18,8 @@ use crate::value::Value;
 
 /// The most operations, and the most undecided keys, that the text lists.
 const LISTED: usize = 12;
+/// The most operations that it lists for a mutex, whose earlier hand-overs are all alike.
+const LISTED_FOR_MUTEX: usize = 6;
 
 impl Report {
     /// Returns the assumptions on which the verdict depends, one for each line of the report. The
@@ -50,7 +53,7 @@ impl Report {
                     );
                 }
                 lines.extend(text_and_number(key));
-                if may_show_initial_value(key) {
+                if self.passing_initial.is_some() || may_show_initial_value(key) {
                     lines.push(
                         "the object starts with the initial value shown above (set another with \
                          --initial)"
@@ -72,7 +75,7 @@ impl Report {
                 "key": key.of.key.plain().to_string(), "object": key.object().name(),
                 "verdict": word(key.outcome()), "operations": key.of.requests.len(),
                 "part": part.into_iter().map(|span| self.row(span)).collect::<Vec<_>>(),
-                "initial": initial(key),
+                "initial": initial(key), "notes": self.notes(key),
             })
         };
         let (mut objects, verdict) =
@@ -81,7 +84,7 @@ impl Report {
             // A program that asks whether all objects hold must not hear yes.
             objects.push(json!({
                 "key": "nil", "object": "", "verdict": verdict, "operations": 0, "part": [],
-                "initial": "",
+                "initial": "", "notes": [],
             }));
         }
         json!({
@@ -89,6 +92,7 @@ impl Report {
             "assumed": self.assumptions(), "unknown_outcomes": self.unknown_outcomes(),
             "succeeded": self.plan.successes, "failed": self.plan.failures,
             "depends_on_nil_default": self.with_strict_nil.is_some(),
+            "passes_with_initial": self.passing_initial,
         })
     }
 
@@ -110,6 +114,23 @@ impl Report {
             Outcome::Vacuous => "vacuous: no operation succeeded",
             Outcome::Unknown => "undecided: the check stopped early",
         }
+    }
+
+    /// Returns the sentences that follow the operations of a conflict.
+    fn notes(&self, key: KeyReport<'_>) -> Vec<String> {
+        let Decision::Conflict(conflict) = key.decision else { return Vec::new() };
+        let unfinished = unfinished_writes(key.of, conflict).into_iter().map(|write| {
+            format!(
+                "a value above may come from an operation without a response: {}",
+                self.row(Span(write))
+            )
+        });
+        let failed = failed_write(key.of, conflict).map(|write| {
+            format!("the last attempt to store a value above failed: {}", self.row(Span(write)))
+        });
+        let of_object =
+            odd_element(key).or_else(|| lost_element(key)).or_else(|| second_holder(key));
+        of_object.into_iter().chain(unfinished).chain(failed).collect()
     }
 
     /// Prints an operation with its place in the file, and with its process if it has one.
@@ -138,6 +159,9 @@ impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let outcome = self.outcome();
         f.write_str(self.headline())?;
+        if let Some(initial) = self.passing_initial {
+            write!(f, ", but it passes with --initial {initial}")?;
+        }
         let mut operations = count(self.plan.successes, "operation");
         if self.plan.failures + self.unknown_outcomes() > 0 {
             operations += " succeeded";
@@ -170,17 +194,16 @@ impl fmt::Display for Report {
                         "\n  {name}no sequential order explains these results, whether or not the \
                          other operations took effect"
                     )?;
-                    if ids.len() > LISTED {
-                        let more = count(ids.len() - LISTED, "earlier operation");
+                    let listed =
+                        if key.object() == Object::Mutex { LISTED_FOR_MUTEX } else { LISTED };
+                    if ids.len() > listed {
+                        let more = count(ids.len() - listed, "earlier operation");
                         write!(f, "\n    {more} (listed by --json), and")?;
                     }
-                    key.excerpt(LISTED)
+                    key.excerpt(listed)
                         .iter()
                         .try_for_each(|it| write!(f, "\n    {}", self.row(*it)))?;
-                    odd_element(key)
-                        .or_else(|| lost_element(key))
-                        .iter()
-                        .try_for_each(|line| write!(f, "\n  {line}"))?;
+                    self.notes(key).iter().try_for_each(|line| write!(f, "\n  {line}"))?;
                 }
             }
         }
@@ -210,8 +233,12 @@ fn initial(key: KeyReport<'_>) -> String {
 }
 
 /// Returns whether another initial value may explain a conflict: it is one operation that no write
-/// precedes, or its last answer is the first that concerns some register.
+/// precedes, or its last answer is the first that concerns some register. A failed write of the
+/// value is the likelier cause.
 fn may_show_initial_value(key: KeyReport<'_>) -> bool {
+    if matches!(key.decision, Decision::Conflict(ids) if failed_write(key.of, ids).is_some()) {
+        return false;
+    }
     let witness = key.witness();
     let mut writes = key.operations().filter(|span| span.0.function().overwrites());
     if let [only] = witness[..] {
@@ -241,6 +268,21 @@ fn text_and_number(key: KeyReport<'_>) -> Option<String> {
         let mut inputs = key.of.requests.iter().map(|request| &request.input);
         let input = inputs.find(|input| is_twin(input, answer) || is_twin(answer, input))?;
         Some(format!("a string never equals a number, so {answer} differs from {input}"))
+    })
+}
+
+/// Counts the acquires and releases of a mutex, if their numbers show that it had two holders.
+fn second_holder(key: KeyReport<'_>) -> Option<String> {
+    let acquires = |span: &Span<'_>| span.0.function() == Function::Acquire;
+    let ends = key.witness().into_iter().filter(acquires).filter_map(|span| span.0.end);
+    let last = ends.max_by_key(|end| end.event).filter(|_| key.object() == Object::Mutex)?;
+    let ends = key.operations().filter(acquires).filter_map(Span::end);
+    let acquired = ends.filter(|end| *end <= last.event).count();
+    let releases = key.operations().filter(|span| span.0.function() == Function::Release);
+    let released = releases.filter(|span| span.begin() < last.event).count();
+    (acquired > released + 1).then(|| {
+        let (acquired, released) = (count(acquired, "acquire"), count(released, "release"));
+        format!("by line {}, {acquired} had succeeded, with at most {released}", last.line)
     })
 }
 

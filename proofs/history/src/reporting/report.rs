@@ -31,6 +31,8 @@ pub struct Report {
     pub(crate) limit: &'static str,
     /// The outcome with `--strict-nil true`, if it differs and the option was left to its default.
     pub(crate) with_strict_nil: Option<Outcome>,
+    /// A value of `--initial` that removes the violation, if the option was left to its default.
+    pub(crate) passing_initial: Option<i64>,
 }
 
 impl Report {

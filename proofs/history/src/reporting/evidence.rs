@@ -1,0 +1,120 @@
+//! The operations that a reader needs beside a conflict. They change no verdict.
+
+use std::collections::BTreeSet;
+
+use crate::datum::Datum;
+use crate::interpreting::plan::Subhistory;
+use crate::interpreting::request::Request;
+use crate::interpreting::wrappers::seen;
+use crate::object::{Function, Object};
+
+/// The most reads of a conflict, and the most values of one read, whose writes are looked up.
+const TRACED: usize = 3;
+
+/// Adds the completed writes that a conflict's last reads saw, and the releases between its
+/// acquires. A conflict stays one when it grows.
+pub(super) fn complete(key: &Subhistory, conflict: &mut Vec<usize>) {
+    let added = match key.object {
+        Object::Mutex => hand_overs(key, conflict),
+        _ => sources(key, conflict),
+    };
+    conflict.extend(added.into_iter().filter(|id| key.requests[*id].answer.is_some()));
+    conflict.sort_unstable();
+    conflict.dedup();
+}
+
+/// Returns the writes without a response that a conflict's last reads may have seen.
+pub(super) fn unfinished_writes<'k>(key: &'k Subhistory, conflict: &[usize]) -> Vec<&'k Request> {
+    let writes = sources(key, conflict).into_iter().map(|id| &key.requests[id]);
+    writes.filter(|write| write.end.is_none()).collect()
+}
+
+/// Returns a failed write that was the last attempt to store a value that a conflict has read.
+pub(super) fn failed_write<'k>(key: &'k Subhistory, conflict: &[usize]) -> Option<&'k Request> {
+    last_reads(key, conflict).find_map(|read| {
+        let mut values: BTreeSet<_> = accesses(key.object, read, false).into_iter().collect();
+        let all = key.requests.iter().chain(&key.failed);
+        let mut earlier: Vec<_> = all.filter(|write| may_precede(write, read)).collect();
+        // A failed `cas` is routine, so it counts only if nothing else has written the value.
+        let is_routine = |write: &Request| write.function() == Function::Cas && write.has_failed();
+        earlier.sort_by_key(|write| (!is_routine(write), end(write)));
+        earlier.into_iter().rfind(|write| {
+            let written = accesses(key.object, write, true);
+            written.iter().filter(|value| values.remove(*value)).count() > 0 && write.has_failed()
+        })
+    })
+}
+
+/// Returns the whole numbers that a conflict's last reads saw.
+pub(super) fn numbers_read(key: &Subhistory, conflict: &[usize]) -> Vec<i64> {
+    let values = last_reads(key, conflict).flat_map(|read| seen(key.object, read));
+    let number = |value: &Datum| if let Datum::Int(number) = value { Some(*number) } else { None };
+    values.filter_map(number).take(TRACED).collect()
+}
+
+/// Returns the latest write of each value that a conflict reads, unless the conflict has one.
+fn sources(key: &Subhistory, conflict: &[usize]) -> Vec<usize> {
+    let mut sources = BTreeSet::new();
+    // The read of a set sees many elements that have no part in the conflict.
+    for read in last_reads(key, conflict).filter(|_| key.object != Object::Set) {
+        for value in accesses(key.object, read, false).into_iter().take(TRACED) {
+            let is_source = |write: &Request| {
+                may_precede(write, read)
+                    && !write.has_failed()
+                    && accesses(key.object, write, true).contains(&value)
+            };
+            if !conflict.iter().any(|id| is_source(&key.requests[*id])) {
+                sources.extend(key.requests.iter().rposition(is_source));
+            }
+        }
+    }
+    sources.into_iter().collect()
+}
+
+/// Returns the acquires and releases between the first and the last response of a conflict.
+fn hand_overs(key: &Subhistory, conflict: &[usize]) -> Vec<usize> {
+    let ends = conflict.iter().map(|id| end(&key.requests[*id]));
+    let Some((first, last)) = ends.clone().min().zip(ends.max()) else { return Vec::new() };
+    let is_between = |request: &Request| match request.function() {
+        Function::Release => first < end(request) && request.begin.event < last,
+        // An acquire that ends later is still waiting.
+        Function::Acquire => (first..last).contains(&end(request)),
+        _ => false,
+    };
+    (0..key.requests.len()).filter(|id| is_between(&key.requests[*id])).collect()
+}
+
+fn last_reads<'k>(key: &'k Subhistory, conflict: &[usize]) -> impl Iterator<Item = &'k Request> {
+    let requests = conflict.iter().rev().map(|id| &key.requests[*id]);
+    requests.filter(|request| !seen(key.object, request).is_empty()).take(TRACED)
+}
+
+/// Returns the event at which an operation ends, or `usize::MAX` if it has no response.
+fn end(request: &Request) -> usize {
+    request.end.map_or(usize::MAX, |end| end.event)
+}
+
+fn may_precede(write: &Request, read: &Request) -> bool {
+    write.begin.event < end(read) && write.begin.event != read.begin.event
+}
+
+/// Returns the values that an operation tries to write, or else those that it has read. In a
+/// transaction, each comes after its register.
+fn accesses(object: Object, request: &Request, writes: bool) -> Vec<&[Datum]> {
+    let values = match request.function() {
+        Function::Txn => {
+            let answer = request.answer.as_ref().filter(|answer| answer.list().is_some());
+            let steps = answer.unwrap_or(&request.input).members().iter();
+            return (steps.filter_map(|step| step.members().split_first()))
+                .filter(|(name, _)| matches!(name.text(), Some("w" | "write")) == writes)
+                .map(|(_, access)| access)
+                .collect();
+        }
+        _ if !writes => seen(object, request),
+        Function::Cas => request.input.members().iter().skip(1).collect(),
+        Function::Write | Function::Put | Function::Enqueue => vec![&request.input],
+        Function::Add if object == Object::Set => vec![&request.input],
+        _ => Vec::new(),
+    };
+    values.into_iter().map(std::slice::from_ref).collect()
+}

@@ -1,0 +1,62 @@
+//! An explanation names the operations that a reader needs.
+
+use bisim_history::{Options, check};
+
+use crate::meaning::table;
+
+fn report(text: &str) -> String {
+    check(text.as_bytes(), &Options::default()).expect("it is a history").to_string()
+}
+
+#[test]
+fn the_write_that_a_read_saw_is_listed() {
+    for (end, row) in [("ok", "write 1\n"), ("info", "write 1 → ?")] {
+        let reads = table("read > 1; read > nil");
+        let said = report(&format!("1\t:invoke\t:write\t1\n{reads}1\t:{end}\t:write\t1\n"));
+        assert!([row, "read → 1", "read → nil"].iter().all(|it| said.contains(it)), "{said}");
+    }
+}
+
+#[test]
+fn a_failed_write_of_the_value_is_named() {
+    for (operations, is_named) in [
+        ("write 1> fail; read > 1", true),
+        ("write 1; write 2; cas [2 1]> fail; read > 1", false),
+        ("write 2; cas [2 1]> fail; read > 1", true),
+        ("enqueue 1> fail; dequeue > 1", true),
+        ("add 2; add 1> fail; read > #{1 2}", true),
+        ("txn [[:w :a 1]]> fail; txn [[:r :a nil]] > [[:r :a 1]]", true),
+        ("txn [[:w :b 1]]> fail; txn [[:r :a nil]] > [[:r :a 1]]", false),
+        ("write 1> fail; write 1; write 2; read > 1", false),
+        ("read > 1; write 1> fail", false),
+    ] {
+        let said = report(&table(operations));
+        assert_eq!(said.contains("→ failed"), is_named, "{said}");
+        assert!(!(is_named && said.contains("--initial")), "{said}");
+    }
+}
+
+#[test]
+fn a_second_holder_is_shown_with_the_last_hand_overs() {
+    let acquire = |id| format!("{id}\t:invoke\t:acquire\tnil\n{id}\t:ok\t:acquire\tnil\n");
+    let hand_over =
+        |id| format!("{id}\t:invoke\t:release\tnil\n{}{id}\t:ok\t:release\tnil\n", acquire(id + 1));
+    let said = report(&[acquire(0), (0..30).map(hand_over).collect(), acquire(31)].concat());
+    let rows = |verb| said.lines().filter(|line| line.ends_with(verb)).count();
+    assert_eq!((rows("acquire"), rows("release")), (3, 3), "{said}");
+    assert!(said.ends_with("32 acquires had succeeded, with at most 30 releases"), "{said}");
+}
+
+#[test]
+fn the_first_line_names_an_initial_value_only_if_the_whole_history_passes_with_it() {
+    for (operations, advice) in [
+        ("read > 0; write 1; read > 1", ", but it passes with --initial 0"),
+        ("cas [3 0]> fail; cas [0 1]", ", but it passes with --initial 0"),
+        ("read > 7; write 1", ", but it passes with --initial 7"),
+        ("read > 0; write 1; read > 0", ""),
+        ("read [:a nil] > [:a 0]; read [:b nil] > [:b 1]", ""),
+    ] {
+        let said = report(&table(operations));
+        assert!(said.starts_with(&format!("not linearizable{advice} ·")), "{said}");
+    }
+}
