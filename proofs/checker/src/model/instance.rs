@@ -167,7 +167,7 @@ impl Instance {
         bug: Option<&'static str>,
         options: &Options,
     ) -> CheckReport {
-        let Decided { mut outcome, failure, audit, without_cause, has_formatted } =
+        let Decided { mut outcome, failure, audit, without_cause, has_formatted, leaving } =
             self.prepared.decide(options);
         outcome.leave_out(|class| self.absent[class]);
         let mut report = self.report(params, bug, outcome);
@@ -178,6 +178,9 @@ impl Instance {
             }
         }
         audit.into_iter().for_each(|audit| report.remark(Remark::Audit(audit)));
+        if report.outcome.complete() {
+            leaving.into_iter().for_each(|class| report.note_leaving(class));
+        }
         if has_formatted {
             report.remark(Remark::Formatted);
         }

@@ -235,7 +235,7 @@ impl Prepared {
         let memory = memory::Watch::start();
         let properties = self.classes.temporal(&self.model);
         let (
-            Decided { mut outcome, mut failure, audit, mut without_cause, has_formatted },
+            Decided { mut outcome, mut failure, audit, mut without_cause, has_formatted, leaving },
             recording,
         ) = self.record(&properties, (options, strategy));
         if options.temporal && !properties.is_empty() {
@@ -260,7 +260,7 @@ impl Prepared {
             Some(failure) => failure.enter(&mut outcome),
             None => outcome.cut_by(outcome.cut),
         }
-        Decided { outcome, failure, audit, without_cause, has_formatted }
+        Decided { outcome, failure, audit, without_cause, has_formatted, leaving }
     }
 
     /// Searches, and records what the temporal properties need if this search can do so.
@@ -315,6 +315,7 @@ impl Prepared {
                     audit,
                     without_cause: Vec::new(),
                     has_formatted: false,
+                    leaving: Vec::new(),
                 }
             }
             // Stateright has no path to a panic.

@@ -6,7 +6,7 @@ use super::{
     CheckReport, Note, PropertyInfo, PropertyReport, Trace, count, counted, line, render,
     unused_option_line,
 };
-use crate::{Cut, Engine, PropertyVerdict, UntypedOutcome, Verdict};
+use crate::{Cut, Engine, PropertyVerdict, Verdict};
 
 /// Formats the whole report: the verdict on each property, the statistics, the counterexamples, and
 /// the overall verdict.
@@ -42,7 +42,7 @@ impl CheckReport {
             ));
         }
         lines.extend(self.unused_options().map(unused_option_line));
-        lines.push(format!("  {}", actions_line(&self.outcome)));
+        lines.push(format!("  {}", actions_line(self)));
         lines.push(format!("  {}", counts_line(self)));
         lines.extend(self.partial_audit().map(|audit| format!("  {}", audit.line())));
         lines.extend(self.formatting_line().map(|text| format!("  {text}")));
@@ -225,7 +225,8 @@ fn property_line(property: &PropertyReport, report: &CheckReport) -> String {
     format!("  {mark} {kind:<9} {name} · {verdict}{source}{under}")
 }
 
-fn actions_line(outcome: &UntypedOutcome) -> String {
+fn actions_line(report: &CheckReport) -> String {
+    let outcome = &report.outcome;
     let (all, actions) = (outcome.actions.len(), outcome.actions.iter());
     let dead: Vec<_> = actions.clone().filter(|a| a.taken == 0).map(|a| a.name).collect();
     let counts: Vec<_> = actions.map(|a| format!("{} {}", a.name, count(a.taken))).collect();
@@ -234,7 +235,11 @@ fn actions_line(outcome: &UntypedOutcome) -> String {
         dead if outcome.cut.is_some() => format!(" · not taken yet: {}", dead.join(", ")),
         dead => format!(" · never enabled: {}", dead.join(", ")),
     };
-    format!("actions {}/{all} taken{names} · {}", all - dead.len(), counts.join(", "))
+    let leaving = match report.actions_leaving_boundary().as_slice() {
+        [] => String::new(),
+        classes => format!(" · always leaves the bounds: {}", classes.join(", ")),
+    };
+    format!("actions {}/{all} taken{names}{leaving} · {}", all - dead.len(), counts.join(", "))
 }
 
 fn counts_line(report: &CheckReport) -> String {

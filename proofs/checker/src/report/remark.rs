@@ -43,6 +43,9 @@ impl PartialAudit {
 /// The start of the note on an option that has no effect.
 const UNUSED: &str = "an option has no effect · ";
 
+/// The start of the note on a class of actions whose every step leaves the boundary.
+const LEAVING: &str = "always leaves the boundary · ";
+
 /// Returns the line of a report for an option that has no effect.
 pub(crate) fn unused_option_line(note: &str) -> String {
     format!("  ! {:<9} {UNUSED}{note}", "note")
@@ -82,6 +85,20 @@ impl CheckReport {
     /// Returns the notes on the options that have no effect.
     pub(super) fn unused_options(&self) -> impl Iterator<Item = &str> {
         self.outcome.properties.iter().filter_map(|entry| entry.name.strip_prefix(UNUSED))
+    }
+
+    /// Notes that every step of `class` leaves the boundary. The note is never freed.
+    pub(crate) fn note_leaving(&mut self, class: &str) {
+        let name = format!("{LEAVING}{class}").leak();
+        self.outcome.properties.push(PropertyOutcome::of(name, &Expectation::Sometimes, false));
+    }
+
+    /// Returns the classes of actions whose every step leaves the boundary, so that the search has
+    /// explored nothing after them. Only a complete search by [`Engine::Bisim`] finds them, and not
+    /// one of [`Check::of_actors`](crate::Check::of_actors).
+    pub fn actions_leaving_boundary(&self) -> Vec<&'static str> {
+        let entries = self.outcome.properties.iter();
+        entries.filter_map(|entry| entry.name.strip_prefix(LEAVING)).collect()
     }
 
     /// Returns the line of a report for a search that had to format its states.

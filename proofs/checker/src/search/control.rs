@@ -23,6 +23,8 @@ pub(crate) struct Control {
     /// Distinct states so far: those of this process, and those of the others.
     distinct: AtomicU64,
     elsewhere: AtomicU64,
+    /// The number of states whose steps this process has taken, if it shows its progress.
+    explored: AtomicU64,
     /// The bytes that workers are about to take.
     promised: AtomicU64,
     gauge: memory::Gauge,
@@ -63,6 +65,7 @@ impl Control {
             recording,
             distinct: AtomicU64::new(0),
             elsewhere: AtomicU64::new(0),
+            explored: AtomicU64::new(0),
             promised: AtomicU64::new(0),
             gauge: memory::Gauge::new(workers),
             ended: AtomicBool::new(false),
@@ -120,6 +123,18 @@ impl Control {
     /// Distinct states so far.
     pub(crate) fn distinct(&self) -> u64 {
         self.distinct.load(Relaxed) + self.elsewhere.load(Relaxed)
+    }
+
+    /// Notes that a worker has taken every step from `states` more states.
+    pub(crate) fn note_explored(&self, states: usize) {
+        if self.options.progress {
+            self.explored.fetch_add(states as u64, Relaxed);
+        }
+    }
+
+    /// Returns the number of states that this process has found, but not yet explored.
+    pub(crate) fn waiting(&self) -> u64 {
+        self.distinct.load(Relaxed).saturating_sub(self.explored.load(Relaxed))
     }
 
     /// Ends the search because another process has ended it, or the model has a fault.

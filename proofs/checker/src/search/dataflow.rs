@@ -143,7 +143,11 @@ fn build(scope: Scope<'_, u32>, control: &Arc<Control>, part: &Rc<RefCell<Box<dy
                     levels = Levels::default();
                 }
                 if let Some(progress) = &mut progress {
-                    progress.report(control.distinct(), part.found().depth);
+                    progress.report(
+                        control.distinct(),
+                        Some(control.waiting()),
+                        part.found().depth,
+                    );
                 }
             }
         })

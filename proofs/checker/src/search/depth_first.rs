@@ -149,7 +149,11 @@ impl Driver<'_> {
                 while work.explore(&mut |_| {}) {}
             });
             if let Some(progress) = &mut progress {
-                progress.report(control.distinct(), self.work.found().depth);
+                progress.report(
+                    control.distinct(),
+                    Some(control.waiting()),
+                    self.work.found().depth,
+                );
             }
         }
         let paths = self.paths.iter().map(|(end, generation)| (*end, generation.path_to(*end)));

@@ -38,6 +38,8 @@ pub(crate) struct Found {
     pub(crate) depth: u32,
     /// The steps that were taken, for each class of actions.
     pub(crate) taken: Vec<u64>,
+    /// The number of those steps that are known to lead outside the boundary, for each class.
+    pub(crate) left_boundary: Vec<u64>,
     /// The states in the shard that has the worker's number, each with its parent.
     #[serde(skip)]
     pub(crate) parents: Parents,
@@ -74,6 +76,7 @@ impl Found {
             generations: Vec::new(),
             paths: Vec::new(),
             taken,
+            left_boundary: self.left_boundary.clone(),
             ends,
             step_ends,
             fault: self.fault.clone(),

@@ -39,7 +39,8 @@ impl Line {
     fn next(&mut self, text: &str) -> String {
         (self.last, self.is_shown) = (Instant::now(), true);
         if self.is_terminal {
-            return format!("\r{text}\x1b[K");
+            // Wrapping is turned off meanwhile, because `\r` returns only within the last row.
+            return format!("\x1b[?7l\r{text}\x1b[K\x1b[?7h");
         }
         self.pause = Duration::from_secs(60).min(2 * self.pause);
         format!("{text}\n")
@@ -74,8 +75,8 @@ impl Progress {
         options.progress.then(start)
     }
 
-    /// Writes the line, if it is time.
-    pub(crate) fn report(&mut self, distinct: u64, depth: u32) {
+    /// Writes the line, if it is time. `waiting` counts the unexplored states, if the engine can.
+    pub(crate) fn report(&mut self, distinct: u64, waiting: Option<u64>, depth: u32) {
         let Some(elapsed) = self.line.due() else { return };
         let rate = distinct.saturating_sub(self.distinct) as f64 / elapsed.as_secs_f64();
         let expected = self.expected.map(|all| format!(" of {}", count(all))).unwrap_or_default();
@@ -84,7 +85,8 @@ impl Progress {
         let room = memory::room_for_states(distinct).filter(|_| self.distinct > 0);
         let room = room.map(|room| format!(", memory for about {} more", count(round(room))));
         let room = room.unwrap_or_default();
-        let states = format!("{states}{expected} distinct states");
+        let waiting = waiting.map(|states| format!(", {} waiting", count(states)));
+        let states = format!("{states}{expected} distinct states{}", waiting.unwrap_or_default());
         self.line.show(&format!("  {states}, {} {depth}, {rate} states/s{room}", self.length));
         self.distinct = distinct;
     }

@@ -34,6 +34,8 @@ pub(crate) struct Decided {
     pub(crate) without_cause: Vec<usize>,
     /// True if the search has formatted every state that may have Stateright's sets.
     pub(crate) has_formatted: bool,
+    /// The classes of actions that were taken, and whose every step led outside the boundary.
+    pub(crate) leaving: Vec<&'static str>,
 }
 
 impl Decided {
@@ -134,7 +136,15 @@ pub(crate) fn decide(
         audit => audit.as_ref().and_then(Audit::gap),
     };
     let has_formatted = control.audit.as_ref().is_some_and(Audit::has_formatted);
-    Decided { outcome, failure, audit, without_cause: Vec::new(), has_formatted }
+    let leaving = always_leaving(&outcome.actions, &found);
+    Decided { outcome, failure, audit, without_cause: Vec::new(), has_formatted, leaving }
+}
+
+/// Returns the value of [`Decided::leaving`].
+fn always_leaving(actions: &[ActionCount], found: &[Found]) -> Vec<&'static str> {
+    let left = |class: usize| found.iter().map(|part| part.left_boundary[class]).sum::<u64>();
+    let taken = actions.iter().enumerate().filter(|(_, action)| action.taken > 0);
+    taken.filter(|(class, action)| left(*class) == action.taken).map(|(_, it)| it.name).collect()
 }
 
 /// Searches with the workers of this process. Returns what each has found.

@@ -122,7 +122,7 @@ where
             stop.store(true, Relaxed);
         }
         if let Some(progress) = &mut progress {
-            progress.report(distinct, checker.max_depth() as u32);
+            progress.report(distinct, None, checker.max_depth() as u32);
         }
         sleep(Duration::from_millis(if distinct < 10_000 { 1 } else { 10 }));
     }

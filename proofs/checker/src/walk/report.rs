@@ -111,6 +111,8 @@ pub struct WalkReport {
     pub properties: Vec<WalkedProperty>,
     /// The number of steps that each class of actions took.
     pub actions: Vec<ActionCount>,
+    /// The classes of actions whose every step left the boundary, so that no walk went on after it.
+    pub(crate) actions_leaving_boundary: Vec<&'static str>,
     /// The fault of the model that has ended the walks, such as a panic.
     pub fault: Option<Fault>,
     /// The trace to the state in which the model has panicked.
@@ -135,6 +137,7 @@ impl WalkReport {
             steps: 0,
             properties: Vec::new(),
             actions: Vec::new(),
+            actions_leaving_boundary: Vec::new(),
             fault,
             fault_trace: None,
             elapsed: Duration::ZERO,
@@ -159,6 +162,8 @@ impl WalkReport {
         let property = |index| WalkedProperty::new(rules, (params, bug), &tally, index);
         let properties = (0..instance.properties.len()).map(property).collect();
         let classes = instance.prepared().classes.names.iter().zip(tally.taken);
+        let leaving = classes.clone().zip(tally.left_boundary);
+        let leaving = leaving.filter(|((_, taken), left)| *left > 0 && taken == left);
         let present = classes.zip(&instance.absent).filter(|(_, absent)| !**absent);
         let (fault, path) = match tally.failure {
             Some(Failure::Panic(fault, path)) => (Some(fault), path),
@@ -170,6 +175,7 @@ impl WalkReport {
             steps,
             properties,
             actions: present.map(|((name, taken), _)| ActionCount { name, taken }).collect(),
+            actions_leaving_boundary: leaving.map(|((name, _), _)| *name).collect(),
             fault_trace: path.map(|path| trace_to_panic(rules, path)),
             ..Self::empty(instance.target, options, fault)
         }
@@ -206,7 +212,11 @@ impl WalkReport {
         let taken = self.actions.iter().filter(|action| action.taken > 0).count();
         let each = self.actions.iter().map(|a| format!("{} {}", a.name, count(a.taken)));
         let each = each.collect::<Vec<_>>().join(", ");
-        lines.push(format!("  actions {taken}/{} taken · {each}", self.actions.len()));
+        let leaving = match self.actions_leaving_boundary.as_slice() {
+            [] => String::new(),
+            classes => format!(" · left the bounds each time: {}", classes.join(", ")),
+        };
+        lines.push(format!("  actions {taken}/{} taken{leaving} · {each}", self.actions.len()));
         lines.push(format!(
             "  {} up to depth {} · {} · seed {} · {:.2} s",
             counted(self.walks as usize, "walk"),

@@ -23,6 +23,8 @@ pub(super) struct Tally {
     pub(super) walks: u64,
     /// The steps of each class.
     pub(super) taken: Vec<u64>,
+    /// The number of those steps that left the boundary, and that the walk therefore undid.
+    pub(super) left_boundary: Vec<u64>,
     /// For each check, the number of walks that have decided it after their prefix.
     pub(super) hits: Vec<u64>,
     /// For each check, the shortest of these walks. That of a temporal property has a cycle.
@@ -34,7 +36,7 @@ impl Tally {
     pub(super) fn new(rules: &Rules<'_>) -> Self {
         let (classes, checks) = (&rules.instance.prepared().classes.names, rules.checks.len());
         let (taken, hits, paths) = (vec![0; classes.len()], vec![0; checks], vec![None; checks]);
-        Self { walks: 0, taken, hits, paths, failure: None }
+        Self { walks: 0, taken, left_boundary: vec![0; classes.len()], hits, paths, failure: None }
     }
 
     /// Adds later walks, unless an earlier one has failed.
@@ -44,6 +46,7 @@ impl Tally {
         }
         self.walks += later.walks;
         self.taken.iter_mut().zip(later.taken).for_each(|(sum, more)| *sum += more);
+        self.left_boundary.iter_mut().zip(later.left_boundary).for_each(|(sum, more)| *sum += more);
         for (check, (path, hits)) in later.paths.into_iter().zip(later.hits).enumerate() {
             path.into_iter().for_each(|path| self.note(check, path, hits));
         }
@@ -162,12 +165,14 @@ impl<'r> Walker<'r> {
             let action = self.trying.insert(actions.swap_remove(index));
             let next = rules.model.next_state(walk.path.last(), action.clone());
             let Some((action, next)) = self.trying.take().zip(next) else { continue };
-            self.tally.taken[action.class()] += 1;
+            let class = action.class();
+            self.tally.taken[class] += 1;
             walk.path.steps.push((action, next));
             self.check(walk, false);
             if rules.is_within(&walk.path) {
                 return true;
             }
+            self.tally.left_boundary[class] += 1;
             walk.path.steps.pop();
         }
         false

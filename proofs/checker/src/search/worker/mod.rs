@@ -200,6 +200,7 @@ pub(crate) fn run<M: Model<State: Plain, Action: PlainAction> + 'static>(
             undecided: Vec::new(),
             found: Found {
                 taken: vec![0; search.classes],
+                left_boundary: vec![0; search.classes],
                 ends: vec![None; search.properties.len()],
                 step_ends: vec![None; search.steps.len()],
                 ..Found::default()
@@ -406,6 +407,9 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
 
     #[inline]
     fn record_step(&mut self, action: &M::Action, to: u64) {
+        if to == OUTSIDE {
+            self.found.left_boundary[(self.search.class_of)(action)] += 1;
+        }
         if self.recorder.is_on() {
             self.recorder.step(to, &|| self.search.untyped_action(action));
         }
@@ -466,7 +470,9 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
             let expand = AssertUnwindSafe(|| self.expand(block, &mut actions, send));
             let expanded = catch_unwind(expand);
             self.actions = actions;
-            explored += expanded.unwrap_or_else(|payload| resume_unwind(payload));
+            let states = expanded.unwrap_or_else(|payload| resume_unwind(payload));
+            self.control.note_explored(states);
+            explored += states;
         }
         true
     }
