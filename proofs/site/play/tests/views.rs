@@ -120,6 +120,8 @@ fn other_wins_count_and_stay_won() {
             "ElectionSafety",
             6,
         ),
+        // The first vote is no longer in flight when the second is cast.
+        ("raft:votes-twice/timeout-0 timeout-1 rv-0-2 v-2-0 rv-1-2 v-2-1", "OneVoteInATerm", 5),
         // The two never lead at the same time.
         ("raft:half-is-a-majority/timeout-0 restart-0 timeout-1", "ElectionSafety", 3),
         // The only server that knows of the commit forgets it.

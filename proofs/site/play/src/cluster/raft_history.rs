@@ -3,6 +3,9 @@
 //! The model's invariants see one state. A server that restarts or overwrites its log removes the
 //! evidence from that state, so these also compare the last step with every earlier one.
 
+use std::collections::BTreeMap;
+
+use bisim_small::raft::Body;
 use bisim_small_proofs::cluster::{Algorithm, Run, Step};
 use bisim_small_proofs::raft::{Entry, Node, Raft, leads};
 
@@ -20,6 +23,7 @@ pub(super) fn invariants(run: &Run<Raft>) -> Vec<(&'static str, bool)> {
             "ElectionSafety" => always(|step, other| {
                 !are_two_leaders(&step.after, other) || term(&step.after) != term(other)
             }),
+            "OneVoteInATerm" => votes_once(run),
             "LeaderCompleteness" => always(|step, other| !is_incomplete(&step.after, other)),
             "StateMachineSafety" => always(commits_the_same),
             "Durability" => always(commits_the_same) && always(keeps_committed_entries),
@@ -65,6 +69,17 @@ pub(super) fn near_miss(run: &Run<Raft>, invariant: &str) -> Option<String> {
 
 fn steps(run: &Run<Raft>) -> impl DoubleEndedIterator<Item = &Step<Raft>> {
     run.played().iter().map(|played| &played.step)
+}
+
+/// Returns whether all votes that a server has recorded or sent in a term are for one candidate.
+fn votes_once(run: &Run<Raft>) -> bool {
+    let mut candidates = BTreeMap::new();
+    steps(run).all(|Step { id, after, sent, .. }| {
+        let granted = sent.iter().filter(|it| matches!(it.body, Body::Vote { granted: true }));
+        let recorded = after.durable.voted_for.map(|candidate| (term(after), candidate));
+        let mut votes = granted.map(|vote| (vote.term, vote.to)).chain(recorded);
+        votes.all(|(term, to)| *candidates.entry((*id, term)).or_insert(to) == to)
+    })
 }
 
 fn term(node: &Node) -> u64 {
