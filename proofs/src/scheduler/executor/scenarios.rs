@@ -9,7 +9,9 @@ use proptest::collection::vec;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
 
 use super::mapping::{ExecutorAlgorithm, ExecutorMapping};
-use crate::scheduler::tasks::{Call, Outcome, Pool, TaskStep, Tasks, lanes, with_shutdown};
+use crate::scheduler::tasks::{
+    Call, Outcome, Pool, SHUTS_DOWN, TaskStep, Tasks, lanes, with_shutdown,
+};
 use crate::threads::{Absent, Algorithm, Loom, Samples, Scenario};
 
 /// The tasks that each task joins.
@@ -20,6 +22,22 @@ fn graph(scenario: &Scenario<Call, Pool>) -> Vec<SmallSet> {
         _ => None,
     });
     joins.collect()
+}
+
+/// Returns scenarios in which one of the tasks shuts the executor down. That call returns while
+/// other tasks are still queued, so the model sees whether they begin after it.
+fn shutdown_by_a_task() -> Samples<ExecutorAlgorithm> {
+    let scenarios = (1..=2_u8, vec(weighted(0.2), 2..=4), 0..3_u8, any::<bool>(), weighted(0.6));
+    let scenarios = scenarios.prop_map(|(workers, panics, closing, cancels, is_late)| {
+        let count = panics.len() as u8;
+        let tasks = (0..count).map(|task| if task == closing % count { SHUTS_DOWN } else { task });
+        let submit = |(task, panics)| Call::Submit { task, joins: SmallSet::default(), panics };
+        let submits = tasks.clone().zip(panics).map(submit);
+        let client = submits.chain(tasks.map(|task| Call::Join { task })).collect();
+        let calls = with_shutdown(vec![client], is_late);
+        Scenario { setup: Pool { workers, capacity: 0, cancels }, calls }
+    });
+    Samples::new("1 or 2 workers, 2 to 4 tasks, shutdowns by a task and by a client", scenarios)
 }
 
 impl Algorithm for ExecutorAlgorithm {
@@ -71,6 +89,6 @@ impl Algorithm for ExecutorAlgorithm {
             Scenario { setup: Pool { workers, capacity: 0, cancels }, calls }
         });
         let what = "1 or 2 workers, graphs of 1 to 4 tasks, panics, a shutdown at any time";
-        vec![Samples::new(what, scenarios)]
+        vec![Samples::new(what, scenarios), shutdown_by_a_task()]
     }
 }

@@ -1,4 +1,5 @@
 //! Trace files of earlier versions: a50b77e wrote `traces/1-*`, and 9da70af wrote `traces/2-*`.
+//! The name of each later file starts with the commit that wrote it.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -6,6 +6,7 @@ mod edges;
 mod last_attempts;
 mod real;
 mod replays;
+mod shutdown;
 mod task_queue;
 mod wrong;
 
