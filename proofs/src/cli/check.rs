@@ -7,19 +7,22 @@ mod quick;
 mod situations;
 mod walks;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Instant;
 
 use serde_json::{Value, json};
 
 use super::args::CheckArgs;
 use super::baseline::Baseline;
 use super::exit::Exit;
+use super::interrupt::until;
 use super::pages;
 use super::select::{self, Folders};
-use crate::checker::{Hosts, Options};
-use crate::report::{Picture, count, line};
+use crate::checker::{Cut, Hosts, Options};
+use crate::report::{Picture, count, counted, line};
 pub(super) use findings::second_opinion;
 use findings::{Findings, document, print};
 use plan::Plan;
@@ -56,10 +59,7 @@ pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
             println!("this process explored {share} states; process 0 has the verdict");
             return Ok(exit);
         }
-        let mut checked = match &plan.walks {
-            Some(walks) => walks::run(args, plan, walks),
-            None => search(args, plan, &options)?,
-        };
+        let mut checked = check(args, plan, &options)?;
         checked.document["scope"] = json!(plan.subject.scope.map(|scope| scope.name));
         exit = exit.worst(checked.exit);
         verdicts.push((plan.name(), checked.verdict));
@@ -71,7 +71,7 @@ pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
     }
     if !args.json && plans.len() > 1 {
         let noun = if args.scope.is_empty() { "targets" } else { "scopes" };
-        println!("{}", line(&summary(plans.len(), noun, &verdicts)));
+        println!("{}", line(&(summary(plans.len(), noun, &verdicts) + &unreached(&results))));
     }
     let mut document = json!({ "schema": 2, "results": results });
     // A violation of the correct model would kill every mutant.
@@ -87,16 +87,43 @@ pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
     Ok(exit)
 }
 
+/// Runs one plan until its end, an interrupt or the time limit.
+fn check(args: &CheckArgs, plan: &Plan<'_>, options: &Options) -> Result<Checked, String> {
+    let started = Instant::now();
+    let is_late = || args.seconds.is_some_and(|limit| started.elapsed().as_secs() >= limit);
+    let run = |stop: &Arc<AtomicBool>| match plan.walks.clone() {
+        Some(mut walks) => {
+            walks.interrupt = Arc::clone(stop);
+            Ok(walks::run(args, plan, &walks, &is_late))
+        }
+        None => {
+            let options = Options { interrupt: Arc::clone(stop), ..options.clone() };
+            search(args, plan, &options, &is_late)
+        }
+    };
+    // The time limit has a flag of its own, because that of signals ends the whole command.
+    match args.seconds {
+        Some(_) => until(|| is_late() || options.interrupt.load(Ordering::Relaxed), run),
+        None => run(&options.interrupt),
+    }
+}
+
 /// Searches, and prints the result unless it is wanted as JSON.
-fn search(args: &CheckArgs, plan: &Plan<'_>, options: &Options) -> Result<Checked, String> {
-    let (report, findings) = Findings::of_search(plan, options, args.bless)?;
+fn search(
+    args: &CheckArgs,
+    plan: &Plan<'_>,
+    options: &Options,
+    is_late: &dyn Fn() -> bool,
+) -> Result<Checked, String> {
+    let (report, mut findings) = Findings::of_search(plan, options, args.bless)?;
+    findings.timed_out = report.outcome.cut == Some(Cut::Interrupt) && is_late();
     let mut pictures = Vec::new();
     if args.html.is_some() {
         pictures = pages::of_check(plan.subject.target, &report);
         pictures.extend(findings.situations.pictures(report.target));
     }
     if !args.json {
-        print(&plan.subject, &report, &findings, args.verbose);
+        print(plan, &report, &findings, args.verbose);
     }
     let document = document(&report, &findings);
     Ok(Checked { exit: findings.exit, verdict: report.verdict.to_string(), document, pictures })
@@ -142,6 +169,25 @@ fn summary(all: usize, noun: &str, verdicts: &[(String, String)]) -> String {
     } else {
         format!("! {hold} of {all} {noun} hold; {}", others.join(", "))
     }
+}
+
+/// Returns a clause that counts the rare states that none of these results has reached, if any.
+fn unreached(results: &[Value]) -> String {
+    let mut reached = BTreeMap::<_, bool>::new();
+    for result in results {
+        for situation in result["situations"].as_array().into_iter().flatten() {
+            let name = (result["target"].as_str(), situation["name"].as_str());
+            *reached.entry(name).or_default() |= situation["verdict"] == "reached";
+        }
+    }
+    reached.retain(|_, is_reached| !*is_reached);
+    let mut targets: Vec<_> = reached.keys().filter_map(|(target, _)| *target).collect();
+    targets.dedup();
+    if targets.is_empty() {
+        return String::new();
+    }
+    let (missed, targets) = (counted(reached.len(), "rare state"), targets.join(" "));
+    format!("; {missed} not reached; to reach more, run bisim check {targets} --scope all")
 }
 
 /// The number of states that the baseline has for these bounds.

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::args::ConformArgs;
 use super::exit::Exit;
+use super::labels::{label, labelled};
 use super::select::{Folders, select};
 use super::side_by_side::side_by_side;
 use super::{pages, say, shown, write};
@@ -110,9 +111,9 @@ pub(super) fn figures(report: &ConformReport) -> String {
     let figures = report.figures.iter().filter(|figure| !figure.name.starts_with(SITUATION));
     let figures = figures.map(|figure| match &figure.value {
         Value::Number(number) if number.is_u64() => {
-            format!("{} {}", count(number.as_u64().expect("it is a u64")), figure.name)
+            labelled(number.as_u64().expect("it is a u64"), &figure.name)
         }
-        Value::String(text) => format!("{}: {text}", figure.name),
+        Value::String(text) => format!("{}: {text}", label(&figure.name)),
         other => format!("{}: {other}", figure.name),
     });
     figures.collect::<Vec<_>>().join(" · ")
@@ -124,7 +125,7 @@ pub(super) fn print_situations<'a>(runs: &str, situations: impl Iterator<Item = 
         if row == 0 {
             println!("  {runs:>7}  reached this rare state");
         }
-        println!("  {:>7}  {name}", count(reached));
+        println!("  {:>7}  {}", count(reached), label(name));
     }
 }
 

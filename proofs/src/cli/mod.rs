@@ -10,6 +10,7 @@ mod exit;
 mod explore;
 mod history;
 mod interrupt;
+mod labels;
 mod list;
 mod log;
 mod nearest;
@@ -30,12 +31,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::Parser as _;
+use clap::error::{ContextKind, ErrorKind};
 
 use crate::report::{Trace, TraceFile};
 use crate::targets::in_words;
 use args::{Args, Command};
 pub use baseline::{Baseline, Known, change as baseline_change};
 pub use exit::Exit;
+use select::Folders;
 
 /// Parses this process's arguments, runs the `bisim` command, and returns its exit code (see
 /// [`Exit`]). Installs a panic hook and signal handlers for the whole process.
@@ -85,6 +88,10 @@ fn usage(error: &clap::Error) -> Exit {
         print!("{error}");
         return Exit::Holds;
     }
+    if let Some(message) = parameter_as_flag(error) {
+        say(&message);
+        return Exit::Usage;
+    }
     let text = error.to_string();
     let said = text.lines().take_while(|line| !line.starts_with("Usage:")).map(str::trim);
     let said = said.filter(|line| !line.is_empty() && !line.starts_with("For more"));
@@ -98,6 +105,25 @@ fn usage(error: &clap::Error) -> Exit {
     });
     say(&said.collect::<Vec<_>>().join(" "));
     Exit::Usage
+}
+
+/// Returns the message for an unknown flag that is a parameter of a target on the command line.
+fn parameter_as_flag(error: &clap::Error) -> Option<String> {
+    let words: Vec<_> =
+        std::env::args_os().skip(1).filter_map(|it| it.into_string().ok()).collect();
+    let takes_set = matches!(words.first()?.as_str(), "check" | "explore");
+    if !takes_set || error.kind() != ErrorKind::UnknownArgument {
+        return None;
+    }
+    let flag = error.get(ContextKind::InvalidArg)?.to_string();
+    let name = flag.strip_prefix("--")?.replace('-', "_");
+    let named = words.chunks(1).flat_map(|word| select::select(word, Folders::WhereNoTarget));
+    let mut parameters = named.flatten().flat_map(|target| target.model.parameters);
+    let parameter = parameters.find(|parameter| parameter.name == name)?;
+    let parts = words.iter().flat_map(|word| word.splitn(2, '='));
+    let value = parts.skip_while(|part| *part != flag).nth(1);
+    let value = value.filter(|value| parameter.parse(value).is_ok()).unwrap_or("VALUE");
+    Some(format!("error: {flag} is a parameter of the model: write --set {name}={value}"))
 }
 
 /// Judges a panic: the output cannot be written, or the program is wrong.

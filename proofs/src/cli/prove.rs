@@ -5,8 +5,6 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::thread;
 use std::time::{Duration, Instant};
 
 use bisim_models::common::Preset;
@@ -17,6 +15,7 @@ use serde_json::json;
 use super::args::ProveArgs;
 use super::conform::mark;
 use super::exit::Exit;
+use super::interrupt::until;
 use super::nearest::did_you_mean;
 use super::say;
 use super::select::{Folders, select};
@@ -25,8 +24,6 @@ use crate::report::{escaped, read_text, shortened};
 use crate::theorems::{Theorem, TieReport, theorems};
 
 const INSTALL: &str = "install z3 with `apt-get install z3` or `pip install z3-solver`";
-/// The time between two looks at the clock while a tie runs.
-const POLL: Duration = Duration::from_millis(50);
 
 /// A target with its theorem, or a file.
 struct Subject {
@@ -183,17 +180,7 @@ fn prove<'a>(
 /// Runs a tie until its end, an interrupt or the deadline.
 fn tie(theorem: &Theorem, spec: &Specification, preset: Preset, options: &Options) -> TieReport {
     let must_stop = || is_late(options) || options.interrupt.load(Ordering::Relaxed);
-    let stop = &AtomicBool::new(must_stop());
-    thread::scope(|scope| {
-        // The watcher ends with this sender, also after a panic.
-        let (_running, ended) = mpsc::channel::<()>();
-        scope.spawn(move || {
-            while ended.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
-                stop.store(must_stop(), Ordering::Relaxed);
-            }
-        });
-        theorem.tie(spec, preset, stop)
-    })
+    until(must_stop, |stop| theorem.tie(spec, preset, stop))
 }
 
 /// Replaces the line of progress, on a terminal.

@@ -9,11 +9,12 @@ use serde_json::json;
 use super::args::SimulateArgs;
 use super::conform::print_situations;
 use super::exit::Exit;
+use super::labels::{label, labelled};
 use super::pages;
 use super::select;
 use crate::cluster::SITUATION;
 use crate::evidence::Simulate;
-use crate::report::{count, counted};
+use crate::report::counted;
 use crate::simulation::{Healed, SECOND, Simulation, Summary, Timeline, services};
 use crate::targets::{scoped, targets};
 
@@ -118,7 +119,7 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
     }
     let counts: Vec<_> = (summary.counts.iter())
         .filter(|(name, _)| !name.starts_with(SITUATION))
-        .map(|(name, number)| format!("{} {name}", count(*number)))
+        .map(|(name, number)| labelled(*number, name))
         .collect();
     for line in counts.chunks(4) {
         println!("  {}", line.join(" · "));
@@ -152,8 +153,10 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
         }
         None if is_vacuous(simulation, summary) => {
             let missed = summary.situations().filter(|(_, runs)| *runs == 0);
-            let missed =
-                missed.map(|(name, _)| format!("\"{name}\"")).collect::<Vec<_>>().join(", ");
+            let missed = missed
+                .map(|(name, _)| format!("\"{}\"", label(name)))
+                .collect::<Vec<_>>()
+                .join(", ");
             println!("! {}: vacuous: no seed reaches {missed}; try more seeds", args.protocol);
         }
         None => println!("✓ {}: no violation in {runs}", args.protocol),

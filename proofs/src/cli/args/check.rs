@@ -52,7 +52,13 @@ pub(crate) struct CheckArgs {
     /// most 100000 [default: no limit for a search; for walks, 400 or the depth that --scope sets].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) max_depth: Option<u32>,
-    /// Continue the search after a violation, instead of stopping at the first one.
+    /// Stop each search, or each run of walks, after N seconds. Unless it has found a violation,
+    /// the verdict is then "truncated".
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..),
+          conflicts_with_all = ["bless", "hosts", "mutants"])]
+    pub(crate) seconds: Option<u64>,
+    /// Continue the search after a violation, instead of stopping at the first one, and save a
+    /// trace for each violated property.
     #[arg(long)]
     pub(crate) keep_going: bool,
     /// Skip the temporal (liveness) properties, which need the whole state graph in the memory of

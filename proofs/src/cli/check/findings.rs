@@ -19,15 +19,17 @@ use crate::report::{count, line};
 /// Up to this many states Stateright's search counts them as well.
 const SECOND_OPINION: u64 = 100_000;
 
-/// The comparisons of a report with other counts, and its trace file.
+/// The comparisons of a report with other counts, and its trace files.
 pub(super) struct Findings {
     pub(super) exit: Exit,
     /// The count of Stateright's search, if it ran.
     stateright: Option<u64>,
     /// The result of the comparison with the baseline, if there is one for these bounds.
     pub(super) baseline: Option<String>,
-    /// The file with the trace of the violated property.
-    file: Option<PathBuf>,
+    /// The name of each violated property whose trace was saved, with the file.
+    files: Vec<(&'static str, PathBuf)>,
+    /// True if `--seconds` has ended the search.
+    pub(super) timed_out: bool,
     /// True if there is a seeded bug and it shows.
     shows: Option<bool>,
     pub(super) situations: Situations,
@@ -69,9 +71,25 @@ impl Findings {
             compared = text;
             exit = exit.worst(end);
         }
-        let file = report.violated().and_then(|property| property.file.as_ref()).and_then(write);
-        Ok((report, Self { exit, stateright, baseline: compared, file, shows, situations }))
+        let (baseline, files, timed_out) = (compared, save_traces(&report), false);
+        Ok((report, Self { exit, stateright, baseline, files, timed_out, shows, situations }))
     }
+
+    /// Returns the file with the counterexample of a property.
+    fn file(&self, property: &str) -> Option<&PathBuf> {
+        self.files.iter().find(|(name, _)| *name == property).map(|(_, path)| path)
+    }
+}
+
+/// Saves the counterexamples that the report prints: all, unless the first has ended the search.
+fn save_traces(report: &CheckReport) -> Vec<(&'static str, PathBuf)> {
+    let violated: Vec<_> = match report.outcome.cut {
+        Some(Cut::Violation) => report.violated().into_iter().collect(),
+        _ => {
+            report.properties.iter().filter(|it| it.verdict == PropertyVerdict::Violated).collect()
+        }
+    };
+    violated.iter().filter_map(|it| Some((it.info.name, write(it.file.as_ref()?)?))).collect()
 }
 
 /// Counts the states with Stateright's search as well, if that takes no time.
@@ -110,12 +128,8 @@ fn compare(
     })
 }
 
-pub(super) fn print(
-    subject: &Subject<'_>,
-    report: &CheckReport,
-    findings: &Findings,
-    verbose: bool,
-) {
+pub(super) fn print(plan: &Plan<'_>, report: &CheckReport, findings: &Findings, verbose: bool) {
+    let subject = &plan.subject;
     println!("{}\n{}", line(&subject.heading()), report.findings());
     findings.situations.print(report.violated().is_some());
     let stateright = findings.stateright.map(|distinct| match distinct {
@@ -135,14 +149,20 @@ pub(super) fn print(
     if !traces.is_empty() {
         println!();
     }
-    println!("{}", line(&conclusion(report, findings)));
+    let mut conclusion = conclusion(report, findings);
+    if report.verdict != Verdict::Violated && report.bug.is_none() {
+        conclusion += &findings.situations.advice(plan);
+    }
+    println!("{}", line(&conclusion));
 }
 
 /// The behaviours without end that were to be reached, and the shortest counterexample.
 fn traces(subject: &Subject<'_>, report: &CheckReport, findings: &Findings) -> Vec<String> {
     let counterexample = report.counterexample().map(|mut text| {
-        if let Some(path) = &findings.file {
-            text += &format!("  replay   bisim replay {}\n", path.display());
+        for (name, path) in &findings.files {
+            let label =
+                if findings.files.len() > 1 { format!("  # {name}") } else { String::new() };
+            text += &format!("  replay   bisim replay {}{label}\n", path.display());
         }
         text + &format!("  explore  bisim explore {}\n", subject.words())
     });
@@ -168,6 +188,10 @@ fn conclusion(report: &CheckReport, findings: &Findings) -> String {
             "! {target}: vacuous: no run within these bounds reaches {missed}; try larger bounds"
         );
     }
+    if findings.timed_out && report.verdict == Verdict::Truncated && report.fault().is_none() {
+        let target = report.target;
+        return format!("! {target}: truncated at --seconds: no violation in the states so far");
+    }
     report.conclusion()
 }
 
@@ -185,6 +209,7 @@ pub(super) fn document(report: &CheckReport, findings: &Findings) -> Value {
             },
             "steps": property.trace.as_ref().map(|trace| trace.len()),
             "trace": property.trace,
+            "file": findings.file(property.info.name),
         })
     });
     let params: serde_json::Map<_, _> =
@@ -200,10 +225,12 @@ pub(super) fn document(report: &CheckReport, findings: &Findings) -> Value {
         "verdict": report.verdict,
         "complete": outcome.cut.is_none(),
         "cut": outcome.cut,
+        "timed_out": findings.timed_out,
         "fault": report.fault(),
         "properties": properties.collect::<Vec<_>>(),
         "situations": findings.situations,
         "actions": outcome.actions,
+        "actions_leaving_boundary": report.actions_leaving_boundary(),
         "graph": outcome.graph.map(|graph| json!({
             "edges": graph.edges,
             "left_boundary": graph.left_boundary,
@@ -217,6 +244,6 @@ pub(super) fn document(report: &CheckReport, findings: &Findings) -> Value {
         "hash_audit": report.partial_audit().map_or(json!("complete"), |audit| json!(audit)),
         "stateright": findings.stateright,
         "baseline": findings.baseline,
-        "file": findings.file,
+        "file": report.violated().and_then(|property| findings.file(property.info.name)),
     })
 }

@@ -1,5 +1,6 @@
 //! The named situations that a check has reached, and those that it has not.
 
+use bisim_models::scope::Scope;
 use serde::Serialize;
 
 use super::plan::Plan;
@@ -81,6 +82,25 @@ impl Situations {
     pub(super) fn summary(&self) -> String {
         let reached = self.0.iter().filter(|s| s.verdict == Reach::Reached).count();
         format!("{reached} of {} rare states reached", self.0.len())
+    }
+
+    /// Returns a clause for the last line: the number of unreached situations, and the command for
+    /// the first of the scopes that must reach most of them. It is empty if all were reached.
+    pub(super) fn advice(&self, plan: &Plan<'_>) -> String {
+        let missed: Vec<_> = self.0.iter().filter(|s| s.verdict != Reach::Reached).collect();
+        let gain =
+            |scope: &&Scope| missed.iter().filter(|s| scope.reaches.contains(&s.name)).count();
+        let scopes = plan.scoped.iter().flat_map(|model| model.scopes);
+        let Some(best) = scopes.rev().max_by_key(gain).filter(|_| !missed.is_empty()) else {
+            return String::new();
+        };
+        format!(
+            "; {} of {} rare states not reached; to reach more, run bisim check {} --scope {}",
+            missed.len(),
+            self.0.len(),
+            plan.subject.target.name(),
+            best.name
+        )
     }
 
     /// Prints a line for each situation. After a violation, the undecided ones are left out.

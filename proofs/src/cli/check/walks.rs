@@ -12,7 +12,12 @@ use crate::cli::{shown, write};
 use crate::report::{Picture, line};
 
 /// Takes the walks, and prints the result unless it is wanted as JSON.
-pub(super) fn run(args: &CheckArgs, plan: &Plan<'_>, options: &WalkOptions) -> Checked {
+pub(super) fn run(
+    args: &CheckArgs,
+    plan: &Plan<'_>,
+    options: &WalkOptions,
+    is_late: &dyn Fn() -> bool,
+) -> Checked {
     let (subject, target) = (&plan.subject, plan.subject.target.name());
     let mut report = plan.walk(None, options);
     let pictures = if args.html.is_some() { pictures(&report) } else { Vec::new() };
@@ -29,6 +34,14 @@ pub(super) fn run(args: &CheckArgs, plan: &Plan<'_>, options: &WalkOptions) -> C
     if let Some(missed) = missed.filter(|_| report.verdict == WalkVerdict::Sampled) {
         report.verdict = WalkVerdict::Vacuous;
         conclusion = format!("! {target}: vacuous: {missed}");
+    }
+    let timed_out = report.verdict == WalkVerdict::Truncated && is_late();
+    if timed_out {
+        conclusion =
+            format!("! {target}: truncated at --seconds: no violation in the walks so far");
+    }
+    if timed_out || report.verdict == WalkVerdict::Sampled {
+        conclusion += &situations.advice(plan);
     }
     let file = report.violated().and_then(|property| property.file.as_ref()).and_then(write);
     if !args.json {
@@ -52,6 +65,7 @@ pub(super) fn run(args: &CheckArgs, plan: &Plan<'_>, options: &WalkOptions) -> C
     document["complete"] = json!(false);
     document["situations"] = json!(situations);
     document["seconds"] = json!(report.elapsed.as_secs_f64());
+    document["timed_out"] = json!(timed_out);
     document["file"] = json!(file);
     Checked { exit: exit_of(&report), verdict: report.verdict.to_string(), document, pictures }
 }

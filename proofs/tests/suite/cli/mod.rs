@@ -8,6 +8,7 @@ mod explorer;
 mod files;
 mod history;
 mod hosts;
+mod messages;
 mod output;
 mod prove;
 mod run;
@@ -120,6 +121,7 @@ fn a_count_of_one_has_a_singular_noun() {
     for (args, says) in [
         ("simulate raft --seeds 1 --nodes 1", "· 1 node · seed 0\n"),
         ("simulate raft --seeds 1", "no violation in 1 seed\n"),
+        ("conform hash-ring --cases 1", " 1 case ·"),
         ("bugs counter/lost-update", "1 of 1 bug killed"),
     ] {
         let said = stdout(&bisim(&folder, args));

@@ -1,0 +1,31 @@
+//! The names of figures as people read them. JSON and the API keep the released names.
+
+use crate::report::count;
+
+/// Returns the printed name of a figure. It differs where the released one reads as a failure.
+pub(super) fn label(name: &str) -> &str {
+    match name {
+        "writes lost" => "unsynced writes discarded",
+        "two leaders at once" => "an old leader has not yet heard of its successor",
+        "killed by" => "the weakened copy fails with",
+        _ => name,
+    }
+}
+
+/// Formats a count with its label. For a count of 1, the label's first plural becomes singular.
+pub(super) fn labelled(number: u64, name: &str) -> String {
+    let mut words: Vec<String> = label(name).split(' ').map(str::to_owned).collect();
+    // A noun after one of these words is not the one that is counted.
+    let is_link = |word: &str| ["after", "at", "from", "in", "of", "with"].contains(&word);
+    let mut head = words.iter_mut().take_while(|word| !is_link(word));
+    if let Some(noun) = head.find(|word| number == 1 && word.ends_with('s')) {
+        *noun =
+            [("ies", "y"), ("shes", "sh"), ("ches", "ch"), ("sses", "ss"), ("ss", "ss"), ("s", "")]
+                .iter()
+                .find_map(|(plural, singular)| {
+                    Some(format!("{}{singular}", noun.strip_suffix(plural)?))
+                })
+                .unwrap_or_default();
+    }
+    format!("{} {}", count(number), words.join(" "))
+}
