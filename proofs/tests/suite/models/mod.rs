@@ -37,3 +37,11 @@ fn counts(name: &str, constants: &[(&str, u32)]) -> (u64, u32) {
     assert_eq!(report.verdict, Verdict::Holds, "{name} {constants:?}");
     (report.outcome.distinct, report.outcome.depth)
 }
+
+/// The mappings compare the code with these variants, whose steps no preset has.
+#[test]
+fn the_variants_that_mappings_use_hold() {
+    assert_eq!(counts("shared-counter", &[("wraps", 1)]), (1_015, 11));
+    assert_eq!(counts("read-index", &[("rotation", 0), ("crashes", 1)]), (37_195, 18));
+    assert_eq!(counts("zab", &[("links", 1)]), (4_470, 26));
+}
