@@ -10,7 +10,10 @@ use situations::{
 
 use super::{Scope, Scopes};
 use crate::common::{StateProperty, Symmetry};
-use crate::raft::{Action, Raft, Role, State};
+use crate::raft::{Action, Message, Raft, Role, State};
+
+/// The `max_msgs` from which walks hold acknowledgements back. They would fill a smaller network.
+const ROOMY_NETWORK: u32 = 20;
 
 impl Scopes for Raft {
     const SCOPES: &'static [Scope] = &[
@@ -45,7 +48,7 @@ impl Scopes for Raft {
             ])
             .reaching(&[CONFLICT, OVERWRITE, LOST, UNSYNCED, UNSYNCED_COMMIT, SNAPSHOT]),
         Scope::new("long", "three servers, many terms, all extensions")
-            .at(&extended(3))
+            .at(&extended(3, 10))
             .walked(5_000, 400)
             .reaching(&[
                 TWO_LEADERS,
@@ -60,13 +63,62 @@ impl Scopes for Raft {
                 SNAPSHOT,
             ]),
         Scope::new("four", "four servers, which can split in halves; all extensions")
-            .at(&extended(4))
+            .at(&extended(4, 10))
             .walked(1_000, 600)
             .reaching(&[TWO_LEADERS, CONFLICT, OVERWRITE, OUTDATED, UNSYNCED]),
         Scope::new("five", "five servers, all extensions")
-            .at(&extended(5))
+            .at(&extended(5, 10))
             .walked(1_000, 600)
             .reaching(&[TWO_LEADERS, CONFLICT, OVERWRITE, OUTDATED, UNSYNCED]),
+        Scope::new("late", "three servers, acknowledgements that arrive terms later")
+            .at(&extended(3, ROOMY_NETWORK))
+            .walked(2_000, 400)
+            .reaching(&[TWO_LEADERS, CONFLICT, OVERWRITE, LATE_ANSWER]),
+        Scope::new("duplicates", "two servers, two values, duplicates, all extensions")
+            .at(&[
+                ("values", 2),
+                ("max_term", 2),
+                ("max_log", 2),
+                ("max_msgs", 1),
+                ("max_dup", 2),
+                ("max_entries", 2),
+                ("hardened", 1),
+                ("step_down", 1),
+                ("free_next", 1),
+                ("sync", 1),
+                ("snapshots", 1),
+            ])
+            .reaching(&[UNSYNCED]),
+        // No log has room for a new entry, so `sync` would have nothing to write.
+        Scope::new("shipped-8e", "from Figure 8 (e), with duplicates, step-downs and pipelining")
+            .at(&[
+                ("servers", 3),
+                ("values", 2),
+                ("max_term", 4),
+                ("max_msgs", 1),
+                ("max_dup", 2),
+                ("max_entries", 2),
+                ("start", 2),
+                ("hardened", 1),
+                ("step_down", 1),
+                ("free_next", 1),
+                ("snapshots", 1),
+            ])
+            .reaching(&[CONFLICT, OVERWRITE, LOST, SNAPSHOT]),
+        Scope::new("shipped", "three servers, one election, all extensions")
+            .at(&[
+                ("servers", 3),
+                ("max_term", 2),
+                ("max_log", 2),
+                ("max_msgs", 1),
+                ("max_entries", 2),
+                ("hardened", 1),
+                ("step_down", 1),
+                ("free_next", 1),
+                ("sync", 1),
+                ("snapshots", 1),
+            ])
+            .reaching(&[UNSYNCED, UNSYNCED_COMMIT]),
     ];
 
     fn situations() -> Vec<StateProperty<Self>> {
@@ -83,7 +135,20 @@ impl Scopes for Raft {
             let mut ends = state.messages.iter().map(|(m, _)| (m.msource(), m.mdest()));
             ends.any(|ends| ends == (i, j) || ends == (j, i))
         };
+        // An acknowledgement for a former leader waits until that server leads again.
+        let is_held_back = |m: &Message| {
+            self.constants.max_msgs >= ROOMY_NETWORK as usize
+                && matches!(m, Message::AppendEntriesResponse { msuccess: true, .. })
+                && state.server(m.mdest()).volatile.state != Role::Leader
+        };
         match *action {
+            Action::Receive { ref m }
+            | Action::DropMessage { ref m }
+            | Action::DuplicateMessage { ref m }
+                if is_held_back(m) =>
+            {
+                0
+            }
             Action::Timeout { .. } if leaders(state).next().is_some() => 10,
             Action::Timeout { .. } => {
                 let idle = state.servers.iter().all(|s| s.volatile.state == Role::Follower);
@@ -107,13 +172,13 @@ impl Scopes for Raft {
 }
 
 /// Bounds beyond any search, with the history variables and every extension.
-const fn extended(servers: u32) -> [(&'static str, u32); 13] {
+const fn extended(servers: u32, max_msgs: u32) -> [(&'static str, u32); 13] {
     [
         ("servers", servers),
         ("values", 2),
         ("max_term", 30),
         ("max_log", 4),
-        ("max_msgs", 10),
+        ("max_msgs", max_msgs),
         ("max_dup", 2),
         ("max_entries", 2),
         ("history", 1),

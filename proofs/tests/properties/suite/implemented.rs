@@ -111,8 +111,10 @@ pub(super) fn orderings(target: &Target) -> Checked {
 /// Searches the state graphs of a target's systems for refinement and coverage.
 pub(super) fn edges(target: &Target) -> Vec<ConformReport> {
     let options = quick();
+    // With the effort of a full sample, Raft also searches its recommended configuration.
+    let thorough = ConformOptions { cases: FULL, ..quick() };
     let of_system = target.systems.iter().flat_map(|system| match system.evidence() {
-        [Evidence::Refined, Evidence::Covered] => system.conform(&options),
+        [Evidence::Refined, Evidence::Covered] => system.conform(&thorough),
         kinds => {
             let kinds =
                 kinds.iter().filter(|kind| [Evidence::Refined, Evidence::Covered].contains(kind));

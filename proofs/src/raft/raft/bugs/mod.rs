@@ -9,6 +9,7 @@ mod compaction;
 mod control;
 mod driver;
 mod election;
+mod messages;
 mod replication;
 mod rules;
 mod voter;
@@ -45,6 +46,8 @@ pub fn bugs() -> Vec<Bug> {
         replication::own_length(),
         replication::goes_backwards(),
         replication::leader_truncates(),
+        messages::stale_acknowledgement(),
+        messages::wrong_command(),
         election::pre_vote_is_a_vote(),
         driver::answers_before_write(),
         driver::counts_before_write(),
@@ -94,6 +97,8 @@ const ELECTION: Constants = constants!(2, 2, 0, 2, 0);
 const ELECTIONS: Constants = constants!(2, 3, 0, 2, 0);
 /// Two servers, two elections, an entry.
 const RE_ELECTED: Constants = constants!(2, 3, 1, 1, 0);
+/// Two servers, one leader, an entry with one of two values.
+const TWO_VALUES: Constants = &[("values", 2), ("max_term", 2), ("max_log", 1), ("max_msgs", 1)];
 /// Two servers, one leader, two entries.
 const ENTRIES: Constants = constants!(2, 2, 2, 2, 0);
 /// The same, with more than the published rule promises.

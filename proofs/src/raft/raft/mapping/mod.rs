@@ -26,7 +26,8 @@ use bisim_models::raft::{
 };
 
 use super::scenarios::{
-    Add, REFINED, RaftCluster, RaftNetwork, RaftNode, RaftScope, RaftState, SMALL,
+    Add, RECOMMENDED, RECOMMENDED_AND_CRASH, REFINED, RaftCluster, RaftNetwork, RaftNode,
+    RaftScope, RaftState, SMALL,
 };
 use crate::cluster::{
     ClusterAction, Envelope, Move, NodeMutation, NodeRefinement, Site, Transition,
@@ -82,8 +83,10 @@ impl NodeRefinement for Implementation {
 
     fn bounds(options: &ConformOptions) -> Vec<RaftScope> {
         match (options.exhaustive, options.quick) {
-            (_, true) => vec![SMALL],
-            (true, false) => REFINED.into(),
+            // `bisim` without arguments takes a small sample, and has time for one search.
+            (_, true) if options.cases < ConformOptions::FULL_SAMPLE => vec![SMALL],
+            (_, true) => vec![SMALL, RECOMMENDED],
+            (true, false) => [&REFINED[..], &[RECOMMENDED, RECOMMENDED_AND_CRASH]].concat(),
             (false, false) => Vec::new(),
         }
     }

@@ -80,7 +80,25 @@ pub(in crate::raft::raft) const SNAPSHOTS: RaftScope = RaftScope { snapshots: 1,
 pub(in crate::raft::raft) const FAR_BEHIND: RaftScope =
     RaftScope { snapshots: 1, crashes: 0, ..FIGURE_2 };
 
-/// The bounds within which the implementation is checked exhaustively against the model.
+/// Two nodes in two elections, with the options of `Config::recommended`.
+pub(in crate::raft::raft) const RECOMMENDED: RaftScope = RaftScope {
+    max_log: 2,
+    room: 1,
+    polls: 2,
+    max_entries: 1_024,
+    window: 256,
+    no_op: true,
+    fast_backtracking: true,
+    eager_commit: true,
+    ..POLLS
+};
+
+/// The same with a crash, and a third round of pre-votes.
+pub(in crate::raft::raft) const RECOMMENDED_AND_CRASH: RaftScope =
+    RaftScope { crashes: 1, polls: 3, ..RECOMMENDED };
+
+/// Bounds within which the implementation is checked exhaustively against the model. Two further
+/// searches have the options of `Config::recommended`.
 pub const REFINED: [RaftScope; 8] =
     [SMALL, FIGURE_2, POLLS, POLLS_AND_CRASH, BACKTRACKING, PIPELINING, SNAPSHOTS, FAR_BEHIND];
 

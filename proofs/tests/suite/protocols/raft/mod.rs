@@ -3,10 +3,13 @@
 mod events;
 mod figures;
 
+use bisim::raft::Config;
 use bisim_models::raft::{self as model, Action};
+use bisim_proofs::checker::{Options, Verdict};
 use bisim_proofs::cluster::{NodeRefinement, Scope as _};
-use bisim_proofs::raft::raft::{Implementation, REFINED, RaftState, SMALL, servers};
-use bisim_proofs::refinement::Failure;
+use bisim_proofs::evidence::ConformOptions;
+use bisim_proofs::raft::raft::{Implementation, REFINED, RaftScope, RaftState, SMALL, servers};
+use bisim_proofs::refinement::{Failure, refine};
 use bisim_proofs::sampling::{Scheduled, sample};
 
 use super::wrong::Wrong;
@@ -44,6 +47,32 @@ fn the_shipped_nodes_refine_and_cover_the_model() {
 #[ignore = "deep: .ci/deep runs it"]
 fn deep_they_do_so_at_the_larger_bounds() {
     refines_and_covers(true);
+}
+
+/// Returns those of the quick, or else of the exhaustive searches that have `Config::recommended`.
+fn recommended(quick: bool) -> Vec<RaftScope> {
+    let (exhaustive, cases) = (!quick, ConformOptions::FULL_SAMPLE);
+    let options = ConformOptions { quick, exhaustive, cases, ..ConformOptions::default() };
+    let mut scopes = Implementation::bounds(&options);
+    scopes.retain(|scope| {
+        let shipped = Config::recommended(scope.config().members);
+        // No message of a search comes near the limit on bytes.
+        Config { max_bytes: shipped.max_bytes, ..scope.config() } == shipped
+    });
+    scopes
+}
+
+#[test]
+fn the_searches_include_the_recommended_configuration() {
+    assert_eq!((recommended(true).len(), recommended(false).len()), (1, 2));
+}
+
+#[test]
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_the_recommended_configuration_refines_the_model_when_messages_overtake() {
+    let scope = RaftScope { max_term: 2, room: 2, polls: 1, ..recommended(true)[0] };
+    let outcome = refine(&Implementation::new(scope, None).memoized(), &Options::default());
+    assert_eq!((outcome.refined(), outcome.states), (Verdict::Holds, 279_975));
 }
 
 #[test]
