@@ -1,5 +1,6 @@
 //! The only list of targets. Targets, theorems, scopes and the named tests are views of it.
 
+mod default_checks;
 pub mod targets;
 pub mod theorems;
 

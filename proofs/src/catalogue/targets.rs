@@ -1,6 +1,8 @@
 //! The list of all targets. A target is one algorithm's model, with its implementations and seeded
 //! bugs.
 
+#[doc(hidden)]
+pub use super::default_checks::DefaultChecks;
 use super::entries;
 use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;

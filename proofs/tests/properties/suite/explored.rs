@@ -3,12 +3,13 @@
 use std::collections::HashSet;
 
 use bisim_models::common::{Params, Preset};
+use bisim_models::scope::Scope;
 use bisim_proofs::checker::{
     Engine, Options, PropertyVerdict, Untyped, UntypedAction, UntypedModel,
 };
 use bisim_proofs::cli::{Baseline, baseline_change};
 use bisim_proofs::evidence::{CheckReport, Target};
-use bisim_proofs::targets::scoped;
+use bisim_proofs::targets::{DefaultChecks, scoped};
 use libtest_mimic::Completion;
 use stateright::Model as _;
 
@@ -17,7 +18,8 @@ use super::{Checked, Failure};
 /// The most states of a model in which its actions are tried.
 const TRIED: usize = 1_000;
 
-/// Every search has the verdict and the counts of the quick baseline.
+/// Every engine has the verdict and the counts of the quick baseline, and the other default
+/// searches have those of theirs.
 pub(super) fn quick(target: &Target) -> Checked {
     let search = |engine, workers| search(target, Preset::Quick, engine, workers);
     let (one, two) = (search(Engine::Bisim, 1), search(Engine::Bisim, 2));
@@ -42,15 +44,19 @@ pub(super) fn quick(target: &Target) -> Checked {
             );
         }
     }
-    first_scope(target)?;
+    let checks = DefaultChecks::of(target);
+    for &preset in &checks.presets[1..] {
+        at_preset(target, preset)?;
+    }
+    checks.searched.iter().try_for_each(|scope| in_scope(target, scope))?;
+    #[cfg(feature = "lock")]
+    super::last_attempts::explore(target.name(), Preset::Quick)?;
     offers_every_enabled_action(target)
 }
 
-/// Searches the first named scope of a model that has scopes. It has three servers, so that a
-/// majority is not everybody. The search must reach the scope's situations and match its baseline.
-fn first_scope(target: &Target) -> Result<(), Failure> {
-    let Some(model) = scoped(target) else { return Ok(()) };
-    let scope = &model.scopes[0];
+/// The search of a scope reaches the scope's situations, and matches its baseline.
+fn in_scope(target: &Target, scope: &Scope) -> Result<(), Failure> {
+    let model = scoped(target).expect("the target has a scope");
     let params = scope.params(target.model.parameters);
     let instance = model.at(&params, None).expect("a scope makes a model");
     let mut report = instance.run(&params, None, &Options { symmetry: true, ..Options::default() });
@@ -71,8 +77,8 @@ fn first_scope(target: &Target) -> Result<(), Failure> {
     Err(Failure::of_model(&report).unwrap_or_else(|| why.into()))
 }
 
-pub(super) fn standard(target: &Target) -> Checked {
-    is_the_baseline(Preset::Standard, search(target, Preset::Standard, Engine::Bisim, 2))
+pub(super) fn at_preset(target: &Target, preset: Preset) -> Checked {
+    is_the_baseline(preset, search(target, preset, Engine::Bisim, 2))
 }
 
 fn search(target: &Target, preset: Preset, engine: Engine, workers: usize) -> CheckReport {

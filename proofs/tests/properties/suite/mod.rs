@@ -2,13 +2,17 @@
 
 #![allow(clippy::result_large_err, reason = "a test returns one result")]
 
+mod default_checks;
 mod explored;
 mod failure;
 mod implemented;
+#[cfg(feature = "lock")]
+mod last_attempts;
 mod mutants;
 mod process;
 mod sampling;
 mod tests;
+mod walked;
 mod watchdog;
 
 use std::collections::HashMap;
@@ -21,7 +25,7 @@ use bisim_models::common::Preset;
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{Evidence, Target};
 use bisim_proofs::simulation::services;
-use bisim_proofs::targets::targets;
+use bisim_proofs::targets::{scoped, targets};
 use bisim_proofs::theorems::{Theorem, theorems};
 use libtest_mimic::{Arguments, Completion, Trial};
 
@@ -112,7 +116,16 @@ impl Suite {
                 });
             }
         }
-        self.add(family, name, "long_explored", move || explored::standard(target));
+        if scoped(target).is_some() {
+            self.add(family, name, "walked", move || walked::all_scopes(target, sampling));
+        }
+        if default_checks::FAMILIES.contains(&family) {
+            let check = move || default_checks::find_every_bug(target);
+            self.add(family, name, "long_mutants_in_default_checks", check);
+        }
+        self.add(family, name, "long_explored", move || {
+            explored::at_preset(target, Preset::Standard)
+        });
         if target.evidence().contains(&Evidence::Interleaved) {
             self.add(family, name, "long_orderings", move || implemented::orderings(target));
         }

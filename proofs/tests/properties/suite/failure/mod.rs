@@ -3,6 +3,7 @@
 mod rules;
 mod text;
 
+use bisim_proofs::checker::walk::WalkReport;
 use bisim_proofs::evidence::{CheckReport, ConformReport};
 use bisim_proofs::report::{Trace, brief, counted, fold, render};
 use bisim_proofs::simulation::Failed;
@@ -110,6 +111,19 @@ impl Failure {
             ..Self::from(text)
         };
         Some(failure.with_events(report.target, property.trace.as_ref()))
+    }
+
+    /// Describes the violation or the fault that the random walks of a scope have found.
+    pub(super) fn of_walks(report: &WalkReport, scope: &str) -> Self {
+        let (mut failure, trace) = match report.violated() {
+            Some(found) => {
+                let text = format!("the model violates \"{}\"", found.info.name);
+                (Self { property: found.info.name.to_owned(), ..text.into() }, &found.trace)
+            }
+            None => (report.conclusion().into(), &report.fault_trace),
+        };
+        failure.context.push(format!("walked: scope {scope}, seed {}", report.seed));
+        failure.with_events(report.target, trace.as_ref())
     }
 
     /// Describes a simulation that went wrong.
