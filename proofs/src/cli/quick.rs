@@ -19,7 +19,7 @@ use crate::evidence::{
 };
 use crate::report::count;
 use crate::simulation::{Failed, SECOND, Simulation};
-use crate::targets::targets;
+use crate::targets::{DefaultChecks, targets};
 
 /// The seed of the sampled cases.
 const SEED: u64 = 0;
@@ -32,8 +32,8 @@ const CAVEAT: &str = "! ";
 /// The bug that is shown.
 const SHOWN: &str = "lock/late-sleeper";
 
-/// Checks every model at its quick preset and every implementation at a small size, and shows one
-/// bug with its trace.
+/// Checks every model at its default bounds and every implementation at a small size, and shows
+/// one bug with its trace.
 pub(super) fn run(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     let started = Instant::now();
     let mut exit = everything(verbose, interrupt);
@@ -51,14 +51,14 @@ pub(super) fn run(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
 #[derive(Clone, Copy)]
 enum Check {
     Model(&'static Target),
-    System(&'static dyn Conformance),
+    System(&'static str, &'static dyn Conformance),
     Simulation(&'static str, Simulate),
 }
 
 impl Check {
     /// The checks of a target.
     fn of(target: &'static Target) -> impl Iterator<Item = Self> {
-        let systems = target.systems.iter().map(|system| Self::System(&**system));
+        let systems = target.systems.iter().map(|system| Self::System(target.name(), &**system));
         let simulation = target.simulation.map(|run| Self::Simulation(target.name(), run));
         [Self::Model(target)].into_iter().chain(systems).chain(simulation)
     }
@@ -67,7 +67,7 @@ impl Check {
     fn section(self) -> &'static str {
         match self {
             Self::Model(_) => "each model is checked in every state within its bounds:",
-            Self::System(_) => "\neach implementation is compared with its model, step by step:",
+            Self::System(..) => "\neach implementation is compared with its model, step by step:",
             Self::Simulation(..) => {
                 "\nclusters are simulated in virtual time, with faults and clients:"
             }
@@ -76,11 +76,12 @@ impl Check {
 
     fn run(self, interrupt: &Arc<AtomicBool>) -> Vec<Entry> {
         match self {
-            Self::Model(target) => [check(target, interrupt)]
-                .into_iter()
-                .chain(quick_scopes(target, interrupt))
-                .collect(),
-            Self::System(system) => conform(system, interrupt),
+            Self::Model(target) => {
+                let presets = DefaultChecks::of(target).presets.iter();
+                let searches = presets.map(|&preset| check(target, preset, interrupt));
+                searches.chain(quick_scopes(target, interrupt)).collect()
+            }
+            Self::System(name, system) => conform(name, system, interrupt),
             Self::Simulation(name, run) => vec![simulate(name, run, interrupt)],
         }
     }
@@ -146,7 +147,7 @@ fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     let entries = run_checks(targets, verbose, interrupt);
     let exit = overview::worst(&entries);
     if !verbose {
-        println!("\n{}", overview::LEGEND);
+        println!("\n{}\n\n{}", overview::LEGEND, overview::CONSENSUS_BOUNDS);
         for entry in entries.iter().filter(|entry| entry.exit != Exit::Holds) {
             println!();
             print(entry);
@@ -171,8 +172,8 @@ fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     exit.worst(shown.and_then(|bug| bugs::show(bug, &options)).unwrap_or(Exit::Violated))
 }
 
-fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Entry {
-    let params = Params::preset(target.model.parameters, Preset::Quick);
+fn check(target: &Target, preset: Preset, interrupt: &Arc<AtomicBool>) -> Entry {
+    let params = Params::preset(target.model.parameters, preset);
     let options = Options { interrupt: Arc::clone(interrupt), ..Options::default() };
     let model = target.model.at(&params).expect("every preset makes a model");
     let report = model.run(&params, None, &options);
@@ -199,26 +200,34 @@ fn check(target: &Target, interrupt: &Arc<AtomicBool>) -> Entry {
     if opinion.starts_with('✗') {
         end = end.worst(Exit::Internal);
     }
-    if let Some(changed) = against_baseline(&report).filter(|_| report.outcome.cut.is_none()) {
+    if let Some(changed) =
+        against_baseline(preset, &report).filter(|_| report.outcome.cut.is_none())
+    {
         lines.push(format!("      ✗ {changed}"));
         end = end.worst(Exit::BaselineChanged);
     }
-    Entry { evidence: Evidence::Explored, amount: report.outcome.distinct, exit: end, lines }
+    let (model, amount) = (target.name(), report.outcome.distinct);
+    Entry { model, evidence: Evidence::Explored, amount, excused: 0, exit: end, lines }
 }
 
 /// The difference from the baseline. A missing baseline is a difference too.
-fn against_baseline(report: &CheckReport) -> Option<String> {
+fn against_baseline(preset: Preset, report: &CheckReport) -> Option<String> {
     let name = report.target;
     match Baseline::read(name).map(Option::unwrap_or_default) {
-        Ok(baseline) if baseline.known(Preset::Quick).is_none() => Some(format!(
-            "no baseline (expected result) is recorded: run `bisim check {name} --preset \
-                 quick --bless`"
+        Ok(baseline) if baseline.known(preset).is_none() => Some(format!(
+            "no baseline (expected result) is recorded: run `bisim check {name} --preset {} \
+             --bless`",
+            preset.name()
         )),
-        _ => baseline::change(Preset::Quick, report),
+        _ => baseline::change(preset, report),
     }
 }
 
-fn conform(system: &dyn Conformance, interrupt: &Arc<AtomicBool>) -> Vec<Entry> {
+fn conform(
+    model: &'static str,
+    system: &dyn Conformance,
+    interrupt: &Arc<AtomicBool>,
+) -> Vec<Entry> {
     let options = ConformOptions {
         exhaustive: false,
         weaken: false,
@@ -236,15 +245,15 @@ fn conform(system: &dyn Conformance, interrupt: &Arc<AtomicBool>) -> Vec<Entry> 
         let exit = Exit::from(report.verdict);
         let notes = report.notes.iter().filter(|_| exit == Exit::Vacuous);
         lines.extend(notes.chain(&report.divergence).map(|why| format!("      {why}")));
-        Entry { evidence, amount: overview::amount(&report), exit, lines }
+        Entry::of_report(model, &report, lines)
     };
     system.conform(&options).into_iter().map(entry).collect()
 }
 
-fn simulate(name: &str, run: Simulate, interrupt: &AtomicBool) -> Entry {
+fn simulate(name: &'static str, run: Simulate, interrupt: &AtomicBool) -> Entry {
     let summary = run(&Simulation::of(SEED, SEEDS, NODES), interrupt);
-    let entry =
-        |lines, exit| Entry { evidence: Evidence::Simulated, amount: summary.runs, exit, lines };
+    let (evidence, amount) = (Evidence::Simulated, summary.runs);
+    let entry = |lines, exit| Entry { model: name, evidence, amount, excused: 0, exit, lines };
     if let Some(Failed { seed, why, .. }) = &summary.failed {
         let failed = format!("  ✗ {name} · simulated · seed {seed}: {why}");
         let again = format!("      again: bisim simulate {name} --nodes {NODES} --seed {seed}");
@@ -268,7 +277,9 @@ fn simulate(name: &str, run: Simulate, interrupt: &AtomicBool) -> Entry {
 
 fn last_line(exit: Exit) -> &'static str {
     match exit {
-        Exit::Holds => "✓ no violation within these bounds, and the injected bug was found",
+        Exit::Holds => {
+            "✓ no violation within the bounds that --verbose lists; the injected bug was found"
+        }
         Exit::Violated => "✗ a check failed; the lines marked ✗ above say which",
         Exit::Interrupted => "! interrupted: the results above are incomplete",
         Exit::Vacuous => "! a check above is vacuous: an expected action or state never occurred",

@@ -96,6 +96,7 @@ impl<R: Refinement> Claim<'_, R> {
             report.figure("at once", coverage.at_once);
             report.figure("after stutters", coverage.after_stutters);
             report.figure("without an explanation", coverage.unexplained + coverage.ambiguous);
+            report.figure("excused", coverage.excepted.iter().map(|it| it.pairs).sum::<u64>());
         }
         report.notes.extend(coverage.excepted.iter().map(|class| {
             format!(

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use bisim_models::common::Preset;
-use bisim_models::scope::{Method, Scope};
+use bisim_models::scope::Scope;
 
 use super::findings::Findings;
 use super::plan::Plan;
@@ -16,15 +16,14 @@ use crate::cli::overview::Entry;
 use crate::cli::select::Subject;
 use crate::evidence::{Evidence, Target};
 use crate::report::count;
-use crate::targets::scoped;
+use crate::targets::DefaultChecks;
 
 /// The main job takes one in so many of the walks of a scope.
-const SHARE: u64 = 20;
+const SHARE: u64 = 10;
 
-/// Checks the first searched scope of a target, and takes some walks of its first other one.
+/// Searches the default scopes of a target, and takes a share of the walks of its other scopes.
 pub(in crate::cli) fn quick_scopes(target: &Target, interrupt: &Arc<AtomicBool>) -> Vec<Entry> {
-    let scopes = scoped(target).map_or(&[][..], |model| model.scopes);
-    let walked = scopes.iter().find(|scope| scope.method != Method::Search);
+    let DefaultChecks { searched, walked, .. } = DefaultChecks::of(target);
     let entry = |scope: &'static Scope| {
         let (amount, exit, result) =
             check(target, scope, interrupt).unwrap_or_else(|why| (0, Exit::Internal, why));
@@ -32,9 +31,16 @@ pub(in crate::cli) fn quick_scopes(target: &Target, interrupt: &Arc<AtomicBool>)
         let heading =
             format!("  {mark} {} --scope {} · {}", target.name(), scope.name, scope.title);
         let lines = vec![heading, format!("      {result}")];
-        Entry { evidence: Evidence::Explored, amount, exit, lines }
+        Entry {
+            model: target.name(),
+            evidence: Evidence::Explored,
+            amount,
+            excused: 0,
+            exit,
+            lines,
+        }
     };
-    scopes.first().into_iter().chain(walked).map(entry).collect()
+    searched.into_iter().chain(walked).map(entry).collect()
 }
 
 /// The explored states, the exit, and the result in words.

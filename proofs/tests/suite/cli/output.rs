@@ -171,6 +171,10 @@ fn long_the_first_screen_has_a_row_for_each_family() {
         assert!(row.matches('✓').count() >= target.evidence().len(), "{row}");
         assert!(!row.contains(" 0 "), "{row}");
     }
+    // Raft's covered and excused pairs, its bounds, and the share of the locks that are covered.
+    for part in ["340,174 ✓ 1/1  290,100", "2 nodes, 1 election", "✓ 1/9"] {
+        assert!(text.contains(part), "{text}");
+    }
     for part in ["match their baselines", "! bakery: ", "no lost wake-up", "✓ no violation"] {
         assert!(text.contains(part), "{text}");
     }
