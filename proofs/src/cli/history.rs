@@ -65,7 +65,12 @@ fn options(args: &HistoryArgs) -> Result<Options, String> {
     options.strict_cas = args.strict_cas;
     options.time = Duration::from_secs(args.seconds);
     options.memory = args.memory.saturating_mul(1 << 20);
-    options.validate().map_err(|error| error.to_string())?;
+    if let Err(error) = options.validate() {
+        if args.json {
+            println!("{}", json!({ "schema": 2, "histories": [] }));
+        }
+        return Err(error.to_string());
+    }
     Ok(options)
 }
 

@@ -111,7 +111,7 @@ fn passing_initial(report: &Report, effort: Effort<'_>) -> Option<i64> {
         _ => None,
     })?;
     let mut numbers = BTreeSet::from([0]);
-    if evidence::failed_write(violated, conflict).is_none() {
+    if !evidence::blames_failed_write(violated, conflict) {
         numbers.extend(evidence::numbers_read(violated, conflict));
     }
     numbers.into_iter().find(|number| {

@@ -35,14 +35,22 @@ pub(super) fn failed_write<'k>(key: &'k Subhistory, conflict: &[usize]) -> Optio
         let mut values: BTreeSet<_> = accesses(key.object, read, false).into_iter().collect();
         let all = key.requests.iter().chain(&key.failed);
         let mut earlier: Vec<_> = all.filter(|write| may_precede(write, read)).collect();
-        // A failed `cas` is routine, so it counts only if nothing else has written the value.
-        let is_routine = |write: &Request| write.function() == Function::Cas && write.has_failed();
+        // A failed `cas` or addition to a set counts only if nothing else has written the value.
+        let is_routine = |write: &Request| {
+            (write.function() == Function::Cas || key.object == Object::Set) && write.has_failed()
+        };
         earlier.sort_by_key(|write| (!is_routine(write), end(write)));
         earlier.into_iter().rfind(|write| {
             let written = accesses(key.object, write, true);
             written.iter().filter(|value| values.remove(*value)).count() > 0 && write.has_failed()
         })
     })
+}
+
+/// Returns whether a failed write explains a conflict better than another initial value would. A
+/// failed `cas` does not, because that initial value may be the reason for its failure.
+pub(super) fn blames_failed_write(key: &Subhistory, conflict: &[usize]) -> bool {
+    failed_write(key, conflict).is_some_and(|write| write.function() != Function::Cas)
 }
 
 /// Returns the whole numbers that a conflict's last reads saw.

@@ -9,7 +9,7 @@ use crate::datum::Datum;
 use crate::object::{Call, Function, Object};
 use crate::reading::entry::Verb;
 use crate::reading::number::number;
-use crate::reporting::evidence::{failed_write, unfinished_writes};
+use crate::reporting::evidence::{blames_failed_write, failed_write, unfinished_writes};
 use crate::reporting::report::{KeyReport, Outcome, Report, Span};
 use crate::searching::decide::Decision;
 use crate::searching::explain::accesses;
@@ -236,7 +236,7 @@ fn initial(key: KeyReport<'_>) -> String {
 /// precedes, or its last answer is the first that concerns some register. A failed write of the
 /// value is the likelier cause.
 fn may_show_initial_value(key: KeyReport<'_>) -> bool {
-    if matches!(key.decision, Decision::Conflict(ids) if failed_write(key.of, ids).is_some()) {
+    if matches!(key.decision, Decision::Conflict(ids) if blames_failed_write(key.of, ids)) {
         return false;
     }
     let witness = key.witness();

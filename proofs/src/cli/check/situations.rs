@@ -91,6 +91,8 @@ impl Situations {
         let gain =
             |scope: &&Scope| missed.iter().filter(|s| scope.reaches.contains(&s.name)).count();
         let scopes = plan.scoped.iter().flat_map(|model| model.scopes);
+        let current = plan.subject.scope.map(|scope| scope.name);
+        let scopes = scopes.filter(|scope| Some(scope.name) != current);
         let Some(best) = scopes.rev().max_by_key(gain).filter(|_| !missed.is_empty()) else {
             return String::new();
         };
