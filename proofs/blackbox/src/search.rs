@@ -66,8 +66,7 @@ impl Search {
 
     pub(crate) fn run(&self) -> Result<Summary, Failure> {
         let first = self.status().run.clone();
-        let timing = self.check(&first, true)?.timing;
-        self.status().timing = timing;
+        self.check(&first, true)?;
 
         let mut seed = self.test.seed;
         for number in 0..self.test.runs {
@@ -142,6 +141,10 @@ impl Search {
     fn check_once(&self, run: &Run, record: Record) -> Result<Outcome, Failure> {
         let outcome = self.execute(run, record);
         self.demands_determinism.fetch_and(!outcome.waives_determinism, Relaxed);
+        if matches!(run.script, Script::FirstElection) {
+            // If this run has failed, shrinking needs waits that are long enough for an election.
+            self.status().timing = outcome.timing;
+        }
         match &outcome.stop {
             Some(Stop::Unusable(why)) => Err(Failure::unusable(why.clone())),
             Some(Stop::Broken(violation)) if self.test.checks(violation.property) => {

@@ -64,3 +64,41 @@ fn a_violation_that_happens_sometimes_is_shrunk_and_counted() {
         assert!(report.contains("failed again in 2 of 10 repetitions"), "{report}");
     }
 }
+
+/// A log of one server that leads after 200 ticks, and commits a wrong command.
+#[derive(Default)]
+struct SlowToLead {
+    ticks: u64,
+    log: Vec<u64>,
+}
+
+impl Server for SlowToLead {
+    type Message = ();
+
+    fn new(_: usize, _: usize, _: u64) -> Self {
+        Self::default()
+    }
+
+    fn tick(&mut self, _: &mut Outbox<()>) {
+        self.ticks += 1;
+    }
+
+    fn receive(&mut self, _: usize, (): (), _: &mut Outbox<()>) {}
+
+    fn propose(&mut self, command: u64, _: &mut Outbox<()>) {
+        self.log.push(command + 1);
+    }
+
+    fn restart(&mut self, _: &mut Outbox<()>) {}
+
+    fn view(&self) -> View {
+        View::new(self.ticks >= 200, self.log.iter().copied())
+    }
+}
+
+#[test]
+fn a_violation_in_the_first_run_is_shrunk_despite_long_timeouts() {
+    let report = Test::new().run::<SlowToLead>().expect_err("the fault is found").to_string();
+    assert!(report.starts_with("a run of 1 server:"), "{report}");
+    assert!(report.contains("   2  server 0 gets the command c1\n"), "{report}");
+}
