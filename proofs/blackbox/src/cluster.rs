@@ -198,7 +198,11 @@ impl<'a, S: Server> Cluster<'a, S> {
             }
             Action::Deliver(label) => {
                 let Some(packet) = self.network.take(label) else { return Ok(()) };
-                self.record(Action::Deliver(packet.label), |it| it.arrival(&packet));
+                self.record(Action::Deliver(packet.label), |it| {
+                    // Passing runs have transcripts too, so a faulty `Debug` must not end the test.
+                    let text = panics::catch(label.from, || format!("{:?}", packet.message));
+                    it.arrival(&packet, text.as_deref().unwrap_or("(its `Debug` panics)"))
+                });
                 self.call(label.to, |server, out| server.receive(label.from, packet.message, out))?;
             }
             Action::Break(a, b) => {

@@ -1,7 +1,7 @@
 //! A run as numbered sentences.
 
 use std::collections::BTreeMap;
-use std::fmt::{Debug, Display};
+use std::fmt::Display;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::network::Packet;
@@ -44,12 +44,12 @@ impl Transcript {
         self.paragraphs.lock().pop();
     }
 
-    /// Returns the sentence for the arrival of a message.
-    pub(crate) fn arrival(&self, packet: &Packet<impl Debug>) -> String {
-        let Packet { label, has_arrived, message } = packet;
+    /// Returns the sentence for the arrival of a message, which is shown as `text`.
+    pub(crate) fn arrival<M>(&self, packet: &Packet<M>, text: &str) -> String {
+        let Packet { label, has_arrived, .. } = packet;
         let again = if *has_arrived { " again" } else { "" };
         let sent = self.numbers.get(&label.cause).copied().unwrap_or_default();
-        let message = shorten(&format!("{message:?}"), 360);
+        let message = shorten(text, 360);
         format!("server {} receives{again} from {} (event {sent}): {message}", label.to, label.from)
     }
 

@@ -1,6 +1,7 @@
 //! A failure shows an execution that has failed, even if the server does not repeat itself.
 
 use std::cell::Cell;
+use std::fmt;
 
 use bisim_blackbox::{Outbox, Property, Server, Test, View};
 
@@ -65,31 +66,44 @@ fn a_violation_that_happens_sometimes_is_shrunk_and_counted() {
     }
 }
 
-/// A log of one server that leads after 200 ticks, and commits a wrong command.
+#[derive(Clone)]
+struct Unprintable;
+
+impl fmt::Debug for Unprintable {
+    fn fmt(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
+        panic!("this message cannot be printed")
+    }
+}
+
+/// A server that leads after 200 ticks, and commits a wrong command.
 #[derive(Default)]
 struct SlowToLead {
+    servers: usize,
     ticks: u64,
     log: Vec<u64>,
 }
 
 impl Server for SlowToLead {
-    type Message = ();
+    type Message = Unprintable;
 
-    fn new(_: usize, _: usize, _: u64) -> Self {
-        Self::default()
+    fn new(_: usize, servers: usize, _: u64) -> Self {
+        Self { servers, ..Self::default() }
     }
 
-    fn tick(&mut self, _: &mut Outbox<()>) {
+    fn tick(&mut self, out: &mut Outbox<Unprintable>) {
         self.ticks += 1;
+        if self.ticks == 200 {
+            (0..self.servers).for_each(|to| out.send(to, Unprintable));
+        }
     }
 
-    fn receive(&mut self, _: usize, (): (), _: &mut Outbox<()>) {}
+    fn receive(&mut self, _: usize, _: Unprintable, _: &mut Outbox<Unprintable>) {}
 
-    fn propose(&mut self, command: u64, _: &mut Outbox<()>) {
+    fn propose(&mut self, command: u64, _: &mut Outbox<Unprintable>) {
         self.log.push(command + 1);
     }
 
-    fn restart(&mut self, _: &mut Outbox<()>) {}
+    fn restart(&mut self, _: &mut Outbox<Unprintable>) {}
 
     fn view(&self) -> View {
         View::new(self.ticks >= 200, self.log.iter().copied())
@@ -101,4 +115,11 @@ fn a_violation_in_the_first_run_is_shrunk_despite_long_timeouts() {
     let report = Test::new().run::<SlowToLead>().expect_err("the fault is found").to_string();
     assert!(report.starts_with("a run of 1 server:"), "{report}");
     assert!(report.contains("   2  server 0 gets the command c1\n"), "{report}");
+}
+
+#[test]
+fn a_message_that_cannot_be_printed_does_not_fail_a_test() {
+    let skipped = [Property::Validity, Property::Agreement, Property::Progress];
+    let test = skipped.into_iter().fold(Test::new().servers(2..=2).runs(3), Test::skip);
+    assert_eq!(test.run::<SlowToLead>().unwrap().runs, 3);
 }
