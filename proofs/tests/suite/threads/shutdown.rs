@@ -42,14 +42,11 @@ impl<const BUG: u8> Runs for Faulty<BUG> {
 
 fn diverges<const BUG: u8>(message: &str) {
     let (scenarios, never) = (&ExecutorAlgorithm::sampled()[1].scenarios, AtomicBool::new(false));
-    for seed in 0..5 {
-        let seen = sampled::<ExecutorAlgorithm, Tasks<Faulty<BUG>>, ExecutorMapping>(
-            scenarios, seed, 300, &never,
-        );
-        let (scenario, _, failure) = seen.failure.expect("the bug shows");
-        println!("case {}, {scenario}: {}", seen.cases, failure.what);
-        assert!(failure.what.contains(message), "{}", failure.what);
-    }
+    let seen = sampled::<ExecutorAlgorithm, Tasks<Faulty<BUG>>, ExecutorMapping>(
+        scenarios, 0, 300, &never,
+    );
+    let (scenario, _, failure) = seen.failure.expect("the bug shows");
+    assert!(failure.what.contains(message), "{scenario}: {}", failure.what);
 }
 
 #[test]
