@@ -143,15 +143,15 @@ fn build(scope: Scope<'_, u32>, control: &Arc<Control>, part: &Rc<RefCell<Box<dy
                     levels = Levels::default();
                 }
                 if let Some(progress) = &mut progress {
-                    progress.report(
-                        control.distinct(),
-                        Some(control.waiting()),
-                        part.found().depth,
-                    );
+                    report(progress, &control, part.found().depth);
                 }
             }
         })
         .connect_loop(handle);
+}
+
+fn report(progress: &mut Progress, control: &Control, depth: u32) {
+    progress.report(control.distinct(), Some(control.waiting()), depth);
 }
 
 fn receive(part: &mut dyn Work, control: &Control, depth: u32, batch: Batch) {

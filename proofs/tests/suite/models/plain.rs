@@ -29,15 +29,16 @@ fn check<S: Spec>() {
     let refusal = S::new(&largest).err().filter(|error| error.0.contains("does not fit the model"));
     assert_eq!(refusal, None, "the declared ranges of {} must fit", S::NAME);
 
-    let model = S::new(&quick::<S>()).unwrap();
+    let model = S::new(&quick::<S>()).expect("a preset makes a model");
     let mut expected: Vec<_> = model.state_properties().iter().map(|it| it.name()).collect();
     let steps = model.step_properties().into_iter();
     expected.extend(steps.filter(|it| it.expectation == Expectation::Always).map(|it| it.name));
     expected.push("no deadlock");
     assert_eq!(model.properties().iter().map(|it| it.name).collect::<Vec<_>>(), expected);
 
-    let baseline = fs::read_to_string(format!("{BASELINES}/{}.toml", S::NAME)).unwrap();
-    let distinct = baseline.parse::<toml::Table>().unwrap()["quick"]["distinct"].as_integer();
+    let baseline = fs::read_to_string(format!("{BASELINES}/{}.toml", S::NAME));
+    let baseline: toml::Table = baseline.expect("it exists").parse().expect("it is TOML");
+    let distinct = baseline["quick"]["distinct"].as_integer();
     let checker = model.checker().spawn_bfs().join();
     checker.assert_properties();
     assert_eq!(Some(checker.unique_state_count() as i64), distinct, "{}", S::NAME);

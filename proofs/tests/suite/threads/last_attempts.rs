@@ -57,7 +57,7 @@ fn succeeds_late<A: Algorithm<Step = Atomic, Outcome = bool>>(other: A::Call, ti
 
 fn one_call_each<M: Spec>(threads: u32) -> M {
     let params = Params::preset(M::PARAMETERS, Preset::Quick);
-    M::new(&params.with("threads", threads).with("rounds", 1)).unwrap()
+    M::new(&params.with("threads", threads).with("rounds", 1)).expect("the bounds fit")
 }
 
 /// Asserts that the wrapper reaches each step that the mapping takes in `scenario`.
