@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use crate::datum::Datum;
-use crate::error::ReadError;
 use crate::object::Object;
-use crate::reading::edn::Edn;
 
 /// The options of the linearizability check [`check`](crate::check()). An option that is `None` is
 /// inferred from the history, and the report lists the choices that matter as assumptions.
@@ -44,20 +41,5 @@ impl Default for Options {
             time: Duration::from_secs(60),
             memory: 2_000 << 20,
         }
-    }
-}
-
-impl Options {
-    /// Checks the options alone, without a history.
-    ///
-    /// # Errors
-    /// Fails if the initial value is neither JSON nor EDN.
-    pub fn validate(&self) -> Result<(), ReadError> {
-        self.parsed_initial().map(drop)
-    }
-
-    pub(crate) fn parsed_initial(&self) -> Result<Option<Datum>, ReadError> {
-        let initial = self.initial.as_deref().map(Edn::argument).transpose();
-        initial.map_err(|why| ReadError::of_initial(&why))
     }
 }

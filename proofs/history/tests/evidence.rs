@@ -52,6 +52,7 @@ fn the_first_line_names_an_initial_value_only_if_the_whole_history_passes_with_i
     for (operations, advice) in [
         ("read > 0; write 1; read > 1", ", but it passes with --initial 0"),
         ("cas [3 0]> fail; cas [0 1]", ", but it passes with --initial 0"),
+        ("cas [1 3]> fail; read > 3", ", but it passes with --initial 3"),
         ("read > 7; write 1", ", but it passes with --initial 7"),
         ("read > 0; write 1; read > 0", ""),
         ("read [:a nil] > [:a 0]; read [:b nil] > [:b 1]", ""),

@@ -21,6 +21,7 @@ use crate::error::ReadError;
 use crate::interpreting::plan::{Plan, Subhistory};
 use crate::interpreting::wrappers::refuse_other_shapes;
 use crate::options::Options;
+use crate::reading::edn::Edn;
 use crate::reading::parse::parse;
 use crate::reading::source::Pipe;
 use crate::reporting::evidence;
@@ -101,6 +102,21 @@ fn check_until(
         }
     }
     Ok(report)
+}
+
+impl Options {
+    /// Checks the options alone, without a history.
+    ///
+    /// # Errors
+    /// Fails if the initial value is neither JSON nor EDN.
+    pub fn validate(&self) -> Result<(), ReadError> {
+        self.parsed_initial().map(drop)
+    }
+
+    fn parsed_initial(&self) -> Result<Option<Datum>, ReadError> {
+        let initial = self.initial.as_deref().map(Edn::argument).transpose();
+        initial.map_err(|why| ReadError::of_initial(&why))
+    }
 }
 
 /// Looks for an initial value with which a violated history is linearizable: 0, or a number that
