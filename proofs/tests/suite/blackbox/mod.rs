@@ -13,7 +13,8 @@ use std::{env, thread};
 use bisim_blackbox::{Outbox, Server, Test, View};
 use bisim_test_support::output;
 
-/// A server that leads, and never returns from a proposal.
+/// A server that leads, and never returns from the fourth proposal of a run. The first run of a
+/// test has only three, and does not depend on the seed.
 struct Hangs;
 
 impl Server for Hangs {
@@ -27,7 +28,10 @@ impl Server for Hangs {
 
     fn receive(&mut self, _: usize, (): (), _: &mut Outbox<()>) {}
 
-    fn propose(&mut self, _: u64, _: &mut Outbox<()>) {
+    fn propose(&mut self, command: u64, _: &mut Outbox<()>) {
+        if command < 4 {
+            return;
+        }
         loop {
             thread::park();
         }
@@ -46,7 +50,7 @@ fn a_call_that_never_returns_prints_its_run_and_ends_the_process() {
     if env::var_os("HANGS").is_some() {
         return Test::new().patience(Duration::from_secs(2)).check::<Hangs>();
     }
-    let hang = "gets the command c1\nat the end:";
+    let hang = "gets the command c4\nat the end:";
     for (seed, parts) in [("5", [hang, "replay: BISIM_SEED=5 "]), ("x", ["\"x\"", "whole number"])]
     {
         let mut child = Command::new(env::current_exe().unwrap());

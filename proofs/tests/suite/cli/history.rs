@@ -25,7 +25,7 @@ fn each_case_has_its_exit_code_and_a_short_reason() {
         let output = bisim(&cases(), &format!("{args} {file}"));
         let said = stdout(&output) + &stderr(&output);
         assert_eq!(exit(&output).to_string(), code, "{file}: {said}");
-        let most = if code == "1" { 1 } else { 6 };
+        let most = if code == "1" { 1 } else { 7 };
         assert!(said.contains(says) && said.lines().count() <= most, "{file}: {said}");
     }
 }
@@ -57,7 +57,7 @@ fn three_operations_explain_a_stale_read_among_ten_thousand() {
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     let expected = json!([{
         "key": "nil", "object": "register", "verdict": "violated", "operations": 10_001,
-        "initial": "nil",
+        "initial": "nil", "notes": [],
         "part": [
             "lines 19981..19982 process 0    write 9990",
             "lines 19999..20000 process 0    write 9999",

@@ -257,7 +257,11 @@ fn the_worst_of_several_ends() {
 fn several_targets_end_with_a_summary() {
     let folder = folder("summary");
     for (args, says) in [
-        ("check raft peterson --max-states 3000", "! 1 of 2 targets hold; raft truncated"),
+        (
+            "check raft peterson --max-states 3000",
+            "! 1 of 2 targets hold; raft truncated; 10 rare states not reached; to reach more, run \
+             bisim check raft --scope all",
+        ),
         ("check peterson consensus", "✓ all 2 targets hold"),
     ] {
         assert_eq!(stdout(&bisim(&folder, args)).lines().last(), Some(says), "{args}");
