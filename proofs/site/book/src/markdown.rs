@@ -86,22 +86,16 @@ fn edit(rule: &Rule, Edit { from, to, fails, .. }: &Edit, function: &str) -> Opt
 
 /// Returns the table of the targets' evidence, and the commands that run it.
 pub(crate) fn checks<'a>(targets: impl Iterator<Item = &'a Target>) -> String {
-    const FIRST_BUILD: &str = "about 5 minutes at first";
     let (mut rows, mut commands) = (String::new(), String::new());
-    let (mut sampled, mut proved) = (None, Vec::new());
+    let mut proved = Vec::new();
     for target in targets {
         let Target { name, tests, .. } = target;
         let prefix = format!("{}::", name.replace('-', "_"));
         let kinds = listed(tests.iter().map(|test| test.trim_start_matches(&prefix).to_owned()));
         let theorem = target.specification().map(|path| format!("[yes]({ROOT}/{path})"));
         rows += &format!("| {name} | {kinds} | {} |\n", theorem.as_deref().unwrap_or("no"));
-        commands += &format!("{}  # {FIRST_BUILD}\n", target.test_command(&prefix));
-        let test = tests.iter().find(|test| test.ends_with("::sampled"));
-        sampled = sampled.or(test.map(|test| target.test_command(test)));
+        commands += &format!("{}\n", target.test_command(&prefix));
         proved.extend(target.proved.then_some(name.as_str()));
-    }
-    if let Some(command) = sampled {
-        commands += &format!("PROPTEST_CASES=5000 {command}  # {FIRST_BUILD}\n");
     }
     if !proved.is_empty() {
         commands += &format!("bisim prove {}  # under a minute\n", proved.join(" "));
