@@ -3,6 +3,7 @@
 //! BINARY is the command `bisim`. Without it, the release build of this clone is used.
 
 mod html;
+mod known_bugs;
 mod pages;
 mod panes;
 mod source;
@@ -13,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 use std::{env, fs};
 
-use bisim_book::{Book, playground};
+use bisim_book::{Book, Chapter, playground};
 use mdbook_driver::MDBook;
 
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
@@ -43,9 +44,13 @@ fn build() -> Result<PathBuf> {
     let book = Book::read(&root, &String::from_utf8_lossy(&list.stdout))?;
     write(&work.join("catalogue.json"), &list.stdout)?;
 
-    let bugs = book.rules().flat_map(|rule| &rule.bugs);
+    let bug_list = fs::read_to_string(root.join(known_bugs::PAGE))?;
+    let of_rules = book.rules().flat_map(|rule| &rule.bugs).map(|bug| bug.slug.as_str());
+    let bugs = of_rules.chain(bug_list.lines().filter_map(known_bugs::slug));
     let runs = traces::run(&bisim, &work.join("traces"), bugs)?;
-    let chapters = book.chapters(&|rule| panes::below(rule, &runs))?;
+    let mut chapters = book.chapters(&|rule| panes::below(rule, &runs))?;
+    let text = known_bugs::with_details(&bug_list, &runs);
+    chapters.push(Chapter { path: known_bugs::PAGE.to_owned(), text, targets: Vec::new() });
     let markdown = work.join("src");
     if markdown.exists() {
         fs::remove_dir_all(&markdown)?;

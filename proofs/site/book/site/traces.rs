@@ -6,7 +6,6 @@ use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::{fs, thread};
 
-use bisim_book::Bug;
 use serde::Deserialize;
 
 use crate::{Result, write};
@@ -17,6 +16,9 @@ pub(crate) type Runs = BTreeMap<String, Run>;
 /// One result of `bisim bugs --json`.
 #[derive(Deserialize)]
 pub(crate) struct Run {
+    /// The bug's code in the catalogue, or `own` if it has none.
+    pub(crate) row: String,
+    pub(crate) title: String,
     pub(crate) note: String,
     pub(crate) model_only: bool,
     pub(crate) mutants: Vec<Mutant>,
@@ -45,13 +47,13 @@ pub(crate) fn page(slug: &str) -> String {
     format!("counterexamples/{slug}.html")
 }
 
-/// Runs the bugs on all cores. `folder` keeps the results until the command changes.
+/// Runs the named bugs on all cores. `folder` keeps the results until the command changes.
 pub(crate) fn run<'a>(
     bisim: &Path,
     folder: &Path,
-    bugs: impl Iterator<Item = &'a Bug>,
+    bugs: impl Iterator<Item = &'a str>,
 ) -> Result<Runs> {
-    let slugs: BTreeSet<_> = bugs.map(|bug| bug.slug.as_str()).collect();
+    let slugs: BTreeSet<_> = bugs.collect();
     let (count, queue) = (slugs.len(), Mutex::new(slugs.into_iter().enumerate()));
     let next = || queue.lock().expect("no thread panics with the queue").next();
     let work = || {

@@ -69,15 +69,15 @@ fn the_page_of_algorithms_lists_the_targets() {
     is_current("docs/algorithms.md", &lines);
 }
 
+/// Returns a bug's line. The site finds it by its beginning, and adds the description.
 fn bug_line(target: &Target, bug: &Bug) -> String {
-    let Bug { slug, row, title, source, record, mutants, note } = bug;
-    let code = if *row == "own" { String::new() } else { format!("**{row}** ") };
-    let reason = match mutants[..] {
-        [] => format!(" *No mutant:* {note}"),
-        _ if target.is_model_only(bug) => " *Model only.*".to_owned(),
-        _ => String::new(),
+    let Bug { slug, source, record, mutants, .. } = bug;
+    let mark = match mutants[..] {
+        [] => " *No mutant.*",
+        _ if target.is_model_only(bug) => " *Model only.*",
+        _ => "",
     };
-    format!("- {code}[{slug}](../{}): {title} ({source}).{reason}", record.file())
+    format!("- [{slug}](../{}): {source}.{mark}", record.file())
 }
 
 fn deferred_line(Deferred { row, title, source, with, reason }: &Deferred) -> String {
