@@ -4,6 +4,7 @@ mod book;
 mod catalogue;
 mod layers;
 mod links;
+mod packages;
 mod sans_io;
 mod tables;
 

@@ -1,0 +1,58 @@
+//! Each public crate has the files and the metadata that a registry shows.
+
+use toml::{Table, Value};
+
+use super::text;
+
+fn manifest(folder: &str) -> Table {
+    text(&format!("{folder}/Cargo.toml")).parse().unwrap()
+}
+
+/// Returns the folders of the workspace's members that do not set `publish = false`.
+fn public_crates() -> Vec<String> {
+    let mut folders: Vec<String> =
+        manifest(".")["workspace"]["members"].clone().try_into().unwrap();
+    folders.retain(|folder| manifest(folder)["package"].get("publish") != Some(&false.into()));
+    assert!(!folders.is_empty(), "the test finds the public crates");
+    folders
+}
+
+/// The licences are copies, because Git on Windows checks out a symbolic link as its target's name.
+#[test]
+fn every_public_crate_has_both_licences_and_a_readme() {
+    for folder in public_crates() {
+        for licence in ["LICENSE-APACHE", "LICENSE-MIT"] {
+            let is_copy = text(&format!("{folder}/{licence}")) == text(licence);
+            assert!(is_copy, "copy {licence} to {folder}");
+        }
+        assert!(!text(&format!("{folder}/README.md")).is_empty(), "{folder}: the README is empty");
+    }
+}
+
+#[test]
+fn every_public_crate_has_keywords_categories_and_features_for_its_documentation() {
+    for folder in public_crates() {
+        let manifest = manifest(&folder);
+        let package = &manifest["package"];
+        for key in ["keywords", "categories"] {
+            let count = package.get(key).and_then(Value::as_array).map_or(0, Vec::len);
+            assert!((1..=5).contains(&count), "{folder}/Cargo.toml: list one to five {key}");
+        }
+        let docs = package.get("metadata").and_then(|metadata| metadata.get("docs")?.get("rs"));
+        assert!(
+            docs.is_some() || !manifest.contains_key("features"),
+            "{folder}/Cargo.toml: choose the features in [package.metadata.docs.rs]"
+        );
+    }
+}
+
+#[test]
+fn the_workflow_uses_the_oldest_supported_rust() {
+    let manifest = manifest(".");
+    let version = manifest["workspace"]["package"]["rust-version"].as_str().unwrap();
+    let path = ".github/workflows/tests.yml";
+    for prefix in ["image: rust:", "toolchain install ", "cargo +"] {
+        let expected = format!("{prefix}{version}");
+        assert!(text(path).contains(&expected), "{path}: expected `{expected}`");
+    }
+}
