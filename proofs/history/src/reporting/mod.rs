@@ -3,5 +3,7 @@
 pub(crate) mod check;
 mod evidence;
 pub(crate) mod judge;
+mod hints;
+mod numbers;
 mod render;
 pub(crate) mod report;

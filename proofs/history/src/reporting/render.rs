@@ -5,16 +5,14 @@ use std::fmt;
 
 use serde_json::json;
 
-use crate::datum::Datum;
-use crate::object::{Call, Function, Object};
-use crate::reading::entry::Verb;
-use crate::reading::number::number;
-use crate::reporting::evidence::{blames_failed_write, failed_write, unfinished_writes};
+use crate::object::Object;
+use crate::reporting::evidence::{failed_write, unfinished_writes};
+use crate::reporting::hints::{
+    lost_element, may_show_initial_value, odd_element, second_holder, text_and_number,
+};
+use crate::reporting::numbers::{count, grouped};
 use crate::reporting::report::{KeyReport, Outcome, Report, Span};
 use crate::searching::decide::Decision;
-use crate::searching::explain::accesses;
-use crate::specification::Operation;
-use crate::value::Value;
 
 /// The most operations, and the most undecided keys, that the text lists.
 const LISTED: usize = 12;
@@ -52,7 +50,7 @@ impl Report {
                             .to_owned(),
                     );
                 }
-                lines.extend(text_and_number(key));
+                lines.extend(text_and_number(key, LISTED));
                 if self.passing_initial.is_some() || may_show_initial_value(key) {
                     lines.push(
                         "the object starts with the initial value shown above (set another with \
@@ -230,98 +228,4 @@ fn initial(key: KeyReport<'_>) -> String {
         (Object::Queue | Object::Set, (_, None)) => "[]".to_owned(),
         (_, (initial, _)) => initial.to_string(),
     }
-}
-
-/// Returns whether another initial value may explain a conflict: it is one operation that no write
-/// precedes, or its last answer is the first that concerns some register. A failed write of the
-/// value is the likelier cause.
-fn may_show_initial_value(key: KeyReport<'_>) -> bool {
-    if matches!(key.decision, Decision::Conflict(ids) if blames_failed_write(key.of, ids)) {
-        return false;
-    }
-    let witness = key.witness();
-    let mut writes = key.operations().filter(|span| span.0.function().overwrites());
-    if let [only] = witness[..] {
-        return writes.all(|write| write.end().is_none_or(|end| end > only.begin()));
-    }
-    let is_shown = |one: &&Operation<Call>| {
-        witness.binary_search_by_key(&one.begin, |span| span.begin()).is_ok()
-    };
-    let all = &key.of.operations;
-    let reads = all.iter().filter(is_shown).filter(|one| !accesses(&one.call, false).is_empty());
-    let Some(last) = reads.max_by_key(|one| one.end) else { return false };
-    let earlier = all.iter().filter(|one| one.end.is_some_and(|end| end < last.begin));
-    let known = earlier.flat_map(|one| [true, false].map(|writes| accesses(&one.call, writes)));
-    let known: BTreeSet<_> = known.flatten().map(|access| &access[..access.len() - 1]).collect();
-    let is_first = |access: &&[Value]| !known.contains(&access[..access.len() - 1]);
-    !matches!(key.object(), Object::Queue | Object::Set)
-        && accesses(&last.call, false).iter().any(is_first)
-}
-
-/// Names an answer of a conflict that differs from an argument only in being a text or a number.
-fn text_and_number(key: KeyReport<'_>) -> Option<String> {
-    let witness = key.witness();
-    let mut answers = witness.iter().rev().filter_map(|span| span.0.answer.as_ref()).take(LISTED);
-    answers.find_map(|answer| {
-        let is_twin =
-            |text: &Datum, other: &Datum| text.text().and_then(number).as_ref() == Some(other);
-        let mut inputs = key.of.requests.iter().map(|request| &request.input);
-        let input = inputs.find(|input| is_twin(input, answer) || is_twin(answer, input))?;
-        Some(format!("a string never equals a number, so {answer} differs from {input}"))
-    })
-}
-
-/// Counts the acquires and releases of a mutex, if their numbers show that it had two holders.
-fn second_holder(key: KeyReport<'_>) -> Option<String> {
-    let acquires = |span: &Span<'_>| span.0.function() == Function::Acquire;
-    let ends = key.witness().into_iter().filter(acquires).filter_map(|span| span.0.end);
-    let last = ends.max_by_key(|end| end.event).filter(|_| key.object() == Object::Mutex)?;
-    let ends = key.operations().filter(acquires).filter_map(Span::end);
-    let acquired = ends.filter(|end| *end <= last.event).count();
-    let releases = key.operations().filter(|span| span.0.function() == Function::Release);
-    let released = releases.filter(|span| span.begin() < last.event).count();
-    (acquired > released + 1).then(|| {
-        let (acquired, released) = (count(acquired, "acquire"), count(released, "release"));
-        format!("by line {}, {acquired} had succeeded, with at most {released}", last.line)
-    })
-}
-
-/// Names an element of a conflict that a queue has lost before its drain.
-fn lost_element(key: KeyReport<'_>) -> Option<String> {
-    let witness = key.witness();
-    witness.iter().find(|span| span.0.verb == Verb::Drain)?;
-    let taken: BTreeSet<_> = key.of.operations.iter().filter_map(|it| it.call.expects()).collect();
-    let mut enqueues = witness.iter().filter(|span| span.0.function() == Function::Enqueue);
-    let lost = enqueues.rfind(|span| !taken.contains(&span.0.input.exact()))?;
-    Some(format!("no dequeue or drain returns the enqueued element {}", lost.0.input))
-}
-
-/// Names an element that is wrong in the read of a set, which may be too long to print.
-fn odd_element(key: KeyReport<'_>) -> Option<String> {
-    let read = key.excerpt(1).pop().filter(|_| key.object() == Object::Set)?;
-    let seen: BTreeSet<_> = read.0.answer.as_ref()?.members().iter().collect();
-    let before = key.witness().into_iter().filter(|span| span.end() < Some(read.begin()));
-    let mut present = before.flat_map(|Span(request)| match &request.answer {
-        Some(answer) if request.function().reads() => answer.members(),
-        _ => std::slice::from_ref(&request.input),
-    });
-    if let Some(lost) = present.find(|element| !seen.contains(element)) {
-        return Some(format!("the last read is missing the element {lost}"));
-    }
-    let begun = key.operations().filter(|span| Some(span.begin()) < read.end());
-    let added = begun.map(|span| &span.0.input).chain(key.of.initial.0.members()).collect();
-    let invented = seen.difference(&added).next()?;
-    Some(format!("the last read contains {invented}, which no operation had added"))
-}
-
-/// Prints a number of things: `1 key`, `10,000 keys`.
-fn count(number: usize, thing: &str) -> String {
-    format!("{} {thing}{}", grouped(number), if number == 1 { "" } else { "s" })
-}
-
-/// Prints a number with its digits in groups of three.
-fn grouped(number: usize) -> String {
-    let mut digits = number.to_string();
-    (1..digits.len().saturating_sub(2)).rev().step_by(3).for_each(|at| digits.insert(at, ','));
-    digits
 }

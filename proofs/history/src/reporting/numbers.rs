@@ -1,0 +1,13 @@
+//! Numbers as a report prints them.
+
+/// Prints a number of things: `1 key`, `10,000 keys`.
+pub(super) fn count(number: usize, thing: &str) -> String {
+    format!("{} {thing}{}", grouped(number), if number == 1 { "" } else { "s" })
+}
+
+/// Prints a number with its digits in groups of three.
+pub(super) fn grouped(number: usize) -> String {
+    let mut digits = number.to_string();
+    (1..digits.len().saturating_sub(2)).rev().step_by(3).for_each(|at| digits.insert(at, ','));
+    digits
+}
