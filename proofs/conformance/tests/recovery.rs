@@ -1,5 +1,7 @@
 //! Dead states of a small protocol: a sender that waits for an acknowledgment of each number.
 
+use std::cell::RefCell;
+
 use bisim::protocol::{Event, NodeId, Out, Protocol};
 use bisim_conformance::cluster::{Bag, Cluster, Links, Network, SentSet};
 use bisim_conformance::recovery::{Calm, Recovery};
@@ -198,17 +200,34 @@ fn a_second_source_of_requests_adds_to_the_first() {
 
 #[test]
 fn a_dead_state_does_not_shrink_to_one_that_is_only_slow() {
+    thread_local! {
+        /// For each round that has failed, the numbers sent before the calm. `None` is a recovery.
+        static ROUNDS: RefCell<Vec<Option<usize>>> = const { RefCell::new(Vec::new()) };
+    }
     /// Never recovers after the second number, and takes five rounds after the first.
     fn fickle(calm: &mut Calm<'_, End>) -> bool {
         let marks = calm.replies().len();
         let before = calm.node(SENDER).last as usize - marks;
         round(calm);
-        before == 0 || (before == 1 && marks >= 4)
+        let recovers = before == 0 || (before == 1 && marks >= 4);
+        ROUNDS.with_borrow_mut(|rounds| rounds.push((!recovers).then_some(before)));
+        recovers
     }
     let idle = Cluster::new(cluster::<Bag<u32>>(Bug::None).nodes().to_vec(), Bag::default());
     let claim = Recovery::new(idle.with_requests(vec![(SENDER, ())]), 2, fickle);
     with_own_seeds(|| {
-        let mut reports = (0..20).map(|seed| Test::new().seed(seed).max_states(0).recovers(&claim));
-        assert!(reports.any(|report| report.to_string().split_whitespace().any(|it| it == "nor")));
+        let mut stuck = 0;
+        for seed in 0..20 {
+            let report = Test::new().seed(seed).max_states(0).recovers(&claim);
+            // The first two failed rounds in a row belong to the state found before shrinking.
+            let found = ROUNDS.take().windows(2).find_map(|pair| pair[0].and(pair[1]));
+            if found == Some(1) {
+                ends(&report, Verdict::Violated, "within 2 calm rounds; it needs");
+            } else {
+                ends(&report, Verdict::Violated, "within 2 calm rounds, nor within 20");
+                stuck += 1;
+            }
+        }
+        assert!(stuck > 0, "no seed finds a state that never recovers");
     });
 }

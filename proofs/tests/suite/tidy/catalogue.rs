@@ -60,7 +60,7 @@ fn every_entry_has_its_theorem_and_its_scopes() {
 }
 
 #[test]
-fn every_family_builds_alone() {
+fn every_family_has_a_feature_and_imports_no_other_family() {
     let (manifest, main) =
         (text("proofs/tests/family/Cargo.toml"), text("proofs/tests/family/main.rs"));
     for family in targets().iter().map(|target| target.folder) {
