@@ -31,9 +31,14 @@ fn with_own_seeds(body: impl FnOnce()) {
     if env::var_os("BISIM_SEED").is_none() {
         return body();
     }
+    passes_in_a_process(|command| command.env_remove("BISIM_SEED"));
+}
+
+/// Runs the current test again in a process that `configure` sets up, and asserts that it passes.
+fn passes_in_a_process(configure: impl FnOnce(&mut Command) -> &mut Command) {
     let (thread, program) = (thread::current(), env::current_exe().expect("a test has a file"));
     let name = thread.name().expect("a test's thread has its name");
-    let ended = output(Command::new(program).args(["--exact", name]).env_remove("BISIM_SEED"));
+    let ended = output(configure(Command::new(program).args(["--exact", name])));
     let said = String::from_utf8_lossy(&ended.stdout);
     assert!(said.contains("ok. 1 passed"), "{said}");
 }

@@ -1,5 +1,8 @@
 //! Data structures: failures shrink and replay, and a test that shows nothing does not pass.
 
+use std::cell::Cell;
+use std::env;
+
 use bisim_conformance::Verdict::{Holds, Vacuous, Violated};
 use bisim_conformance::{Report, Step, Test};
 use stateright::{Model, Property};
@@ -80,6 +83,26 @@ fn the_seed_of_a_failure_repeats_it_in_the_first_case() {
         assert_ne!(seed, u64::MAX, "the first case passes");
         assert_eq!(rare(Test::new().seed(seed).cases(1)).to_string(), found.to_string());
     });
+}
+
+#[test]
+fn proptest_cases_raises_only_the_default_number_of_cases() {
+    let Ok(expected) = env::var("EXPECTED_CASES") else {
+        for (asked, expected) in [("300", "300"), ("5", "256"), ("", "256"), ("many", "256")] {
+            let variables = [("PROPTEST_CASES", asked), ("EXPECTED_CASES", expected)];
+            super::passes_in_a_process(|command| command.envs(variables));
+        }
+        return;
+    };
+    let cases_run = |test: Test| {
+        let (model, cases) = (Stack { initial: vec![Vec::new()], depth: 4 }, Cell::new(0));
+        let new = |_: &Vec<u8>| cases.set(cases.get() + 1);
+        test.max_steps(20).operations(&model, new, |(), _| {}).assert_holds();
+        cases.get()
+    };
+    assert_eq!(cases_run(Test::new()).to_string(), expected);
+    assert_eq!(cases_run(Test::new().cases(256)), 256);
+    assert_eq!(cases_run(Test::new().cases(20)), 20);
 }
 
 #[test]

@@ -35,6 +35,9 @@ pub use panics::PanicWatch;
 pub use protocol::Refines;
 pub use report::Report;
 
+/// The number of cases of a test that sets none, unless `PROPTEST_CASES` asks for more.
+const DEFAULT_CASES: u32 = 256;
+
 /// The settings of a conformance test, and the checks that run with them.
 ///
 /// Case `i` has the seed `seed + i`, which decides the whole case. So a test that starts at the
@@ -53,7 +56,8 @@ pub use report::Report;
 #[must_use = "a test does nothing until one of its checks is called"]
 pub struct Test {
     seed: u64,
-    cases: u32,
+    /// The number given to [`cases`](Self::cases), or `None` for the default.
+    cases: Option<u32>,
     max_steps: usize,
     max_states: u64,
 }
@@ -66,8 +70,11 @@ impl Default for Test {
 
 impl Test {
     /// Creates a test with the default settings: 256 cases from seed 0, of up to 200 steps each.
+    ///
+    /// The environment variable `PROPTEST_CASES` can raise the number of cases. A value that is
+    /// lower, or is not a number, has no effect: fewer cases could make a test vacuous.
     pub const fn new() -> Self {
-        Self { seed: 0, cases: 256, max_steps: 200, max_states: 1_000_000 }
+        Self { seed: 0, cases: None, max_steps: 200, max_states: 1_000_000 }
     }
 
     /// Sets the seed of the first case. The environment variable `BISIM_SEED` overrides it; a check
@@ -76,9 +83,9 @@ impl Test {
         Self { seed, ..self }
     }
 
-    /// Sets the number of sampled or simulated cases.
+    /// Sets the number of sampled or simulated cases. `PROPTEST_CASES` does not override it.
     pub const fn cases(self, cases: u32) -> Self {
-        Self { cases, ..self }
+        Self { cases: Some(cases), ..self }
     }
 
     /// Sets the maximum number of steps in a random case. Actions that the model refuses do not
@@ -188,11 +195,18 @@ impl Test {
         let default = Self::new();
         let settings = [
             ("seed", self.seed != default.seed),
-            ("cases", self.cases != default.cases),
+            ("cases", self.cases.is_some_and(|cases| cases != DEFAULT_CASES)),
             ("max_steps", self.max_steps != default.max_steps),
             ("max_states", self.max_states != default.max_states),
         ];
         settings.into_iter().filter_map(|(name, is_changed)| is_changed.then_some(name))
+    }
+
+    fn case_count(&self) -> u32 {
+        self.cases.unwrap_or_else(|| {
+            let asked = env::var("PROPTEST_CASES").ok().and_then(|text| text.trim().parse().ok());
+            asked.unwrap_or(DEFAULT_CASES).max(DEFAULT_CASES)
+        })
     }
 
     fn seeds(&self) -> impl Iterator<Item = u64> {
@@ -201,7 +215,7 @@ impl Test {
             let seed = text.to_string_lossy().trim().parse();
             seed.unwrap_or_else(|_| panic!("{SEED} is {text:?}: set it to a whole number from 0"))
         });
-        let seeds = (0..self.cases).map(move |case| first.wrapping_add(case.into()));
+        let seeds = (0..self.case_count()).map(move |case| first.wrapping_add(case.into()));
         seeds.inspect(|seed| progress::begin(*seed))
     }
 }

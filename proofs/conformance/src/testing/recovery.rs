@@ -41,7 +41,7 @@ impl Test {
         let skipped = claim.unevaluated_properties();
         report.notes.extend(skipped.map(|name| format!("this check does not evaluate {name:?}")));
         let mut missed = counts.missed();
-        if most <= 1 && (self.cases == 0 || self.max_steps == 0) {
+        if most <= 1 && (self.case_count() == 0 || self.max_steps == 0) {
             missed.push("only the initial state is checked".to_owned());
         }
         report.unless_vacuous(missed)
