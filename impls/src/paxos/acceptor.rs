@@ -1,4 +1,7 @@
 //! The acceptor.
+//!
+//! Comments here and in the other roles call the acceptors A0, A1 and so on. A name such as
+//! `paxos/vote-is-no-promise` is the seeded bug whose counterexample the comment tells.
 
 #[cfg(feature = "serde")]
 use serde::{Deserialize, Serialize};
@@ -72,6 +75,9 @@ impl<V: Data> Acceptor<V> {
         vote: Vote<V>,
         effects: &mut O,
     ) {
+        // Without this check (`paxos/accept-ignores-promise`): A0 and A1 promise ballot 1 and
+        // report no vote, so it proposes y. They then vote for x, the delayed proposal of ballot 0,
+        // and for y in ballot 1. Both values are chosen.
         if self.refuses(proposer, vote.ballot, effects) {
             return;
         }
@@ -79,6 +85,9 @@ impl<V: Data> Acceptor<V> {
             return effects.ignore(Ignored::AlreadyAccepted);
         }
         // A vote is also a promise: the acceptor may never have seen this ballot's prepare.
+        // Without this line (`paxos/vote-is-no-promise`): A1 and A2 choose y in ballot 1. A2 has
+        // promised nothing, so it then votes for x in ballot 0, which replaces its vote for y.
+        // Ballot 2 hears from A0 and A2, finds only x, and gets x chosen too.
         self.promised = Some(vote.ballot);
         self.accepted = Some(vote.clone());
         let written = effects.write(Record::Accepted(vote.clone()));

@@ -108,6 +108,8 @@ impl<V: Data> Proposer<V> {
         floor: Option<Ballot>,
         effects: &mut O,
     ) -> bool {
+        // If the proposer used `tried` again (`paxos/reuses-ballot`), the promises of A0 and A1 for
+        // ballot 0 would let it propose x, and later y. A ballot would no longer name one value.
         let floor = floor.max(self.refused).max(self.tried);
         let Some(ballot) = members.next_ballot(me, floor) else {
             effects.ignore(Ignored::OutOfBallots);
@@ -168,6 +170,9 @@ pub fn value_to_propose<'a, V>(
     reported: impl IntoIterator<Item = &'a Vote<V>>,
     wanted: &'a V,
 ) -> &'a V {
+    // Not every reported value is safe (`paxos/adopts-any-value`). A2 votes for x in ballot 0, and
+    // A0 and A1 choose y in ballot 1. Ballot 2 hears of x from A2 and of y from A0. If it proposed
+    // x, both values would be chosen.
     let highest = reported.into_iter().max_by_key(|vote| vote.ballot);
     highest.map_or(wanted, |vote| &vote.value)
 }

@@ -139,6 +139,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             self.server.decided = snapshot.last_included_index;
         }
         let (ballot, after) = (self.server.promised(), self.server.decided);
+        // A slot with a reported vote is not free (`paxos/new-slots-without-phase-1`). A1 and A2
+        // choose x for slot 1 in ballot 0, and A1 reports its vote to the leader of ballot 1. If
+        // that leader proposed a new command y there, A0 and A1 would choose y too.
         let vote = |slot: LogIndex| {
             let votes = promises.iter().filter_map(|votes| votes.get(slot));
             votes.max_by_key(|entry| entry.term)

@@ -21,9 +21,15 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             return false;
         }
         let members = self.config.members.ids().iter().zip(&server.peers);
+        // If the leader counted entries that are only in its memory (`raft/counts-before-write`):
+        // S0 leads term 4, and commits index 2 once S1 has it. S0 restarts without the entry, and
+        // votes for S2, which leads term 5 without the committed entry.
         let stored =
             members.map(|(id, peer)| if *id == me { server.synced } else { peer.match_index });
         let Some(index) = quorum::stored_by_majority(stored) else { return false };
+        // A majority is not enough for an entry of an earlier term (`raft/commits-old-term`). S0
+        // leads term 4, copies its entry of term 2 to S1, and would commit it. But S2 has an entry
+        // of term 3 at that index, so it gets S1's vote, and leads term 5 without S0's entry.
         let of_this_term = server.log.term_at(index) == Some(server.hard.current_term);
         if index <= server.commit_index || !of_this_term {
             return false;

@@ -33,6 +33,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let wins = self.has_majority_of_votes();
         let opening = if wins { self.opening() } else { Entries::default() };
         let record = Record { append: opening.clone(), ..Record::default() };
+        // Every vote must survive a restart (`raft/forgotten-vote`). Otherwise S0 votes for itself
+        // in term 2, restarts, and votes for S1 in the same term.
         let written = self.write(true, record);
         self.out.arm(Timer::Election);
         self.record(|| Step::Timeout { server: me });
@@ -86,6 +88,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// equal, the longer log is.
     fn is_up_to_date(&self, request: &RequestVote) -> bool {
         let log = &self.server.log;
+        // If only the lengths counted (`raft/longest-log`): S2 leads term 3, and commits index 1
+        // with S1. S0 has an entry of term 2 there, so its log is as long. It gets S1's vote, and
+        // leads term 4 without the committed entry.
         (request.last_log_term, request.last_log_index) >= (log.last_term(), log.last_index())
     }
 
@@ -101,6 +106,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if self.enter_later_term(response.term) {
             return self.leave_term(from, message);
         }
+        // Without this check (`raft/stale-vote`): S1 votes for S0 in term 2, and the response is
+        // delayed until both are candidates in term 3. S0 counts it and becomes leader. But that
+        // vote does not bind S1 in term 3, which can get a second leader.
         if response.term < self.server.hard.current_term {
             return self.out.ignore(Ignored::OldTerm);
         }

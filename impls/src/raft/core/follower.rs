@@ -129,6 +129,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let before = self.server.log.last_index();
         let removed = cut_after.map_or(0, |last| before.0.saturating_sub(last.0));
         let new = request.entries.get(known..).unwrap_or_default();
+        // Only a conflict removes entries (`raft/truncates-match`). S0 leads term 2, and sends a
+        // heartbeat and then entry 1, which S1 acknowledges before the heartbeat arrives. If S1 cut
+        // its log at the end of each request, S0 would count a copy that no longer exists.
         if let Some(last) = cut_after {
             self.server.log.cut_after(last);
             self.server.synced = self.server.synced.min(last);
@@ -142,6 +145,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             self.write(later, record);
         }
         self.record_acceptance(leader, request, change, removed, new.len());
+        // Entries after `last_new` may differ from the leader's (`raft/unclamped-commit`). S1 leads
+        // term 4, with a committed entry of term 3 at index 1, where S0 has one of term 2. Without
+        // the `min`, a heartbeat that matches only at index 0 makes S0 commit the wrong entry.
         self.commit_up_to(request.leader_commit.min(last_new));
     }
 

@@ -164,6 +164,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if self.enter_later_term(response.term) {
             return self.leave_term(from, message);
         }
+        // Without this check (`raft/stale-acknowledgement`): S2 leads term 2, and S1 acknowledges
+        // index 2. S2 restarts before those entries are on its own disk, and wins term 3. The
+        // delayed response could then count as a copy of the new entries that S2 puts there.
         if response.term < self.server.hard.current_term {
             return self.out.ignore(Ignored::OldTerm);
         }
