@@ -102,8 +102,19 @@ impl Opaque for u64 {
 }
 
 /// A value that reports its size, so that a node can limit the size of its messages.
+///
+/// It is implemented for integers, `bool`, `char`, strings and bytes, and for options and tuples
+/// (of up to twelve fields) of types that implement it. For your own type, add up its fields.
 pub trait Size: Data {
     /// Returns the approximate size in bytes, including the data that the value points to.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::consensus::Size;
+    ///
+    /// assert_eq!((7_u64, true, Some(80_u16)).size(), 8 + 1 + 2);
+    /// assert_eq!((7_u64, vec![0; 1000]).size(), 8 + size_of::<Vec<u8>>() + 1000);
+    /// ```
     fn size(&self) -> usize;
 }
 
@@ -120,17 +131,47 @@ macro_rules! size {
 
 size! {
     (): |()| 0,
+    bool: |_| 0,
+    char: |_| 0,
     u8: |_| 0,
+    u16: |_| 0,
     u32: |_| 0,
     u64: |_| 0,
+    u128: |_| 0,
     usize: |_| 0,
+    i8: |_| 0,
+    i16: |_| 0,
     i32: |_| 0,
     i64: |_| 0,
+    i128: |_| 0,
+    isize: |_| 0,
     &str: |text| text.len(),
     String: String::len,
     Vec<u8>: Vec::len,
     Arc<[u8]>: |bytes| bytes.len(),
 }
+
+impl<T: Size> Size for Option<T> {
+    fn size(&self) -> usize {
+        self.as_ref().map_or(size_of::<Self>(), Size::size)
+    }
+}
+
+/// Implements `Size` for the tuple of these fields, and for each shorter one.
+macro_rules! tuple_size {
+    () => {};
+    ($first:ident: $First:ident $(, $field:ident: $Field:ident)*) => {
+        impl<$First: Size $(, $Field: Size)*> Size for ($First, $($Field,)*) {
+            fn size(&self) -> usize {
+                let ($first, $($field,)*) = self;
+                $first.size()$(.saturating_add($field.size()))*
+            }
+        }
+        tuple_size!($($field: $Field),*);
+    };
+}
+
+tuple_size!(a: A, b: B, c: C, d: D, e: E, f: F, g: G, h: H, i: I, j: J, k: K, l: L);
 
 /// A client's request to decide commands. A command that is proposed twice may be decided twice.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

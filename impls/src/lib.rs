@@ -9,8 +9,10 @@
 //! | replicate a state machine | | [`replica::Replica`] over [`raft`] |
 //! | place keys on nodes | | [`hash_ring::HashRing`] |
 //!
-//! Each module's page compares its types. The middle column needs the feature `std`, which is on
-//! by default. The protocols on the right do no I/O: a [driver](protocol) performs their effects.
+//! Each module's page compares its types. The modules [`lock`], [`counter`], [`channel`] and
+//! [`scheduler`] need the feature `std`, which is on by default, and so do the protocols in them.
+//!
+//! The protocols on the right do no I/O: a [driver](protocol) performs their effects.
 //! The crate `bisim-client` is such a driver for etcd, and `bisim-node` one for consensus.
 //!
 //! The folder `impls/examples` has a short program for each module, such as
