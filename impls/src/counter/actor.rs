@@ -138,6 +138,19 @@ impl Handle {
     /// # Panics
     /// Panics if called from an update of this counter, because the actor would wait for itself.
     /// That update is refused.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::counter::{ActorCounter, Stopped};
+    ///
+    /// let counter = ActorCounter::start();
+    /// let handle = counter.handle();
+    /// let claim = |count| (count == 0).then_some(7);
+    /// assert_eq!(handle.update(claim), Ok(Ok(7)));
+    /// assert_eq!(handle.update(claim), Ok(Err(7)));
+    /// counter.stop();
+    /// assert_eq!(handle.update(claim), Err(Stopped));
+    /// ```
     pub fn update(
         &self,
         update: impl FnOnce(u64) -> Option<u64> + Send + 'static,

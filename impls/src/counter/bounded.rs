@@ -66,6 +66,16 @@ impl BoundedCounter {
     ///
     /// # Errors
     /// Returns [`Refused`] with the unchanged count if the sum would exceed the bound.
+    ///
+    /// # Examples
+    /// ```
+    /// let seats = bisim::counter::BoundedCounter::new(10);
+    /// assert_eq!(seats.add(8), Ok(8));
+    ///
+    /// // A party of three gets no seat at all. The error tells how many are taken.
+    /// let refused = seats.add(3).unwrap_err();
+    /// assert_eq!(seats.bound() - refused.value, 2);
+    /// ```
     pub fn add(&self, summand: u64) -> Result<u64, Refused> {
         // Acquire: pairs with the Release in `subtract`, so a thread that adds sees the writes of
         // one that subtracted earlier.

@@ -133,6 +133,20 @@ where
 
     /// Returns the keys that the last change has moved to another node, in the order of their
     /// hashes. This excludes the key that the change inserted or removed.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::hash_ring::{BoundedLoad, HashRing, LoadFactor};
+    ///
+    /// let mut shards = BoundedLoad::new(HashRing::of(["a"])?, LoadFactor::new(1.0)?);
+    /// for shard in ["north", "east", "south", "west"] {
+    ///     shards.insert(shard);
+    /// }
+    /// shards.insert_node("b", 1)?;
+    /// let moves: Vec<_> = shards.moved().map(|shard| (shard.from, shard.to)).collect();
+    /// assert_eq!(moves, [(Some(&"a"), Some(&"b")); 2]);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn moved(&self) -> impl Iterator<Item = MovedKey<'_, N, K>> {
         self.moved.iter().map(|(ball, from)| {
             let to = self.paths.get(ball).and_then(|path| self.end(path));

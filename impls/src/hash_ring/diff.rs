@@ -30,6 +30,21 @@ impl<N: AsRef<[u8]>, H: RingHash> HashRing<N, H> {
     /// The ranges are in ascending order, and adjacent ones with the same owners are merged.
     ///
     /// Both rings must use the same hash function. They may differ in everything else.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::hash_ring::{HashRing, RingHash};
+    ///
+    /// let (old, new) = (HashRing::of(["a", "b"])?, HashRing::of(["a", "b", "c"])?);
+    /// let moved = old.diff(&new);
+    /// assert!(moved.iter().all(|range| range.to == Some(&"c")));
+    ///
+    /// // A key must be handed over if its hash lies in one of the ranges.
+    /// let hash = old.hash().hash(b"key");
+    /// let moves = moved.iter().any(|range| range.places.contains(&hash));
+    /// assert_eq!(moves, old.node("key") != new.node("key"));
+    /// # Ok::<(), bisim::hash_ring::TooManyPoints>(())
+    /// ```
     pub fn diff<'a>(&'a self, next: &'a Self) -> Vec<Moved<'a, N>> {
         let mut moved: Vec<Moved<'a, N>> = Vec::new();
         let (mut old, mut new) = (self.sorted(), next.sorted());

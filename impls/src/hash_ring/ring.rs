@@ -42,6 +42,42 @@ impl<N> HashRing<N> {
 
     /// The maximum number of points in a ring: 2^24, which take 384 MiB.
     pub const MOST_POINTS: u64 = MOST_POINTS;
+
+    /// Creates an empty ring with the default hash function and number of virtual nodes.
+    ///
+    /// Names and keys are bytes, so that every machine places them alike. Give a node of another
+    /// type a name, and convert a number with a fixed byte order.
+    ///
+    /// # Examples
+    /// ```
+    /// use std::net::SocketAddr;
+    /// use bisim::hash_ring::HashRing;
+    ///
+    /// #[derive(Clone)]
+    /// struct Server {
+    ///     name: String,
+    ///     address: SocketAddr,
+    /// }
+    ///
+    /// impl AsRef<[u8]> for Server {
+    ///     fn as_ref(&self) -> &[u8] {
+    ///         self.name.as_bytes()
+    ///     }
+    /// }
+    ///
+    /// let mut ring = HashRing::new();
+    /// for port in [7001, 7002, 7003] {
+    ///     let address = SocketAddr::from(([127, 0, 0, 1], port));
+    ///     ring.insert(Server { name: address.to_string(), address }, 1)?;
+    /// }
+    /// let user: u64 = 42;
+    /// let server = ring.node(user.to_be_bytes()).expect("the ring has nodes");
+    /// assert_eq!(server.address.port(), 7002);
+    /// # Ok::<(), bisim::hash_ring::TooManyPoints>(())
+    /// ```
+    pub fn new() -> Self {
+        Self::default()
+    }
 }
 
 impl<N, H: RingHash> HashRing<N, H> {
@@ -100,6 +136,17 @@ impl<N, H: RingHash> HashRing<N, H> {
     ///
     /// Each node with points occurs exactly once. Use `replicas(key).take(n)` to place `n`
     /// replicas.
+    ///
+    /// # Examples
+    /// ```
+    /// let mut ring = bisim::hash_ring::HashRing::of(["a", "b", "c"])?;
+    /// let copies: Vec<_> = ring.replicas("key").take(2).copied().collect();
+    ///
+    /// // When the owner leaves, the key belongs to the node that has its second copy.
+    /// ring.remove(copies[0]);
+    /// assert_eq!(ring.node("key"), Some(&copies[1]));
+    /// # Ok::<(), bisim::hash_ring::TooManyPoints>(())
+    /// ```
     pub fn replicas(&self, key: impl AsRef<[u8]>) -> Replicas<'_, N> {
         self.replicas_at(self.inner.hash.hash(key.as_ref()))
     }
@@ -198,6 +245,16 @@ impl<N: AsRef<[u8]> + Clone, H: RingHash> HashRing<N, H> {
     /// # Errors
     /// Returns an error, and changes nothing, if the ring would have more than
     /// [`MOST_POINTS`](HashRing::MOST_POINTS) points.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::hash_ring::{HashRing, Member};
+    ///
+    /// let mut ring = HashRing::of(["a", "b"])?;
+    /// ring.set_members([Member { name: "b", weight: 1 }, Member { name: "c", weight: 2 }])?;
+    /// assert_eq!((ring.weight("a"), ring.weight("c")), (None, Some(2)));
+    /// # Ok::<(), bisim::hash_ring::TooManyPoints>(())
+    /// ```
     pub fn set_members(
         &mut self,
         members: impl IntoIterator<Item = Member<N>>,

@@ -84,6 +84,17 @@ impl<T: ?Sized> Mutex<T> {
     ///
     /// A zero timeout acts like [`try_lock`](Self::try_lock). A timeout that overflows the clock
     /// never expires.
+    ///
+    /// # Examples
+    /// ```
+    /// let mutex = bisim::lock::Mutex::new(0);
+    /// let timeout = std::time::Duration::from_millis(1);
+    ///
+    /// let guard = mutex.lock();
+    /// assert!(mutex.try_lock_for(timeout).is_none());
+    /// drop(guard);
+    /// assert!(mutex.try_lock_for(timeout).is_some());
+    /// ```
     #[inline]
     pub fn try_lock_for(&self, timeout: Duration) -> Option<MutexGuard<'_, T>> {
         self.raw.try_lock_for(timeout).then(|| MutexGuard::new(self))

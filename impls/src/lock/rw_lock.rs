@@ -108,6 +108,17 @@ impl<T: ?Sized> RwLock<T> {
 
     /// Tries to acquire the write lock without blocking. Returns `None` if any thread holds the
     /// lock. It may overtake waiting writers.
+    ///
+    /// # Examples
+    /// ```
+    /// let lock = bisim::lock::RwLock::new(1);
+    /// let reader = lock.read();
+    /// // A read lock cannot be upgraded. Release it first.
+    /// assert!(lock.try_write().is_none());
+    /// drop(reader);
+    /// *lock.try_write().expect("the lock is free") += 1;
+    /// assert_eq!(*lock.read(), 2);
+    /// ```
     #[inline]
     pub fn try_write(&self) -> Option<RwLockWriteGuard<'_, T>> {
         self.raw.try_write().then(|| RwLockWriteGuard::new(self))

@@ -134,6 +134,17 @@ impl Semaphore {
     /// # Panics
     /// Panics if [`MOST_PERMITS`](Self::MOST_PERMITS) permits are already free. The semaphore is
     /// then unchanged.
+    ///
+    /// # Examples
+    /// ```
+    /// // A semaphore without permits is a signal from one thread to another.
+    /// let ready = bisim::lock::Semaphore::new(0);
+    /// std::thread::scope(|scope| {
+    ///     scope.spawn(|| ready.release());
+    ///     ready.acquire();
+    /// });
+    /// assert!(!ready.try_acquire());
+    /// ```
     pub fn release(&self) {
         assert!(self.try_release(), "a semaphore has at most 65,535 permits");
     }

@@ -75,6 +75,19 @@ impl WaitGroup {
     ///
     /// # Panics
     /// Panics if the count would exceed 2³² - 1. The count is then unchanged.
+    ///
+    /// # Examples
+    /// ```
+    /// let group = bisim::lock::WaitGroup::new();
+    /// // Add before spawning, or `wait` could return before a thread has started.
+    /// group.add(2);
+    /// std::thread::scope(|scope| {
+    ///     scope.spawn(|| group.done());
+    ///     assert!(!group.wait_for(std::time::Duration::ZERO));
+    ///     scope.spawn(|| group.done());
+    ///     group.wait();
+    /// });
+    /// ```
     pub fn add(&self, work: u32) {
         let added = self.change(0, Relaxed, |working| working.checked_add(work));
         assert!(added.is_some(), "too much work in a wait group");

@@ -58,6 +58,20 @@ impl EscrowCounter {
     }
 
     /// Returns the rights that `node` still holds, according to this replica.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::counter::gossip::{Counter, EscrowCounter, Refused, Update};
+    /// use bisim::protocol::NodeId;
+    ///
+    /// let (depot, shop) = (NodeId(0), NodeId(1));
+    /// let mut stock = EscrowCounter::default();
+    /// stock.merge(&stock.update(depot, Update::Increment(5))?);
+    /// stock.merge(&stock.update(depot, Update::Transfer { to: shop, amount: 2 })?);
+    /// assert_eq!((stock.value(), stock.rights(shop)), (5, 2));
+    /// assert_eq!(stock.update(shop, Update::Decrement(3)), Err(Refused::Rights));
+    /// # Ok::<(), Refused>(())
+    /// ```
     pub fn rights(&self, node: NodeId) -> i128 {
         let made = self.transferred(node, node);
         let made_or_got = self.r.values().map(|row| i128::from(row.count(node))).sum::<i128>();

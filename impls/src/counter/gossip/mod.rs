@@ -32,6 +32,20 @@ pub trait Counter: Data + Default {
     /// Merges another replica or a delta into this one, and returns whether `self` changed. The
     /// final state does not depend on the order of merges, or on repeating one. But an
     /// [`EscrowCounter`] stays at or above 0 meanwhile only if it gets deltas in causal order.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::counter::gossip::{Counter, PnCounter, Update};
+    /// use bisim::protocol::NodeId;
+    ///
+    /// let (mut a, mut b) = (PnCounter::default(), PnCounter::default());
+    /// a.merge(&a.update(NodeId(0), Update::Increment(5))?);
+    /// b.merge(&b.update(NodeId(1), Update::Decrement(2))?);
+    /// assert!(a.merge(&b));
+    /// assert!(!a.merge(&b), "a duplicate changes nothing");
+    /// assert_eq!((a.value(), b.value()), (3, -2));
+    /// # Ok::<(), bisim::counter::gossip::Refused>(())
+    /// ```
     fn merge(&mut self, other: &Self) -> bool;
 
     /// Returns the counter's value: the sum of all updates that this replica has seen.

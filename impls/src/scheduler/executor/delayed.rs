@@ -46,6 +46,22 @@ impl Executor {
     ///
     /// # Panics
     /// Panics in the same cases as [`spawn_after`](Self::spawn_after).
+    ///
+    /// # Examples
+    /// ```
+    /// use std::{sync::mpsc, time::Duration};
+    /// use bisim::scheduler::{Executor, JoinError};
+    ///
+    /// let executor = Executor::new(1);
+    /// let (sender, ticks) = mpsc::channel();
+    /// let timer = executor.spawn_every(Duration::from_millis(1), move || _ = sender.send(()))?;
+    /// assert_eq!(ticks.iter().take(3).count(), 3);
+    ///
+    /// // Dropping the timer would not stop it. Cancel it, and wait for a run in progress.
+    /// assert!(timer.cancel());
+    /// assert!(matches!(timer.join(), Err(JoinError::Cancelled)));
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn spawn_every<F>(&self, period: Duration, task: F) -> Result<Timer<()>, SubmitError<F>>
     where
         F: FnMut() + Send + 'static,

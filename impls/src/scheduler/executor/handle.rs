@@ -178,6 +178,20 @@ impl<R> Handle<R> {
     ///
     /// # Errors
     /// Returns a [`JoinError`] if the task panicked or was cancelled.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::scheduler::{Executor, JoinError};
+    ///
+    /// let executor = Executor::new(1);
+    /// let task = executor.spawn(|| -> u32 { panic!("no input") })?;
+    /// let Err(JoinError::Panicked(panic)) = task.join() else { unreachable!() };
+    /// assert_eq!(panic.message(), Some("no input"));
+    ///
+    /// // The worker has survived.
+    /// assert_eq!(executor.spawn(|| 7)?.join()?, 7);
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn join(self) -> Result<R, JoinError> {
         let worker = Worker::current(self.pool).map(Worker::pool);
         if let Some(pool) = worker.or(self.callers.as_deref())

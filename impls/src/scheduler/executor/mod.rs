@@ -251,6 +251,16 @@ impl Executor {
     /// # Panics
     /// Resumes the panic if either closure panics, once neither is running. If `a` panics before
     /// `b` has started, `b` is dropped.
+    ///
+    /// # Examples
+    /// ```
+    /// let executor = bisim::scheduler::Executor::new(2);
+    /// let mut numbers = [3, 1, 4, 2];
+    /// // Unlike spawned tasks, the closures may borrow.
+    /// let (left, right) = numbers.split_at_mut(2);
+    /// executor.join(|| left.sort(), || right.sort());
+    /// assert_eq!(numbers, [1, 3, 2, 4]);
+    /// ```
     #[inline]
     pub fn join<A, B, RA, RB>(&self, a: A, b: B) -> (RA, RB)
     where
@@ -276,6 +286,18 @@ impl Executor {
     ///
     /// # Panics
     /// Resumes the panic if `body` or a task panics, once all tasks have finished.
+    ///
+    /// # Examples
+    /// ```
+    /// let executor = bisim::scheduler::Executor::new(2);
+    /// let mut sums = [0; 3];
+    /// executor.scope(|scope| {
+    ///     for (sum, chunk) in sums.iter_mut().zip([1, 2, 3, 4, 5].chunks(2)) {
+    ///         scope.spawn(move || *sum = chunk.iter().sum());
+    ///     }
+    /// });
+    /// assert_eq!(sums, [3, 7, 5]);
+    /// ```
     pub fn scope<'env, F, T>(&'env self, body: F) -> T
     where
         F: for<'scope> FnOnce(&'scope Scope<'scope, 'env>) -> T,
@@ -295,6 +317,19 @@ impl Executor {
     /// task that a shutdown or the timer thread runs. The destructors of a worker's thread-local
     /// values count as running on that worker. Such a call leaves the timers' closures to another
     /// thread. So their destructors may wait for the calling task, or that task for them.
+    ///
+    /// # Examples
+    /// ```
+    /// use bisim::scheduler::{Executor, JoinError, Shutdown};
+    ///
+    /// // Without workers, the task cannot start before the shutdown.
+    /// let executor = Executor::new(0);
+    /// let task = executor.spawn(|| 7)?;
+    /// executor.shutdown(Shutdown::Cancel);
+    /// assert!(matches!(task.join(), Err(JoinError::Cancelled)));
+    /// assert!(executor.spawn(|| 8).is_err());
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
+    /// ```
     pub fn shutdown(&self, how: Shutdown) {
         let is_runner = self.pool.is_runner();
         self.pool.shut_down(how, is_runner);

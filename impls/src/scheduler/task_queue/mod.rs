@@ -162,6 +162,18 @@ impl TaskQueue {
     ///
     /// # Errors
     /// Returns the task if the queue is full or closed.
+    ///
+    /// # Examples
+    /// ```
+    /// let queue = bisim::scheduler::TaskQueue::new(1, 4);
+    /// let answer = match queue.try_submit(|| 6 * 7) {
+    ///     Ok(task) => task.join()?,
+    ///     // The error returns the task, so the caller can run it instead.
+    ///     Err(rejected) => rejected.into_inner()(),
+    /// };
+    /// assert_eq!(answer, 42);
+    /// # Ok::<(), bisim::scheduler::JoinError>(())
+    /// ```
     pub fn try_submit<F, R>(&self, task: F) -> Result<Submitted<R>, SubmitError<F>>
     where
         F: FnOnce() -> R + Send + 'static,

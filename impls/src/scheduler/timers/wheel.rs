@@ -141,6 +141,22 @@ impl<T> TimingWheel<T> {
     ///
     /// No deadline is earlier. At that tick the wheel may only move timers to a lower level, so
     /// that [`pop`](Self::pop) returns `None`. At most ten such ticks precede a deadline.
+    ///
+    /// # Examples
+    /// ```
+    /// let mut wheel = bisim::scheduler::TimingWheel::new();
+    /// wheel.insert(5_000, "retry");
+    /// wheel.insert(30, "heartbeat");
+    ///
+    /// let mut fired = Vec::new();
+    /// while let Some(tick) = wheel.next_event() {
+    ///     // A real driver sleeps until `tick` here.
+    ///     while let Some(name) = wheel.pop(tick) {
+    ///         fired.push((tick, name));
+    ///     }
+    /// }
+    /// assert_eq!(fired, [(30, "heartbeat"), (5_000, "retry")]);
+    /// ```
     pub fn next_event(&self) -> Option<u64> {
         self.first().map(|place| self.start(place))
     }
