@@ -1,7 +1,7 @@
 //! The rules of Raft: "Rules for Servers" and the receiver implementations of Figure 2.
 //!
 //! Comments call the servers S0, S1 and S2. A name such as `raft/stale-vote` is a seeded bug, whose
-//! whole counterexample `bisim check raft --bug raft/stale-vote` prints.
+//! whole counterexample `bisim bugs raft` saves for `bisim replay`.
 
 mod commit;
 mod election;
