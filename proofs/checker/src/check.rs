@@ -1,26 +1,22 @@
 //! A check in one line, in place of Stateright's `checker()`.
 
+mod run;
+
 use std::fmt::Debug;
 use std::hash::Hash;
-use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use bisim_models::common::{Fairness, Params, Plain, Spec};
+use bisim_models::common::{Fairness, Plain, Spec};
 use stateright::actor::{Actor, ActorModel};
 use stateright::{Model, Representative};
 
-use crate::model::indexed::within_limit;
-use crate::report::{CheckReport, Note, PropertyInfo, PropertyReport};
-use crate::search::interrupt::with_time_limit;
+use crate::report::CheckReport;
 use crate::search::options::Strategy;
-use crate::walk::{WalkOptions, WalkReport, WalkVerdict};
-use crate::{
-    Classes, Cut, Fault, FaultKind, Instance, Options, PlainAction, PropertyVerdict, Verdict,
-};
+use crate::{Classes, Instance, Options, PlainAction};
 
 /// Checks a Stateright model, and returns a report like that of `bisim check`, with `name` as its
-/// title. Print the report, or read its [`verdict`](CheckReport::verdict). A [`Fault`] of the
-/// model, such as a panic, is part of the report.
+/// title. Print the report, or read its [`verdict`](CheckReport::verdict). A
+/// [`Fault`](crate::Fault) of the model, such as a panic, is part of the report.
 pub fn report<M>(
     name: &'static str,
     model: M,
@@ -73,39 +69,6 @@ impl<M: Model> Default for Later<M> {
             fairness: Vec::new(),
             of_history: Vec::new(),
         }
-    }
-}
-
-impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Later<M> {
-    /// Prepares the model with the completed classes, or says why the check cannot run. Adds a note
-    /// to `unused` for each choice that has no effect.
-    fn apply(
-        self,
-        name: &'static str,
-        model: M,
-        mut classes: Classes<M>,
-        unused: &mut Vec<String>,
-    ) -> Result<Instance, Fault> {
-        let names: Vec<_> = model.properties().iter().map(|property| property.name).collect();
-        within_limit(names.len())?;
-        unused.extend(unknown_names("history_only", "property", &self.of_history, &names));
-        classes.of_history.extend(self.of_history);
-        classes.only_within |= self.only_within;
-        for fairness in &self.fairness {
-            classes = classes.with_fairness(&model, fairness);
-        }
-        if !self.fairness.is_empty() && classes.own_temporal == 0 {
-            let note = "`fairness` applies to the model's own `eventually` properties, but the \
-                model has none; leave it out, or give it to a `TemporalProperty` with `under`";
-            unused.push(note.to_owned());
-        }
-        if let Some(with_representative) = self.symmetry {
-            classes = with_representative(classes);
-        }
-        Ok(match self.instance {
-            Some(of_spec) => of_spec(model, classes),
-            None => Instance::of_model(name, model, classes),
-        })
     }
 }
 
@@ -240,138 +203,6 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
     pub fn classes(self, change: impl FnOnce(Classes<M>) -> Classes<M>) -> Self {
         Self { classes: change(self.classes), ..self }
     }
-
-    /// Runs the search, and returns its report. The title of the report is the model's type name,
-    /// or with [`of_spec`](Self::of_spec) its `Spec::NAME`.
-    #[must_use = "the report has the verdict; print it, or call `assert_holds`"]
-    pub fn run(self) -> CheckReport
-    where
-        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
-    {
-        self.run_as(short_name(std::any::type_name::<M>()))
-    }
-
-    fn run_as(self, name: &'static str) -> CheckReport
-    where
-        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
-    {
-        let Self { model, classes, later, options, strategy, timeout } = self;
-        let mut unused = Vec::new();
-        let instance = later.apply(name, model, classes, &mut unused);
-        let report = instance.and_then(|it| run(it, &options, &strategy, timeout, unused));
-        report.unwrap_or_else(|fault| CheckReport::refused(name, options.engine, fault))
-    }
-
-    /// Takes up to `count` [random walks](mod@crate::walk) from `seed`, instead of an exhaustive
-    /// search. Each walk has at most [`max_depth`](Self::max_depth) states, by default 400.
-    ///
-    /// Walks ignore `max_states`, `keep_going`, `depth_first` and `until_decided`, and the report
-    /// notes that. With `until_reached`, no walk runs and the verdict is `Truncated`.
-    #[must_use = "the report has the verdict; print it, or call `assert_sampled`"]
-    pub fn walks(self, count: u64, seed: u64) -> WalkReport
-    where
-        M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
-    {
-        let Options { workers, progress, max_depth, .. } = self.options;
-        let mut options = WalkOptions { seed, workers, progress, ..WalkOptions::new(count) };
-        options.depth = max_depth.unwrap_or(options.depth);
-        let name = short_name(std::any::type_name::<M>());
-        let mut unused = unused_by_walks(&self.options, &self.strategy);
-        let instance = match self.strategy.goals.is_empty() {
-            true => self.later.apply(name, self.model, self.classes, &mut unused),
-            false => Err(usage(&only_for_search("until_reached"))),
-        };
-        let instance = match instance {
-            Ok(instance) => instance,
-            Err(fault) => return WalkReport::empty(name, &options, Some(fault)),
-        };
-        let walks = || instance.walk(&Params::default(), None, &options);
-        let mut report = with_time_limit(self.timeout, &options.interrupt, walks);
-        report.unused_options = unused;
-        // No number of walks is complete, so those that had time are as good as any.
-        if options.interrupt.load(Relaxed) && report.verdict == WalkVerdict::Truncated {
-            let has_checked = report.steps > 0 && report.properties.iter().any(|it| it.examined);
-            report.verdict = if has_checked { WalkVerdict::Sampled } else { report.verdict };
-        }
-        report
-    }
-}
-
-fn usage(message: &str) -> Fault {
-    Fault::new(FaultKind::Usage, message)
-}
-
-/// Returns a message for each name, given to a method, that is none of the `known` ones.
-fn unknown_names(method: &str, kind: &str, given: &[&str], known: &[&str]) -> Vec<String> {
-    let message =
-        |name| format!("`{method}` takes the name of a {kind}: one of {known:?}, not {name:?}");
-    given.iter().filter(|name| !known.contains(name)).map(message).collect()
-}
-
-/// Returns a note for each chosen option that walks ignore.
-fn unused_by_walks(options: &Options, strategy: &Strategy) -> Vec<String> {
-    let of_search = [
-        ("max_states", options.max_states.is_some()),
-        ("keep_going", options.keep_going),
-        ("depth_first", strategy.depth_first),
-        ("until_decided", strategy.until_decided),
-    ];
-    of_search.iter().filter(|(_, is_set)| *is_set).map(|(name, _)| only_for_search(name)).collect()
-}
-
-fn only_for_search(option: &str) -> String {
-    format!("`{option}` does not apply to random walks: leave it out, or call `run` instead")
-}
-
-/// The name of a type without its path and its parameters.
-fn short_name(name: &'static str) -> &'static str {
-    let path = name.split('<').next().unwrap_or_default();
-    path.rsplit("::").next().unwrap_or(path)
-}
-
-/// Checks a model, and adds to the report what its outcome has no place for.
-fn run(
-    instance: Instance,
-    options: &Options,
-    strategy: &Strategy,
-    timeout: Option<Duration>,
-    unused: Vec<String>,
-) -> Result<CheckReport, Fault> {
-    // A temporal property has a fairness, and is decided only after the search.
-    let is_goal = |it: &&PropertyInfo| it.kind == "sometimes" && it.fairness.is_none();
-    let goals: Vec<_> = instance.properties.iter().filter(is_goal).map(|it| it.name).collect();
-    let unknown = unknown_names("until_reached", "`sometimes` property", &strategy.goals, &goals);
-    if let Some(message) = unknown.first() {
-        return Err(usage(message));
-    }
-    let claimed = instance.properties.len();
-    let instance = instance.following(strategy.clone());
-    let run = || instance.run(&Params::default(), None, options);
-    let mut report = with_time_limit(timeout, &options.interrupt, run);
-    unused.iter().for_each(|note| report.note_unused_option(note));
-    // A fault stays the last property.
-    if report.fault().is_some() {
-        return Ok(report);
-    }
-    let has_goals = !strategy.goals.is_empty();
-    let is_reached = |property: &PropertyReport| property.verdict == PropertyVerdict::Reached;
-    let are_all_reached = claimed > 0 && report.properties.iter().all(is_reached);
-    let may_stop = strategy.until_decided || has_goals;
-    if may_stop && report.verdict == Verdict::Truncated && are_all_reached {
-        report.verdict = Verdict::Holds;
-    }
-    let is_at_goal = has_goals && strategy.goals.iter().all(|goal| report.has_reached(goal));
-    if is_at_goal && report.outcome.cut == Some(Cut::Depth) {
-        report.properties.push(PropertyReport::note(Note::Goal, strategy.goals.join(", ")));
-    }
-    if let Some(limit) = timeout.filter(|_| report.outcome.cut == Some(Cut::Interrupt)) {
-        report.properties.push(PropertyReport::note(Note::TimeLimit, format!("{limit:?}")));
-    }
-    if strategy.depth_first && report.verdict == Verdict::Violated {
-        let cure = "a check without `depth_first` finds the shortest trace".to_owned();
-        report.properties.push(PropertyReport::note(Note::DepthFirst, cure));
-    }
-    Ok(report)
 }
 
 impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> Check<ActorModel<A, C, H>> {

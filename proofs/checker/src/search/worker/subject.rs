@@ -1,0 +1,134 @@
+//! The model that the workers explore, with its properties and the keys of its states.
+
+use std::sync::Arc;
+
+use bisim_models::common::{Plain, StepProperty};
+use stateright::{Expectation, Model, Property};
+
+use super::run;
+use crate::identity::{Key, fingerprint_by};
+use crate::model::actors::System;
+use crate::model::classes::{IsFinal, OrbitKey, Represent, Same, Step};
+use crate::model::value::HashInto;
+use crate::search::control::Control;
+use crate::search::found::Found;
+use crate::search::hosts::codec::Codec;
+use crate::search::policy::{WIDE, WIDE_FOR_SPEC};
+use crate::{Classes, PlainAction, Untyped, UntypedAction, UntypedModel};
+
+/// The subject of a search: a model with its types, and its properties. Nothing but the search
+/// itself is compiled for each model.
+pub(crate) struct Search<M: Model> {
+    pub(crate) model: Arc<M>,
+    pub(super) properties: Vec<Property<M>>,
+    /// Stateright's properties of the kind `eventually`.
+    pub(super) goals: Vec<Property<M>>,
+    pub(crate) steps: Vec<StepProperty<M>>,
+    pub(super) is_final: Option<Arc<IsFinal<M>>>,
+    pub(super) step: Step<M>,
+    pub(super) class_of: fn(&M::Action) -> usize,
+    pub(super) hash_action: HashInto<M::Action>,
+    pub(super) same_action: Option<Same<M::Action>>,
+    pub(super) classes: usize,
+    pub(super) codec: Option<Codec<M::State>>,
+    pub(super) symmetry: Option<Arc<OrbitKey<M::State>>>,
+    pub(super) representative: Option<Represent<M::State>>,
+    /// The key that is hashed in place of a state, if there is one.
+    key: Option<Arc<Key<M::State>>>,
+    eraser: Eraser<M>,
+    /// True if the model must unpack a state to look at it. The search then asks for the boundary
+    /// only in new states, and leaves the comparison of states to the model.
+    pub(crate) is_packed: bool,
+    /// As [`Classes::within_boundary_only`].
+    pub(super) only_within: bool,
+}
+
+/// Copies states and actions for the code that is not compiled for each model.
+pub(crate) struct Eraser<M: Model> {
+    pub(crate) model: UntypedModel,
+    pub(crate) state: fn(&UntypedModel, &M, &M::State) -> Untyped,
+    pub(crate) action: fn(&UntypedModel, &M, &M::Action) -> UntypedAction,
+}
+
+/// A search whose model has lost its types.
+pub(crate) trait Explore: Send + Sync {
+    /// Searches, and returns the findings of each worker.
+    fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found>;
+
+    /// The tables of the model, if it is an actor system.
+    fn system(&self) -> Option<Arc<dyn System>> {
+        None
+    }
+}
+
+impl<M: Model> Search<M> {
+    pub(crate) fn new(
+        model: Arc<M>,
+        classes: &Classes<M>,
+        key: Option<Arc<Key<M::State>>>,
+        eraser: Eraser<M>,
+    ) -> Self {
+        let (mut goals, mut properties) = (Vec::new(), Vec::new());
+        for property in classes.properties(&model) {
+            match property.expectation {
+                Expectation::Eventually => goals.push(property),
+                _ => properties.push(property),
+            }
+        }
+        Self {
+            key,
+            eraser,
+            is_packed: false,
+            only_within: classes.only_within,
+            properties,
+            goals,
+            steps: classes.steps.clone(),
+            is_final: classes.is_final.clone(),
+            model,
+            step: classes.step,
+            class_of: classes.of,
+            hash_action: classes.hash_action,
+            same_action: classes.same_action,
+            classes: classes.names.len(),
+            codec: classes.codec.clone(),
+            symmetry: classes.symmetry.clone(),
+            representative: classes.representative,
+        }
+    }
+}
+
+impl<M: Model<State: Plain>> Search<M> {
+    /// The fingerprint of a state, or of the one that stands for it.
+    #[inline]
+    pub(crate) fn key(&self, control: &Control, state: &M::State) -> u64 {
+        match &self.symmetry {
+            Some(orbit) if control.options.symmetry => orbit(state, self.key.as_deref()),
+            _ => self.own_key(state),
+        }
+    }
+
+    /// The fingerprint of a state itself, whatever the symmetry.
+    #[inline]
+    pub(super) fn own_key(&self, state: &M::State) -> u64 {
+        fingerprint_by(self.key.as_deref(), state)
+    }
+
+    pub(super) fn untyped(&self, state: &M::State) -> Untyped {
+        (self.eraser.state)(&self.eraser.model, &self.model, state)
+    }
+
+    pub(super) fn untyped_action(&self, action: &M::Action) -> UntypedAction {
+        (self.eraser.action)(&self.eraser.model, &self.model, action)
+    }
+}
+
+impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Explore for Search<M> {
+    fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found> {
+        // A small state without heap memory takes hardly more room than a link to it.
+        let is_small = !std::mem::needs_drop::<M::State>() && size_of::<M::State>() <= 32;
+        let wide = if self.codec.is_some() { WIDE_FOR_SPEC } else { WIDE };
+        let wide = control.strategy.wide.or((!is_small).then_some(wide));
+        let has_tree = !control.strategy.depth_first && control.options.hosts.is_none();
+        run(control, wide.filter(|_| has_tree), move || Arc::clone(&self))
+    }
+}
