@@ -6,6 +6,7 @@
 
 pub(super) mod parents;
 pub(super) mod queues;
+pub(super) mod recent;
 mod table;
 pub(super) mod tree;
 pub(super) mod visited;

@@ -1,4 +1,4 @@
-//! The parents of states, and the states that a worker has reached lately.
+//! The parents of states.
 
 /// Asks another process for the parent of a state.
 type Remote = dyn Fn(u64) -> Option<u64> + Send;
@@ -43,30 +43,5 @@ impl Parents {
         }
         let mut entries = self.blocks.iter().rev().flat_map(|block| block.iter().rev());
         Box::new(move |of| entries.find(|(state, _)| *state == of).map(|(_, parent)| *parent))
-    }
-}
-
-/// The fingerprints that a worker has reached lately, one for each slot. They fit into the cache,
-/// and stop most duplicates before they are looked up or sent.
-pub(crate) struct Recent {
-    slots: Vec<u64>,
-}
-
-impl Recent {
-    const SLOTS: usize = 1 << 14;
-
-    pub(crate) fn new() -> Self {
-        Self { slots: vec![0; Self::SLOTS] }
-    }
-
-    pub(crate) fn clear(&mut self) {
-        self.slots.fill(0);
-    }
-
-    /// Remembers a fingerprint; whether it was not remembered yet.
-    #[inline]
-    pub(crate) fn insert(&mut self, fingerprint: u64) -> bool {
-        let slot = (fingerprint >> 8) as usize % Self::SLOTS;
-        std::mem::replace(&mut self.slots[slot], fingerprint) != fingerprint
     }
 }
