@@ -3,7 +3,8 @@
 //! 1. A thread that cannot proceed polls for about as long as a sleep and a wake-up would take.
 //!    That saves both if the thread that it waits for is running on another core.
 //! 2. If the spin fails, the thread sleeps on a futex. It also skips its next few spins, because
-//!    its waits are probably long, or the other thread needs this very core.
+//!    its waits are probably long, or the other thread needs this very core. Each further failure
+//!    in a row doubles the number of skipped spins, up to a limit.
 //!
 //! The policy never yields. On a busy core, a thread that yields loses a whole time slice, whereas
 //! the operating system runs a woken thread promptly. Only the ticket lock yields, because it
@@ -28,11 +29,15 @@ const POLLS: u32 = 32;
 /// the core that works on it. At 25 ns a hint, a whole spin takes 13 µs.
 const PAUSE: u32 = 16;
 /// The number of spins that a thread skips after one has failed.
-const SKIPS: u32 = 8;
+const MIN_SKIPS: u32 = 8;
+/// The number of spins that a thread skips after many have failed in a row.
+const MAX_SKIPS: u32 = 64;
 
 thread_local! {
     /// The number of spins that this thread has yet to skip.
     static SKIPS_LEFT: Cell<u32> = const { Cell::new(0) };
+    /// The number of spins that this thread will skip if its next one fails.
+    static NEXT_SKIPS: Cell<u32> = const { Cell::new(MIN_SKIPS) };
 }
 
 /// Spins: repeats an `attempt` that has just failed. Returns its first result that is `Some`, or
@@ -54,7 +59,10 @@ pub(crate) fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> Option<T> {
     });
     // All threads and executions of an explorer would share the count, so it stays 0 there.
     if result.is_none() && KIND == Kind::Std {
-        SKIPS_LEFT.set(SKIPS);
+        SKIPS_LEFT.set(NEXT_SKIPS.get());
+        NEXT_SKIPS.set((2 * NEXT_SKIPS.get()).min(MAX_SKIPS));
+    } else {
+        NEXT_SKIPS.set(MIN_SKIPS);
     }
     result
 }
