@@ -39,6 +39,16 @@ impl<T> Receiver<T> {
     /// Receives the oldest value, but waits no longer than `timeout`. A zero timeout acts like
     /// [`try_recv`](Self::try_recv). A timeout that overflows the clock never expires.
     ///
+    /// ```
+    /// use bisim::channel::{RecvTimeoutError, bounded};
+    ///
+    /// let timeout = std::time::Duration::from_millis(1);
+    /// let (sender, receiver) = bounded::<u8>(1);
+    /// assert_eq!(receiver.recv_timeout(timeout), Err(RecvTimeoutError::Timeout));
+    /// drop(sender);
+    /// assert_eq!(receiver.recv_timeout(timeout), Err(RecvTimeoutError::Closed));
+    /// ```
+    ///
     /// # Errors
     /// When no value came in time, or the channel is closed and empty.
     pub fn recv_timeout(&self, timeout: Duration) -> Result<T, RecvTimeoutError> {
@@ -83,6 +93,16 @@ impl<T> Receiver<T> {
     }
 
     /// The values that are there, until there is none.
+    ///
+    /// ```
+    /// let (sender, receiver) = bisim::channel::unbounded();
+    /// (1..=3).for_each(|number| sender.send(number).unwrap());
+    ///
+    /// // Wait for one value, and then fill the batch without waiting.
+    /// let mut batch = vec![receiver.recv().unwrap()];
+    /// batch.extend(receiver.try_iter().take(99));
+    /// assert_eq!(batch, [1, 2, 3]);
+    /// ```
     pub fn try_iter(&self) -> TryIter<'_, T> {
         TryIter { receiver: self }
     }

@@ -91,6 +91,20 @@ impl<'a, R: 'a> Select<'a, R> {
     /// The case that the value in `slot` is sent, or that the channel is closed. `then` makes the
     /// result of it. The value stays in its slot, or comes back, unless it is sent. A case with an
     /// empty slot is off: it is never ready, as that of a nil channel in Go.
+    ///
+    /// ```
+    /// use bisim::channel::{Select, bounded};
+    ///
+    /// let (sender, receiver) = bounded(1);
+    /// sender.send("first").unwrap();
+    /// let mut slot = Some("second");
+    /// assert_eq!(Select::new().send(&sender, &mut slot, |sent| sent).try_now(), None);
+    /// assert_eq!(slot, Some("second"));
+    ///
+    /// receiver.recv().unwrap();
+    /// assert_eq!(Select::new().send(&sender, &mut slot, |sent| sent).wait(), Ok(()));
+    /// assert_eq!(slot, None);
+    /// ```
     pub fn send<T>(
         mut self,
         sender: &'a Sender<T>,

@@ -30,6 +30,14 @@ impl<T> Sender<T> {
     /// Sends a value if that is possible at this moment. Into a rendezvous channel it is when a
     /// receiver waits.
     ///
+    /// ```
+    /// use bisim::channel::{TrySendError, bounded};
+    ///
+    /// let (sender, _receiver) = bounded(1);
+    /// assert_eq!(sender.try_send("first"), Ok(()));
+    /// assert_eq!(sender.try_send("second"), Err(TrySendError::Full("second")));
+    /// ```
+    ///
     /// # Errors
     /// The value, if there is no room for it or the channel is closed.
     #[inline]
@@ -39,6 +47,15 @@ impl<T> Sender<T> {
 
     /// Sends a value, but waits no longer than `timeout`. A zero timeout acts like
     /// [`try_send`](Self::try_send). A timeout that overflows the clock never expires.
+    ///
+    /// ```
+    /// use std::time::Duration;
+    ///
+    /// let (sender, _receiver) = bisim::channel::rendezvous();
+    /// let error = sender.send_timeout("job", Duration::from_millis(1)).unwrap_err();
+    /// // No thread received the value, so the caller has it again.
+    /// assert_eq!(error.into_inner(), "job");
+    /// ```
     ///
     /// # Errors
     /// The value, if there was no room for it in time or the channel is closed.
@@ -55,6 +72,14 @@ impl<T> Sender<T> {
     /// Closes the channel, for all its senders and receivers: no more values can be sent, and those
     /// in the buffer can still be received. Sends that wait get their values back. Returns whether
     /// the channel was open; to close it again changes nothing.
+    ///
+    /// ```
+    /// let (sender, receiver) = bisim::channel::bounded(2);
+    /// sender.send(1).unwrap();
+    /// sender.close();
+    /// assert!(sender.send(2).is_err());
+    /// assert_eq!(receiver.iter().collect::<Vec<_>>(), [1]);
+    /// ```
     pub fn close(&self) -> bool {
         self.shared.close()
     }
@@ -82,6 +107,16 @@ impl<T> Sender<T> {
 
     /// A handle of the same channel that does not keep it open. A thread that sends to itself keeps
     /// one: with a sender of its own it would wait for ever.
+    ///
+    /// ```
+    /// let (sender, receiver) = bisim::channel::unbounded();
+    /// let weak = sender.downgrade();
+    /// weak.upgrade().unwrap().send("retry").unwrap();
+    ///
+    /// drop(sender);
+    /// assert!(receiver.is_closed());
+    /// assert!(weak.upgrade().is_none());
+    /// ```
     pub fn downgrade(&self) -> WeakSender<T> {
         WeakSender::new(&self.shared)
     }

@@ -134,6 +134,19 @@ impl Condvar {
     ///
     /// Reports a timeout only if `condition` is still `true` after the last wait. The call may have
     /// consumed notifications by then, and does not pass them on.
+    ///
+    /// ```
+    /// use bisim::lock::{Condvar, Mutex};
+    ///
+    /// let (jobs, added) = (Mutex::new(Vec::new()), Condvar::new());
+    /// let timeout = std::time::Duration::from_millis(1);
+    /// let mut guard = jobs.lock();
+    /// assert!(added.wait_while_for(&mut guard, |jobs| jobs.is_empty(), timeout).timed_out());
+    ///
+    /// // The guard holds the lock again, even after a timeout.
+    /// guard.push("clean up");
+    /// assert!(!added.wait_while_for(&mut guard, |jobs| jobs.is_empty(), timeout).timed_out());
+    /// ```
     #[doc(alias = "wait_timeout_while")]
     pub fn wait_while_for<T: ?Sized>(
         &self,

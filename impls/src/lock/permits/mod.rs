@@ -120,6 +120,16 @@ impl Permits {
     /// Acquires `count` permits, blocking for at most `timeout`. A request that times out holds no
     /// permits, and no longer delays the requests behind it.
     ///
+    /// ```
+    /// use bisim::lock::{AcquireError, Permits};
+    ///
+    /// let (permits, timeout) = (Permits::new(3), std::time::Duration::from_millis(1));
+    /// let _held = permits.acquire(2)?;
+    /// assert_eq!(permits.acquire_for(2, timeout).err(), Some(AcquireError::Timeout));
+    /// assert_eq!(permits.available(), 1);
+    /// # Ok::<(), AcquireError>(())
+    /// ```
+    ///
     /// # Errors
     /// [`AcquireError::Timeout`] or [`AcquireError::AboveTotal`].
     #[inline]
