@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use std::{iter, thread};
 
 use bisim::channel::{self, Select};
-use bisim_benches::load::{Figures, Subject, Thread, compare, empty_loop, run, work};
+use bisim_benches::load::{Figures, Subject, Thread, compare, run, work};
 
 /// The microseconds that a thread works on one message.
 const WORK: u64 = 5;
@@ -139,25 +139,25 @@ fn cases<C: Channel>(name: &'static str) -> Subject {
         .load("4 to 1, capacity 64", || to_one::<C>(4, 64))
         .load("request and reply", request_and_reply::<C>)
         .load("a mostly idle receiver", mostly_idle::<C>)
-        .overhead("send and receive", || {
+        .overhead("send and receive", |bencher| {
             let ((sender, receiver), message) = (C::bounded(64), Instant::now());
-            empty_loop(|| {
+            bencher.iter(|| {
                 C::send(black_box(&sender), message);
                 receiver.receive()
             })
         })
-        .overhead("receive with a zero timeout", || {
+        .overhead("receive with a zero timeout", |bencher| {
             let (_open, receiver) = C::bounded(1);
-            empty_loop(|| receiver.poll())
+            bencher.iter(|| receiver.poll())
         })
 }
 
 /// Times a call with a zero timeout on a library's channel without room and without a partner.
 macro_rules! refused {
     ($library:ident, |$sender:pat_param, $receiver:pat_param| $fails:expr) => {
-        || {
+        |bencher| {
             let ($sender, $receiver) = $library::bounded::<u64>(0);
-            empty_loop(|| assert!($fails))
+            bencher.iter(|| assert!($fails))
         }
     };
 }

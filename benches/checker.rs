@@ -5,9 +5,10 @@
 //! process of its own, whose peak of resident memory is divided by the states (on Linux). A
 //! search that needs more than 4 GiB is ended, and its figures are printed as `inf`.
 //!
-//! `cargo bench -p bisim-benches --bench checker` prints medians, which takes long. The words
-//! `headline`, `plain`, `large` and `hints` select a group of models, and the name of a model
-//! selects that model. If you also name one of the [`SUBJECTS`], only that search runs, once.
+//! `cargo bench -p bisim-benches --bench checker -- all` prints medians of three runs, which takes
+//! long. With `--quick`, each search runs once. The words `headline`, `plain`, `large` and `hints`
+//! select a group of models, and the name of a model selects that model. If you also name one of
+//! the [`SUBJECTS`], only that search runs, once.
 
 mod checker_models;
 
@@ -95,12 +96,11 @@ const MEMORY_CAP: f64 = (4u64 << 30) as f64;
 fn main() {
     let words: Vec<_> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
     let has = |name| words.iter().any(|word| word == name);
-    let models =
-        MODELS.iter().filter(|(group, name, _)| words.is_empty() || has(*group) || has(*name));
+    let models = MODELS.iter().filter(|(group, name, _)| has("all") || has(*group) || has(*name));
     if let Some((_, subject)) = SUBJECTS.iter().find(|(name, _)| has(*name)) {
         models.for_each(|(_, _, search)| search_once(*search, *subject));
     } else if models.clone().next().is_none() {
-        eprintln!("no model is selected: name a group such as `plain`, or a model");
+        eprintln!("no model is selected: name a model, a group such as `plain`, or `all`");
     } else {
         println!("{:>64} {:>26} {:>26}", "seconds", "CPU seconds", "bytes a state");
         println!("model                  states threads{0}{0}{0}", " stateright   bisim   ratio");
@@ -222,17 +222,18 @@ fn measure(model: &str, subject: &str) -> [f64; 4] {
 
 fn compare(model: &str, with_depth_first: bool) {
     let subjects = &SUBJECTS[..if with_depth_first { 8 } else { 4 }];
-    let turn = |()| subjects.iter().map(|(subject, _)| measure(model, subject)).collect::<Vec<_>>();
-    let turns = [(); TURNS].map(turn);
+    let turn = |_| subjects.iter().map(|(subject, _)| measure(model, subject)).collect::<Vec<_>>();
+    let count = if std::env::args().any(|word| word == "--quick") { 1 } else { TURNS };
+    let turns: Vec<_> = (0..count).map(turn).collect();
     let states = turns[0][1][0];
     assert!(
         turns.iter().flatten().all(|run| run[0] == states || run[0].is_infinite()),
         "{model}: the counts differ: {turns:?}"
     );
     let median = |subject: usize, figure: usize| {
-        let mut values = turns.each_ref().map(|turn| turn[subject][figure]);
+        let mut values: Vec<_> = turns.iter().map(|turn| turn[subject][figure]).collect();
         values.sort_by(f64::total_cmp);
-        values[TURNS / 2]
+        values[count / 2]
     };
     for (first, threads) in (0..subjects.len()).step_by(2).zip(PAIRS) {
         let columns = [(1, 1.0, 2), (2, 1.0, 2), (3, states, 0)].map(|(figure, per, digits)| {

@@ -14,7 +14,7 @@
 use std::hint::black_box;
 use std::ops::DerefMut;
 
-use bisim_benches::load::{Figures, Subject, compare, empty_loop, run_each, work};
+use bisim_benches::load::{Figures, Subject, compare, run_each, work};
 
 /// The data under the mutex.
 #[derive(Default)]
@@ -109,9 +109,9 @@ fn cases<C: Condition>(name: &'static str) -> Subject {
     Subject::new(name)
         .load("ping-pong", || buffer::<C>(1, 1, 3))
         .load("4 to 4", || buffer::<C>(4, 4, 5))
-        .overhead("a notification without a waiter", || {
+        .overhead("a notification without a waiter", |bencher| {
             let condvar = C::default();
-            empty_loop(|| black_box(&condvar).one())
+            bencher.iter(|| black_box(&condvar).one())
         })
 }
 
@@ -121,5 +121,5 @@ fn main() {
         cases::<std::sync::Condvar>("std"),
         cases::<parking_lot::Condvar>("parking_lot"),
     ];
-    compare("`Condvar`", &subjects);
+    compare("Condvar", &subjects);
 }

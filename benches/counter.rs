@@ -2,34 +2,52 @@
 //!
 //! An addition has no work inside, so all rows are empty loops. In the contended row, the time is
 //! that of one thread's addition while a second thread adds too. [`bisim_benches::load`] explains
-//! the table and the arguments.
+//! the arguments.
 
 use std::hint::black_box;
+use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::thread;
 
 use bisim::counter::{ActorCounter, AtomicCounter, LockedCounter, RwLockedCounter, StripedCounter};
-use bisim_benches::load::{Subject, compare, empty_loop};
+use bisim_benches::load::{Subject, compare};
+use criterion::Bencher;
 
 const ADD: &str = "add";
+
+/// Times `add` while a second thread calls it too.
+fn contended<R>(bencher: &mut Bencher<'_>, add: impl Fn() -> R + Sync) {
+    let is_adding = AtomicBool::new(false);
+    thread::scope(|scope| {
+        scope.spawn(|| {
+            is_adding.store(true, Relaxed);
+            while is_adding.load(Relaxed) {
+                // The flag may share a cache line with the counter, so it is read seldom.
+                (0..1_000).for_each(|_| _ = black_box(add()));
+            }
+        });
+        while !is_adding.load(Relaxed) {
+            thread::yield_now();
+        }
+        bencher.iter(&add);
+        is_adding.store(false, Relaxed);
+    });
+}
 
 /// Returns the cases of a counter, given its constructor and its two calls.
 macro_rules! cases {
     ($name:literal, $new:expr, |$counter:ident| $add:expr, $read:expr) => {
         Subject::new($name)
-            .overhead(ADD, || {
+            .overhead(ADD, |bencher| {
                 let $counter = black_box($new);
-                empty_loop(|| $add)
+                bencher.iter(|| $add)
             })
-            .overhead("add, contended", || {
+            .overhead("add, contended", |bencher| {
                 let $counter = black_box($new);
-                thread::scope(|scope| {
-                    scope.spawn(|| empty_loop(|| $add));
-                    empty_loop(|| $add)
-                })
+                contended(bencher, || $add);
             })
-            .overhead("read", || {
+            .overhead("read", |bencher| {
                 let $counter = black_box($new);
-                empty_loop(|| $read)
+                bencher.iter(|| $read)
             })
     };
 }
@@ -41,10 +59,10 @@ fn main() {
         cases!("locked", LockedCounter::new(), |it| it.add(1), it.get()),
         cases!("rw-locked", RwLockedCounter::new(), |it| it.add(1), it.get()),
         cases!("parking_lot", parking_lot::Mutex::new(0_u64), |it| *it.lock() += 1, *it.lock()),
-        Subject::new("actor").overhead(ADD, || {
+        Subject::new("actor").overhead(ADD, |bencher| {
             let counter = ActorCounter::start();
             let handle = counter.handle();
-            empty_loop(|| handle.add(1))
+            bencher.iter(|| handle.add(1))
         }),
     ];
     compare("counters", &subjects);

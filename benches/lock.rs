@@ -19,7 +19,8 @@ use std::thread::{self, Thread};
 use std::time::Duration;
 
 use bisim::lock::{Mutex, Permits, RwLock, TicketLock};
-use bisim_benches::load::{Figures, Subject, compare, empty_loop, run_each, work};
+use bisim_benches::load::{Figures, Subject, compare, run_each, work};
+use criterion::Bencher;
 
 /// A lock without data. Dropping a guard releases it.
 trait Lock: Sync {
@@ -155,9 +156,9 @@ fn exclusive<L: Lock>(name: &'static str) -> Subject {
         .load("2 threads", || contended::<L>(2, 1))
         .load("8 threads", || contended::<L>(8, 1))
         .load("a writer behind 3 readers", writer_behind_readers::<L>)
-        .overhead("acquire and release", || {
+        .overhead("acquire and release", |bencher| {
             let lock = L::create();
-            empty_loop(|| drop(black_box(&lock).exclusive()))
+            bencher.iter(|| drop(black_box(&lock).exclusive()))
         })
 }
 
@@ -167,39 +168,42 @@ fn shared<L: Lock>(name: &'static str) -> Subject {
 }
 
 /// Times an `attempt` that fails, because the lock is held.
-fn refused<L: Lock>(attempt: fn(&L) -> bool) -> f64 {
+fn refused<L: Lock>(bencher: &mut Bencher<'_>, attempt: fn(&L) -> bool) {
     let lock = L::create();
     let _held = lock.exclusive();
-    empty_loop(|| assert!(!attempt(black_box(&lock))))
+    bencher.iter(|| assert!(!attempt(black_box(&lock))))
 }
 
 fn main() {
     const ZERO: Duration = Duration::ZERO;
     const REFUSED: &str = "a zero timeout";
     let mutexes = [
-        exclusive::<Mutex<()>>("bisim")
-            .overhead(REFUSED, || refused::<Mutex<()>>(|it| it.try_lock_for(ZERO).is_some())),
-        exclusive::<std::sync::Mutex<()>>("std"),
-        exclusive::<parking_lot::Mutex<()>>("parking_lot").overhead(REFUSED, || {
-            refused::<parking_lot::Mutex<()>>(|it| it.try_lock_for(ZERO).is_some())
+        exclusive::<Mutex<()>>("bisim").overhead(REFUSED, |bencher| {
+            refused::<Mutex<()>>(bencher, |it| it.try_lock_for(ZERO).is_some())
         }),
-        exclusive::<TicketLock<()>>("`TicketLock`"),
+        exclusive::<std::sync::Mutex<()>>("std"),
+        exclusive::<parking_lot::Mutex<()>>("parking_lot").overhead(REFUSED, |bencher| {
+            refused::<parking_lot::Mutex<()>>(bencher, |it| it.try_lock_for(ZERO).is_some())
+        }),
+        exclusive::<TicketLock<()>>("TicketLock"),
     ];
-    compare("`Mutex`", &mutexes);
+    compare("Mutex", &mutexes);
 
     let rw_locks = [
         shared::<RwLock<()>>("bisim"),
         shared::<std::sync::RwLock<()>>("std"),
         shared::<parking_lot::RwLock<()>>("parking_lot"),
     ];
-    compare("`RwLock`", &rw_locks);
+    compare("RwLock", &rw_locks);
 
     let semaphores = [
-        shared::<Permits>("bisim")
-            .overhead(REFUSED, || refused::<Permits>(|it| it.acquire_for(1, ZERO).is_ok())),
+        shared::<Permits>("bisim").overhead(REFUSED, |bencher| {
+            refused::<Permits>(bencher, |it| it.acquire_for(1, ZERO).is_ok())
+        }),
         // tokio has no timeout without a runtime, and offers this call instead.
-        shared::<tokio::sync::Semaphore>("tokio")
-            .overhead(REFUSED, || refused::<tokio::sync::Semaphore>(|it| it.try_acquire().is_ok())),
+        shared::<tokio::sync::Semaphore>("tokio").overhead(REFUSED, |bencher| {
+            refused::<tokio::sync::Semaphore>(bencher, |it| it.try_acquire().is_ok())
+        }),
     ];
-    compare("`Permits`", &semaphores);
+    compare("Permits", &semaphores);
 }

@@ -16,7 +16,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use bisim::scheduler::{Deque, Executor};
-use bisim_benches::load::{Figures, Subject, compare, empty_loop, run_each, work};
+use bisim_benches::load::{Figures, Subject, compare, run_each, work};
 use tokio::runtime::Runtime;
 use tokio::task::JoinSet;
 
@@ -140,18 +140,18 @@ fn cases<P: Pool>(name: &'static str) -> Subject {
     Subject::new(name)
         .load("batches", || jobs::<P>(32, |pool| pool.batch(32, || work(WORK))))
         .load("mostly idle workers", mostly_idle::<P>)
-        .overhead("an empty task of a batch", || {
+        .overhead("a batch of 10000 empty tasks", |bencher| {
             let pool = P::start();
-            empty_loop(|| pool.batch(10_000, || ())) / 10_000.0
+            bencher.iter(|| pool.batch(10_000, || ()));
         })
 }
 
 fn forking<P: Fork>(name: &'static str) -> Subject {
     cases::<P>(name)
         .load("fork-join", || jobs::<P>(256, |pool| pool.tree(8, || work(WORK))))
-        .overhead("an empty join", || {
+        .overhead("a tree of 131072 empty tasks", |bencher| {
             let pool = P::start();
-            empty_loop(|| pool.tree(17, || ())) / f64::from(1 << 17)
+            bencher.iter(|| pool.tree(17, || ()));
         })
 }
 
@@ -162,21 +162,21 @@ fn main() {
         forking::<rayon::ThreadPool>("rayon"),
         cases::<Runtime>("tokio"),
     ];
-    compare("`Executor`", &pools);
+    compare("Executor", &pools);
 
-    let ours = Subject::new("bisim").overhead(PUSH_AND_TAKE, || {
+    let ours = Subject::new("bisim").overhead(PUSH_AND_TAKE, |bencher| {
         let deque = Deque::<Option<&'static u64>>::new(256);
-        empty_loop(|| {
+        bencher.iter(|| {
             deque.push(black_box(Some(&1)));
             deque.take()
         })
     });
-    let crossbeam = Subject::new("crossbeam").overhead(PUSH_AND_TAKE, || {
+    let crossbeam = Subject::new("crossbeam").overhead(PUSH_AND_TAKE, |bencher| {
         let deque = crossbeam_deque::Worker::<&'static u64>::new_lifo();
-        empty_loop(|| {
+        bencher.iter(|| {
             deque.push(black_box(&1));
             deque.pop()
         })
     });
-    compare("`Deque`", &[ours, crossbeam]);
+    compare("Deque", &[ours, crossbeam]);
 }

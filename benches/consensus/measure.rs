@@ -1,16 +1,14 @@
 //! Measuring clusters beside each other.
 
 use std::hint::black_box;
-use std::time::{Duration, Instant};
+
+use criterion::{BatchSize, Criterion, SamplingMode, Throughput};
 
 use super::{Cluster, NODES};
 use bisim_benches::allocations::{Allocated, counted};
 
 /// The payloads that each cluster commits after its election, each time it is measured.
 pub(crate) const COMMITS: usize = 32_768;
-/// The number of measurements of each cluster. The clusters take turns, so that a busy minute of
-/// the machine affects all of them.
-pub(crate) const TURNS: usize = 15;
 
 /// The commands that are proposed: the number in a batch, and the size of each payload.
 #[derive(Clone, Copy, Debug)]
@@ -39,43 +37,30 @@ impl Subject {
     }
 }
 
-/// The measurements of one cluster.
-#[derive(Clone, Debug)]
-pub(crate) struct Measured {
-    /// Nanoseconds for one commit: the median of the turns.
-    pub(crate) nanoseconds: f64,
-    /// The quickest and the slowest turn.
-    pub(crate) range: [f64; 2],
-    /// Messages for one commit.
-    pub(crate) messages: f64,
-    /// Allocations for one commit, all nodes together.
-    pub(crate) allocations: f64,
-    /// Bytes allocated for one commit, all nodes together.
-    pub(crate) bytes: f64,
-}
-
-/// Measures the subjects in turns.
-pub(crate) fn measure(case: Case, subjects: &[Subject]) -> Vec<Measured> {
+/// Times each subject that criterion's filter selects, and prints its counts for one commit.
+pub(crate) fn measure(criterion: &mut Criterion, case: Case, subjects: &[Subject]) {
     let payloads = payloads(case);
-    let counts: Vec<_> = subjects.iter().map(|subject| count(subject, &payloads)).collect();
-    let mut times = vec![Vec::new(); subjects.len()];
-    for _ in 0..TURNS {
-        for (subject, times) in subjects.iter().zip(&mut times) {
-            times.push(time(subject, &payloads).as_nanos() as f64 / COMMITS as f64);
+    let batches = slices(&payloads);
+    let name = format!("consensus/batch {}, {} bytes", case.batch, case.payload);
+    let mut group = criterion.benchmark_group(name);
+    group.throughput(Throughput::Elements(COMMITS as u64)).sampling_mode(SamplingMode::Flat);
+    for subject in subjects {
+        let mut is_selected = false;
+        group.bench_function(subject.name, |bencher| {
+            is_selected = true;
+            let commit = |cluster: &mut Box<dyn Cluster>| run(cluster.as_mut(), &batches);
+            bencher.iter_batched_ref(&subject.make, commit, BatchSize::PerIteration);
+        });
+        if is_selected {
+            let (messages, allocated) = count(subject, &payloads);
+            let [messages, allocations, bytes] =
+                [messages, allocated.times, allocated.bytes].map(|sum| sum as f64 / COMMITS as f64);
+            println!(
+                "Each commit: {messages:.3} messages, {allocations:.2} allocations of {bytes:.0} \
+                 bytes in all\n"
+            );
         }
     }
-    let measured = |(mut times, (messages, allocated)): (Vec<f64>, (u64, Allocated))| {
-        times.sort_by(f64::total_cmp);
-        let each = |count: u64| count as f64 / COMMITS as f64;
-        Measured {
-            nanoseconds: times[TURNS / 2],
-            range: [times[0], times[TURNS - 1]],
-            messages: each(messages),
-            allocations: each(allocated.times),
-            bytes: each(allocated.bytes),
-        }
-    };
-    times.into_iter().zip(counts).map(measured).collect()
 }
 
 /// Batches of payloads, each of which begins with its number.
@@ -99,14 +84,6 @@ fn run(cluster: &mut dyn Cluster, batches: &[Vec<&[u8]>]) {
 
 fn slices(batches: &[Vec<Vec<u8>>]) -> Vec<Vec<&[u8]>> {
     batches.iter().map(|batch| batch.iter().map(Vec::as_slice).collect()).collect()
-}
-
-fn time(subject: &Subject, payloads: &[Vec<Vec<u8>>]) -> Duration {
-    let batches = slices(payloads);
-    let mut cluster = (subject.make)();
-    let began = Instant::now();
-    run(cluster.as_mut(), &batches);
-    began.elapsed()
 }
 
 /// Counts messages and allocations, and makes sure that every node has everything.

@@ -9,8 +9,6 @@ use rustix::time::{ClockId, clock_gettime};
 
 /// The duration of one round of a load. It spans dozens of time slices.
 const ROUND: Duration = Duration::from_millis(200);
-/// The duration of one round of an empty loop.
-const SHORT_ROUND: Duration = Duration::from_millis(50);
 
 /// The steps of `compute` that take one microsecond on this machine.
 static STEPS_A_MICROSECOND: LazyLock<u64> = LazyLock::new(|| {
@@ -123,18 +121,6 @@ pub fn run(threads: Vec<Thread<'_>>) -> Figures {
         median_wait: percentile(50),
         tail_wait: percentile(99),
     }
-}
-
-/// Calls `operation` again and again on this thread, and returns the nanoseconds of one call.
-pub fn empty_loop<R>(mut operation: impl FnMut() -> R) -> f64 {
-    let (start, mut calls) = (Instant::now(), 0_u64);
-    while start.elapsed() < SHORT_ROUND {
-        // The batches grow, so that reading the clock takes a negligible share of the time.
-        let batch = calls / 8 + 1;
-        (0..batch).for_each(|_| _ = black_box(operation()));
-        calls += batch;
-    }
-    1e3 * micros(start.elapsed()) / calls as f64
 }
 
 /// Returns the CPU time that all threads of this process have used, in user and kernel mode.

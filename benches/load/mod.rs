@@ -1,20 +1,25 @@
-//! The harness of the benchmarks of threads. It runs loads, and prints Markdown tables.
+//! The harness of the benchmarks of threads, which have overheads and loads.
+//!
+//! An *overhead* is the time of a call in an empty loop, and predicts nothing about contention.
+//! criterion measures the overheads, and takes its usual arguments:
+//!
+//! ```sh
+//! cargo bench -p bisim-benches --bench lock -- 'Mutex/.*/bisim' --save-baseline before
+//! ```
 //!
 //! A *load* does a few microseconds of [`work`] in each operation, as programs do. It runs on idle
 //! cores, on one core, and beside one busy process for each core. Its row has the throughput, the
 //! CPU time of the whole process for one operation (work included), and the median and the 99th
 //! percentile of the wait. Each benchmark says which wait it measures.
 //!
-//! An *overhead* row times an empty loop on idle cores. It shows the cost of a call, and predicts
-//! nothing about contention.
-//!
 //! The subjects take turns, and each figure is the median of three rounds. A cell lists the figures
 //! of all subjects. Contended figures vary from run to run, so compare them within one run.
 //!
-//! The arguments select the rows that contain all of them, and `--quick` runs only one round:
+//! `--loads` runs the loads instead of criterion, and prints Markdown tables. Further arguments
+//! select the rows that contain all of them, and `--quick` runs only one round:
 //!
 //! ```sh
-//! cargo bench -p bisim-benches --bench lock -- rwlock writer "one core"
+//! cargo bench -p bisim-benches --bench lock -- --loads rwlock writer "one core"
 //! ```
 
 mod machine;
@@ -22,21 +27,25 @@ mod meter;
 
 use std::env;
 
+use criterion::Bencher;
 use machine::Machine;
-pub use meter::{Figures, Meter, Thread, empty_loop, run, run_each, work};
+pub use meter::{Figures, Meter, Thread, run, run_each, work};
 
 /// The number of rounds of which a figure is the median.
 const ROUNDS: usize = 3;
 
-/// The name of a row, and the function that measures it once.
-type Case<T> = (&'static str, fn() -> T);
+/// A function that runs one round of a load.
+type Load = fn() -> Figures;
+
+/// A function that gives criterion a call to time.
+type Overhead = fn(&mut Bencher<'_>);
 
 /// One library's version of a primitive, with the cases that it can run.
 #[derive(Debug)]
 pub struct Subject {
     name: &'static str,
-    loads: Vec<Case<Figures>>,
-    overheads: Vec<Case<f64>>,
+    loads: Vec<(&'static str, Load)>,
+    overheads: Vec<(&'static str, Overhead)>,
 }
 
 impl Subject {
@@ -47,24 +56,40 @@ impl Subject {
 
     /// Adds a load.
     #[must_use]
-    pub fn load(mut self, name: &'static str, load: fn() -> Figures) -> Self {
+    pub fn load(mut self, name: &'static str, load: Load) -> Self {
         self.loads.push((name, load));
         self
     }
 
-    /// Adds an empty loop, which returns the nanoseconds of one iteration.
+    /// Adds an overhead.
     #[must_use]
-    pub fn overhead(mut self, name: &'static str, empty_loop: fn() -> f64) -> Self {
-        self.overheads.push((name, empty_loop));
+    pub fn overhead(mut self, name: &'static str, overhead: Overhead) -> Self {
+        self.overheads.push((name, overhead));
         self
     }
 }
 
 /// Measures the selected cases of the first subject, together with the cases of the same name of
-/// the other subjects. Prints a table of loads and a table of overheads.
+/// the other subjects.
 pub fn compare(title: &str, subjects: &[Subject]) {
     machine::be_busy_if_asked();
     let Some(ours) = subjects.first() else { return };
+    if env::args().any(|word| word == "--loads") {
+        return compare_loads(title, ours, subjects);
+    }
+    let mut criterion = crate::few_samples().configure_from_args();
+    for (name, _) in &ours.overheads {
+        let mut group = criterion.benchmark_group(format!("{title}/{name}"));
+        for subject in subjects {
+            if let Some(overhead) = find(&subject.overheads, name) {
+                group.bench_function(subject.name, overhead);
+            }
+        }
+    }
+}
+
+/// Prints the table of the selected loads.
+fn compare_loads(title: &str, ours: &Subject, subjects: &[Subject]) {
     let names: Vec<_> = subjects.iter().map(|subject| subject.name).collect();
     let heading = format!("{title}: {}", names.join(" / "));
 
@@ -83,14 +108,6 @@ pub fn compare(title: &str, subjects: &[Subject]) {
         format!("{name} | {} | {}", machine.name(), cells.join(" | "))
     });
     print_table(&heading, &columns, rows);
-
-    let overheads =
-        ours.overheads.iter().filter(|(name, _)| is_selected(&[title, "overhead", name]));
-    let rows = overheads.map(|(name, _)| {
-        let rounds = take_turns(subjects.iter().map(|it| find(&it.overheads, name)).collect());
-        format!("overhead: {name} | {}", cell(&rounds, |nanoseconds| *nanoseconds))
-    });
-    print_table(&heading, &["time, ns"], rows);
 }
 
 /// Returns whether each argument that is no flag occurs in one of a row's `labels`, in any case.
@@ -99,13 +116,13 @@ fn is_selected(labels: &[&str]) -> bool {
     env::args().skip(1).all(|word| word.starts_with("--") || row.contains(&word.to_lowercase()))
 }
 
-fn find<T>(cases: &[Case<T>], name: &str) -> Option<fn() -> T> {
+fn find<T: Copy>(cases: &[(&str, T)], name: &str) -> Option<T> {
     cases.iter().find(|case| case.0 == name).map(|case| case.1)
 }
 
 /// Runs the subjects' cases in turns. Returns the results of each subject, which are empty if it
 /// lacks the case.
-fn take_turns<T>(cases: Vec<Option<fn() -> T>>) -> Vec<Vec<T>> {
+fn take_turns(cases: Vec<Option<Load>>) -> Vec<Vec<Figures>> {
     let rounds = if env::args().any(|word| word == "--quick") { 1 } else { ROUNDS };
     let mut results: Vec<_> = cases.iter().map(|_| Vec::new()).collect();
     for _ in 0..rounds {
@@ -117,8 +134,8 @@ fn take_turns<T>(cases: Vec<Option<fn() -> T>>) -> Vec<Vec<T>> {
 }
 
 /// Formats each subject's median of one figure.
-fn cell<T>(subjects: &[Vec<T>], figure: fn(&T) -> f64) -> String {
-    let median = |rounds: &Vec<T>| {
+fn cell(subjects: &[Vec<Figures>], figure: fn(&Figures) -> f64) -> String {
+    let median = |rounds: &Vec<Figures>| {
         let mut figures: Vec<_> = rounds.iter().map(figure).collect();
         figures.sort_by(f64::total_cmp);
         match figures.get(figures.len() / 2) {
