@@ -229,20 +229,8 @@ fn a_spin_is_bounded_and_a_failed_one_makes_the_thread_skip_the_next_few() {
 }
 
 #[test]
-fn failed_spins_double_the_skips_up_to_a_limit_and_a_success_resets_them() {
-    watched(|| {
-        let skips_before = |succeeds| {
-            let is_skipped = |_: &u32| {
-                let mut has_polled = false;
-                spin_until(|| {
-                    has_polled = true;
-                    succeeds
-                });
-                !has_polled
-            };
-            (0..1_000).take_while(is_skipped).count()
-        };
-        let successes = [false, false, false, false, false, true, false, false];
-        assert_eq!(successes.map(skips_before), [0, 8, 16, 32, 64, 64, 0, 8]);
-    });
+fn frequent_failures_double_the_skips_and_rare_ones_halve_them_within_limits() {
+    let after = |interval| [8, 16, 32, 64].map(|skips| super::waiting::next_skips(skips, interval));
+    assert_eq!(after(Duration::from_micros(200)), [16, 32, 64, 64]);
+    assert_eq!(after(Duration::from_millis(2)), [8, 8, 16, 32]);
 }

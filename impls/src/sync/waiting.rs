@@ -3,8 +3,8 @@
 //! 1. A thread that cannot proceed polls for about as long as a sleep and a wake-up would take.
 //!    That saves both if the thread that it waits for is running on another core.
 //! 2. If the spin fails, the thread sleeps on a futex. It also skips its next few spins, because
-//!    its waits are probably long, or the other thread needs this very core. Each further failure
-//!    in a row doubles the number of skipped spins, up to a limit.
+//!    its waits are probably long, or the other thread needs this very core. It skips more if its
+//!    spins fail in quick succession.
 //!
 //! The policy never yields. On a busy core, a thread that yields loses a whole time slice, whereas
 //! the operating system runs a woken thread promptly. Only the ticket lock yields, because it
@@ -19,6 +19,7 @@
 //! served.
 
 use std::cell::Cell;
+use std::time::{Duration, Instant};
 
 use super::Ordering::Relaxed;
 use super::{AtomicU32, Deadline, KIND, Kind, Waited, spin_loop, wait, world};
@@ -28,16 +29,18 @@ const POLLS: u32 = 32;
 /// The number of spin hints before each poll. Meanwhile the thread leaves the polled cache line to
 /// the core that works on it. At 25 ns a hint, a whole spin takes 13 µs.
 const PAUSE: u32 = 16;
-/// The number of spins that a thread skips after one has failed.
+/// The fewest spins that a thread skips after one has failed.
 const MIN_SKIPS: u32 = 8;
-/// The number of spins that a thread skips after many have failed in a row.
+/// The most spins that a thread skips after one has failed.
 const MAX_SKIPS: u32 = 64;
+/// The interval at which failed spins take about 1 % of a thread's time.
+const HARMLESS_INTERVAL: Duration = Duration::from_millis(1);
 
 thread_local! {
     /// The number of spins that this thread has yet to skip.
     static SKIPS_LEFT: Cell<u32> = const { Cell::new(0) };
-    /// The number of spins that this thread will skip if its next one fails.
-    static NEXT_SKIPS: Cell<u32> = const { Cell::new(MIN_SKIPS) };
+    /// If this thread's last spin failed: the time of the failure, and the skips that it caused.
+    static LAST_FAILURE: Cell<Option<(Instant, u32)>> = const { Cell::new(None) };
 }
 
 /// Spins: repeats an `attempt` that has just failed. Returns its first result that is `Some`, or
@@ -57,14 +60,25 @@ pub(crate) fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> Option<T> {
         (0..PAUSE).for_each(|_| spin_loop());
         attempt()
     });
+    let last_failure = LAST_FAILURE.take();
     // All threads and executions of an explorer would share the count, so it stays 0 there.
     if result.is_none() && KIND == Kind::Std {
-        SKIPS_LEFT.set(NEXT_SKIPS.get());
-        NEXT_SKIPS.set((2 * NEXT_SKIPS.get()).min(MAX_SKIPS));
-    } else {
-        NEXT_SKIPS.set(MIN_SKIPS);
+        let now = Instant::now();
+        let skips = last_failure.map_or(MIN_SKIPS, |(time, skips)| next_skips(skips, now - time));
+        SKIPS_LEFT.set(skips);
+        LAST_FAILURE.set(Some((now, skips)));
     }
     result
+}
+
+/// Returns the number of spins to skip, if the previous spin failed too, `interval` earlier, and
+/// caused `skips`.
+///
+/// Threads that share a core fail often, and save time by skipping more. A mostly idle thread fails
+/// seldom, and must soon spin again when a burst of work arrives.
+pub(super) fn next_skips(skips: u32, interval: Duration) -> u32 {
+    let skips = if interval < HARMLESS_INTERVAL { skips * 2 } else { skips / 2 };
+    skips.clamp(MIN_SKIPS, MAX_SKIPS)
 }
 
 /// Polls `condition` as [`retry`] does, and returns whether it came true.
