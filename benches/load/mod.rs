@@ -90,6 +90,11 @@ pub fn compare(title: &str, subjects: &[Subject]) {
 
 /// Prints the table of the selected loads.
 fn compare_loads(title: &str, ours: &Subject, subjects: &[Subject]) {
+    let is_known = |word: &str| ["--bench", "--loads", "--quick"].contains(&word);
+    if let Some(flag) = env::args().skip(1).find(|word| word.starts_with('-') && !is_known(word)) {
+        eprintln!("error: --loads has no {flag}: write --quick, or words that select rows");
+        std::process::exit(2);
+    }
     let names: Vec<_> = subjects.iter().map(|subject| subject.name).collect();
     let heading = format!("{title}: {}", names.join(" / "));
 
