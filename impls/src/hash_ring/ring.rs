@@ -43,7 +43,8 @@ impl<N> HashRing<N> {
     /// The maximum number of points in a ring: 2^24, which take 384 MiB.
     pub const MOST_POINTS: u64 = MOST_POINTS;
 
-    /// Creates an empty ring with the default hash function and number of virtual nodes.
+    /// Creates an empty ring with the default hash function and number of virtual nodes. For many
+    /// nodes, [`of`](Self::of) is much faster than an [`insert`](Self::insert) for each.
     ///
     /// Names and keys are bytes, so that every machine places them alike. Give a node of another
     /// type a name, and convert a number with a fixed byte order.

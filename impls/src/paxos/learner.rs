@@ -67,7 +67,7 @@ impl<V: Data> Learner<V> {
         if self.ballot < Some(vote.ballot) {
             (self.ballot, self.proposal) = (Some(vote.ballot), Some(vote.value.clone()));
             // Votes of different ballots do not add up, even for one value (`paxos/mixes-ballots`).
-            // Of the acceptors A2, A3 and A4, A2 votes for x in ballot 0, and A3 for x in ballot 1.
+            // Of three acceptors, A0 votes for x in ballot 0, and A1 for x in ballot 1.
             // The learner would announce x, although no ballot has a majority.
             self.voters.clear();
         }
