@@ -5,7 +5,7 @@
 //! process of its own, whose peak of resident memory is divided by the states (on Linux). A
 //! search that needs more than 4 GiB is ended, and its figures are printed as `inf`.
 //!
-//! `cargo bench -p bisim-benches --bench checker -- all` prints medians of three runs, which takes
+//! `cargo bench -p bisim-benches --bench checker` prints medians of three runs, which takes
 //! long. With `--quick`, each search runs once. The words `headline`, `plain`, `large` and `hints`
 //! select a group of models, and the name of a model selects that model. If you also name one of
 //! the [`SUBJECTS`], only that search runs, once.
@@ -96,11 +96,12 @@ const MEMORY_CAP: f64 = (4u64 << 30) as f64;
 fn main() {
     let words: Vec<_> = std::env::args().skip(1).filter(|word| !word.starts_with('-')).collect();
     let has = |name| words.iter().any(|word| word == name);
-    let models = MODELS.iter().filter(|(group, name, _)| has("all") || has(*group) || has(*name));
+    let models =
+        MODELS.iter().filter(|(group, name, _)| words.is_empty() || has(*group) || has(*name));
     if let Some((_, subject)) = SUBJECTS.iter().find(|(name, _)| has(*name)) {
         models.for_each(|(_, _, search)| search_once(*search, *subject));
     } else if models.clone().next().is_none() {
-        eprintln!("no model is selected: name a model, a group such as `plain`, or `all`");
+        eprintln!("no model is selected: name a group such as `plain`, or a model");
     } else {
         println!("{:>64} {:>26} {:>26}", "seconds", "CPU seconds", "bytes a state");
         println!("model                  states threads{0}{0}{0}", " stateright   bisim   ratio");

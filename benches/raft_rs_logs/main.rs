@@ -26,11 +26,6 @@ use cluster::Cluster;
 const EVENTS: usize = 300;
 
 fn main() -> ExitCode {
-    // `cargo bench` gives each benchmark the arguments that are meant for criterion.
-    if !std::env::args().any(|word| ["--runs", "--seed", "--write"].contains(&word.as_str())) {
-        eprintln!("no log is checked: write --runs N, --seed S or --write FOLDER");
-        return ExitCode::SUCCESS;
-    }
     let mut words = std::env::args().skip(1).filter(|word| word != "--bench");
     let (mut runs, mut seed, mut folder) = (1_000, 0, None);
     while let Some(word) = words.next() {
