@@ -14,12 +14,14 @@
 //! the memory ordering at that one call site.
 
 #[cfg(not(any(model_loom, model_shuttle)))]
-#[path = "sync/native.rs"]
-mod world;
+mod native;
+#[cfg(not(any(model_loom, model_shuttle)))]
+use native as backend;
 
 #[cfg(any(model_loom, model_shuttle))]
-#[path = "sync/explored.rs"]
-mod world;
+mod explored;
+#[cfg(any(model_loom, model_shuttle))]
+use explored as backend;
 
 #[cfg(any(model_loom, model_shuttle))]
 pub mod probe;
@@ -45,16 +47,16 @@ pub use ::bisim::sync::{AtomicStep, Operation};
 #[cfg(not(any(model_loom, model_shuttle)))]
 pub use step::{AtomicStep, Operation};
 
-pub use std::sync::atomic::Ordering;
-pub(crate) use waiting::{retry, spin_then_wait, spin_until};
-pub use world::{
+pub use backend::{
     AtomicPtr, AtomicU32, AtomicU64, Deadline, UnsafeCell, fence, spin_loop, wait, wake_all,
     wake_one, yield_now,
 };
-pub(crate) use world::{
+pub(crate) use backend::{
     Thread, ThreadId, has_room, local, note, random_below, set_local, thread_id, usual_stack,
     with_room,
 };
+pub use std::sync::atomic::Ordering;
+pub(crate) use waiting::{retry, spin_then_wait, spin_until};
 
 /// The backend that provides the synchronization primitives in a build of this crate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

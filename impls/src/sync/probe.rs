@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::panic::Location;
 
-use super::world::ThreadId;
+use super::backend::ThreadId;
 use super::{AtomicStep, Operation, Ordering};
 use crate::channel::Note;
 
@@ -119,7 +119,7 @@ pub fn end() {
 
 /// Registers the current thread under the number `thread`, so that its steps are reported.
 pub fn enter(thread: usize) {
-    let id = super::world::thread_id();
+    let id = super::backend::thread_id();
     probe(|probe| probe.threads.push((id, thread)));
 }
 
@@ -136,7 +136,7 @@ pub fn leave() {
 ///
 /// Its later sleeps block as usual, so a spurious wake-up cannot hide a lost wake-up forever.
 pub fn wake_spuriously() {
-    let id = super::world::thread_id();
+    let id = super::backend::thread_id();
     probe(|probe| probe.spurious.push(id));
 }
 
@@ -180,7 +180,7 @@ pub(super) fn new_object() -> usize {
 
 /// Returns the number of the current thread, or `None` if it has not called [`enter`].
 pub fn thread_number() -> Option<usize> {
-    let id = super::world::thread_id();
+    let id = super::backend::thread_id();
     probe(|probe| probe.threads.iter().find(|(known, _)| *known == id).map(|(_, number)| *number))
 }
 

@@ -22,7 +22,7 @@ use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use super::Ordering::Relaxed;
-use super::{AtomicU32, Deadline, KIND, Kind, Waited, spin_loop, wait, world};
+use super::{AtomicU32, Deadline, KIND, Kind, Waited, backend, spin_loop, wait};
 
 /// The number of polls in one spin.
 const POLLS: u32 = 32;
@@ -51,7 +51,7 @@ thread_local! {
 /// The caller must be correct with any number of attempts, including none. Under loom and shuttle
 /// there is none, unless the run asks for the production constants.
 pub(crate) fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> Option<T> {
-    if !world::has_shipped_constants() {
+    if !backend::has_shipped_constants() {
         return None;
     }
     if let Some(left) = SKIPS_LEFT.get().checked_sub(1) {

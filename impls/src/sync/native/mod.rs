@@ -1,19 +1,16 @@
 //! The production backend, which uses the standard library and the operating system.
 
 #[cfg(target_os = "linux")]
-#[path = "futex_linux.rs"]
-mod futex;
-
+mod futex_linux;
 // On Linux, only tests use the portable futex.
 #[cfg(any(test, not(target_os = "linux")))]
-#[path = "futex_portable.rs"]
-mod portable;
-
-#[cfg(not(target_os = "linux"))]
-use portable as futex;
-
-#[path = "stack.rs"]
+mod futex_portable;
 mod stack;
+
+#[cfg(target_os = "linux")]
+use futex_linux as futex;
+#[cfg(not(target_os = "linux"))]
+use futex_portable as futex;
 
 use std::cell::Cell;
 use std::io;
@@ -227,7 +224,7 @@ mod tests {
     use std::thread;
     use std::time::{Duration, Instant};
 
-    use super::{AtomicU32, Deadline, Ordering, drawn, futex, portable, wait};
+    use super::{AtomicU32, Deadline, Ordering, drawn, futex, futex_portable, wait};
     use crate::sync::Waited;
     use crate::sync::watchdog::watched;
 
@@ -235,7 +232,7 @@ mod tests {
     type Futex = (fn(&AtomicU32, u32, Deadline) -> Waited, fn(&AtomicU32));
 
     const FUTEXES: [Futex; 2] =
-        [(futex::wait, futex::wake_all), (portable::wait, portable::wake_all)];
+        [(futex::wait, futex::wake_all), (futex_portable::wait, futex_portable::wake_all)];
 
     #[test]
     fn a_futex_waits_for_the_seconds_of_a_timeout_and_for_their_fraction() {

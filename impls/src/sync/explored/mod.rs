@@ -17,13 +17,9 @@ use super::{Ordering, Waited};
 use crate::channel::Note;
 
 #[cfg(model_shuttle)]
-#[path = "explored_cell.rs"]
 mod cell;
-#[path = "explored_number.rs"]
 mod number;
-#[path = "explored_pointer.rs"]
 mod pointer;
-#[path = "explored_thread.rs"]
 mod threads;
 
 #[cfg(model_shuttle)]
