@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use crate::property::Violation;
 use crate::run::{Outcome, Record, Run, Script};
-use crate::search::Search;
+use crate::runner::Runner;
 use crate::shrink::shrink;
 use crate::{Failure, Property};
 
@@ -18,7 +18,7 @@ const REPETITIONS: u32 = 10;
 
 /// The executions that follow a violation.
 struct Evidence<'a> {
-    search: &'a Search,
+    runner: &'a Runner,
     property: Property,
     /// The report of the latest execution that has broken `property`.
     failure: Failure,
@@ -30,15 +30,15 @@ struct Evidence<'a> {
 
 /// Shrinks a run whose `outcome` has this violation, and reports it.
 pub(crate) fn explain(
-    search: &Search,
+    runner: &Runner,
     run: &Run,
     outcome: &Outcome,
     violation: &Violation,
 ) -> Failure {
     let (property, failure) = (violation.property, Failure::broken(violation, outcome, run.seed));
-    search.keep(&failure);
-    let repeats = search.demands_determinism.load(Relaxed);
-    let mut evidence = Evidence { search, property, failure, repeats, calls: 0 };
+    runner.keep(&failure);
+    let repeats = runner.demands_determinism.load(Relaxed);
+    let mut evidence = Evidence { runner, property, failure, repeats, calls: 0 };
     evidence.repeats = repeats && evidence.record(run).is_some();
 
     // Shrinking cannot begin until the recorded events have failed once, so they get several tries.
@@ -53,8 +53,8 @@ pub(crate) fn explain(
 impl Evidence<'_> {
     /// Executes a run, and returns its outcome if it breaks the property.
     fn fails(&mut self, run: &Run, record: Record) -> Option<Outcome> {
-        let outcome = self.search.execute(run, record);
-        self.calls += self.search.calls.load(Relaxed);
+        let outcome = self.runner.execute(run, record);
+        self.calls += self.runner.calls.load(Relaxed);
         (outcome.violation()?.property == self.property).then_some(outcome)
     }
 
@@ -62,13 +62,13 @@ impl Evidence<'_> {
     fn record(&mut self, run: &Run) -> Option<Outcome> {
         let outcome = self.fails(run, Record::Transcript)?;
         self.failure = Failure::broken(outcome.violation()?, &outcome, run.seed);
-        self.search.keep(&self.failure);
+        self.runner.keep(&self.failure);
         Some(outcome)
     }
 
     /// Tries a smaller run, unless the budget is spent or the test excludes its size.
     fn attempt(&mut self, run: &Run) -> Option<Outcome> {
-        if self.calls >= SHRINKING_CALLS || !self.search.test.servers.contains(&run.servers) {
+        if self.calls >= SHRINKING_CALLS || !self.runner.test.servers.contains(&run.servers) {
             return None;
         }
         if self.repeats {

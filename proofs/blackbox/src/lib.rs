@@ -20,8 +20,9 @@ mod depose;
 mod run;
 mod shrink;
 mod report;
-mod search;
+mod runner;
 mod evidence;
+mod search;
 mod watchdog;
 mod entry;
 #[cfg(feature = "command")]

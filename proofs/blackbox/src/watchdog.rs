@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 
 use crate::report::Kind;
 use crate::run::Execute;
-use crate::search::Search;
+use crate::runner::Runner;
+use crate::search::search;
 use crate::{Failure, Property, Summary, Test};
 
 /// The time between two polls.
@@ -33,37 +34,37 @@ pub(crate) fn supervise(
     is_interrupted: &dyn Fn() -> bool,
 ) -> Result<Summary, Failure> {
     let patience = if test.checks(Property::NoHang) { test.patience } else { Duration::MAX };
-    let search = Arc::new(Search::new(test, execute));
-    let (worker, mut shown) = (Arc::clone(&search), Instant::now());
+    let runner = Arc::new(Runner::new(test, execute));
+    let (worker, mut shown) = (Arc::clone(&runner), Instant::now());
     let pulse = || {
-        let status = search.status();
+        let status = runner.status();
         if shown.elapsed() >= PROGRESS {
             show_progress(&match status.failure {
                 Some((first, _)) => {
                     format!("shrinking a failing run: {} attempts so far", status.serial - first)
                 }
-                None => format!("{} of {} runs have passed", status.summary.runs, search.test.runs),
+                None => format!("{} of {} runs have passed", status.summary.runs, runner.test.runs),
             });
             shown = Instant::now();
         }
-        (!is_interrupted()).then(|| (status.serial, search.calls.load(Relaxed)))
+        (!is_interrupted()).then(|| (status.serial, runner.calls.load(Relaxed)))
     };
-    let reason = match watch(move || worker.run(), patience, pulse) {
+    let reason = match watch(move || search(&worker), patience, pulse) {
         Ok(result) => return result,
         Err(reason) => reason,
     };
-    let smallest = search.status().failure.clone().map(|(_, failure)| failure);
+    let smallest = runner.status().failure.clone().map(|(_, failure)| failure);
     let mut failure = match (&reason, smallest) {
         (Abandoned::Interrupted, Some(failure)) => {
             failure.with("interrupted: this is the smallest failing run so far")
         }
         (Abandoned::Interrupted, None) => {
-            Failure::new(Kind::Interrupted, format!("interrupted: {}", search.status().summary))
+            Failure::new(Kind::Interrupted, format!("interrupted: {}", runner.status().summary))
         }
         (Abandoned::Stalled, Some(failure)) => {
             failure.with("Shrinking has stopped early, because a call to a server does not return.")
         }
-        (Abandoned::Stalled, None) => explain_hang(search, patience, is_interrupted),
+        (Abandoned::Stalled, None) => explain_hang(runner, patience, is_interrupted),
     };
     match reason {
         Abandoned::Interrupted => failure.is_interrupted = true,
@@ -74,15 +75,15 @@ pub(crate) fn supervise(
 
 /// Reports the run in which a call hangs. Its repetition may hang too, so it is watched.
 fn explain_hang(
-    search: Arc<Search>,
+    runner: Arc<Runner>,
     patience: Duration,
     is_interrupted: &dyn Fn() -> bool,
 ) -> Failure {
-    let unrepeated = search.unrepeated_hang();
+    let unrepeated = runner.unrepeated_hang();
     let calls = Arc::new(AtomicU64::new(0));
     let counter = Arc::clone(&calls);
     let pulse = || (!is_interrupted()).then(|| (0, calls.load(Relaxed)));
-    let failure = watch(move || search.explain_hang(&counter), patience, pulse);
+    let failure = watch(move || runner.explain_hang(&counter), patience, pulse);
     failure.ok().flatten().unwrap_or(unrepeated)
 }
 
