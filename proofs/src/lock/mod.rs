@@ -17,6 +17,8 @@ mod timeouts;
 use crate::shared::entry::Entry;
 use crate::shared::exclusion::REFUSED;
 pub use crate::shared::exclusion::excluded;
+#[doc(hidden)]
+pub use permits::bugs::conform_unchanged_permits;
 pub use raw_lock::{Counted, RawLock};
 
 /// The targets of this family, in reading order.

@@ -1,6 +1,6 @@
 //! The permits: a weighted FIFO semaphore.
 
-mod bugs;
+pub(super) mod bugs;
 mod mapping;
 mod scenarios;
 

@@ -165,6 +165,10 @@ fn the_code_of_the_mutants_conforms_without_its_bug() {
     let scenario = Scenario::with(semaphore::Permits(2), [&[Lock], &[Lock], &[Lock], &[Lock]]);
     assert_eq!(alone::<SemaphoreAlgorithm, Semaphore>(&scenario, Some(3)).failure, None);
 
+    for report in bisim_proofs::lock::conform_unchanged_permits() {
+        assert_eq!((report.verdict, report.divergence), (Verdict::Holds, None));
+    }
+
     type Deque = work_stealing::bugs::SmallDeque<work_stealing::bugs::Unchanged>;
     for scenario in [work_stealing::bugs::two_tasks(), work_stealing::bugs::three_tasks()] {
         let seen = alone::<DequeAlgorithm, Deque>(&scenario, Some(3));

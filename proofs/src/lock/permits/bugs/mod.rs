@@ -2,6 +2,8 @@
 
 mod variant;
 
+use std::sync::Arc;
+
 use bisim_models::common::Spec;
 use bisim_models::lock::permits::{Action, Permits, State, Thread};
 
@@ -9,13 +11,23 @@ use super::mapping::Call::{self, Acquire, Timed};
 use super::mapping::PermitsAlgorithm;
 use super::scenarios::{Guarded, Total, large_before_small, large_between_small};
 use crate::checker::Mutation;
-use crate::evidence::{Bug, explored, known};
+use crate::evidence::{Bug, ConformReport, explored, known};
 use crate::lock::REFUSED;
-use crate::threads::{CodeMutant, Loom, Scenario, interleaved, relaxed};
+use crate::threads::{Algorithm, CodeMutant, Loom, Scenario, conform_group, interleaved, relaxed};
 use variant::{Variant, Varied};
 
 pub(super) fn bugs() -> Vec<Bug> {
     vec![barging(), one_served(), one_woken(), silent_time_out(), dropped_grant(), relaxed_grant()]
+}
+
+/// Explores the code that the mutants of the permits change, without any of their bugs.
+pub fn conform_unchanged_permits() -> Vec<ConformReport> {
+    struct Unchanged;
+    impl Variant for Unchanged {}
+    let groups = PermitsAlgorithm::groups(true).into_iter().map(|group| group.bounded(2));
+    groups
+        .map(|group| conform_group::<_, Guarded<Loom, Varied<Unchanged>>>(&group, &Arc::default()))
+        .collect()
 }
 
 fn code<V: Variant>(scenario: fn() -> Scenario<Call, Total>) -> CodeMutant<PermitsAlgorithm> {

@@ -99,25 +99,3 @@ impl<V: Variant> Weighted for Varied<V> {
         Some(held)
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use std::sync::Arc;
-
-    use super::{Variant, Varied};
-    use crate::checker::Verdict;
-    use crate::lock::permits::mapping::PermitsAlgorithm;
-    use crate::lock::permits::scenarios::Guarded;
-    use crate::threads::{Algorithm, Loom, conform_group};
-
-    #[test]
-    fn the_code_of_the_mutants_conforms_without_its_bug() {
-        struct Unchanged;
-        impl Variant for Unchanged {}
-        for group in PermitsAlgorithm::groups(true).into_iter().map(|group| group.bounded(2)) {
-            let report =
-                conform_group::<_, Guarded<Loom, Varied<Unchanged>>>(&group, &Arc::default());
-            assert_eq!((report.verdict, report.divergence), (Verdict::Holds, None));
-        }
-    }
-}
