@@ -12,7 +12,7 @@ mod sizes;
 mod traces;
 mod vacuity;
 
-// `.ci/templates` also builds these outside the workspace, and breaks them.
+// `.ci/deep templates` also builds these outside the workspace, and breaks them.
 #[expect(unreachable_pub, reason = "a template is the root of a crate")]
 #[path = "../templates/data-structure/src/lib.rs"]
 mod data_structure_template;

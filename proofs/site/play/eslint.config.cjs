@@ -1,4 +1,4 @@
-// `.ci/script` runs the linter with this configuration.
+// `.ci/run-steps/script` runs the linter with this configuration.
 const { recommended } = require("@eslint/js").configs;
 
 module.exports = [recommended, {

@@ -1,4 +1,4 @@
-// Etcd's Raft as a server for the command bisim-blackbox. The script .ci/outside tests it.
+// Etcd's Raft as a server for the command bisim-blackbox. `.ci/deep outside` tests it.
 package main
 
 import (

@@ -20,7 +20,7 @@ const DEFAULTS: [(&str, &[&str]); 12] = [
 ];
 
 /// A crate without default features is the same for these users, so the other programs stand for
-/// them. `.ci/semver` compares the rest without their defaults.
+/// them. `.ci/deep semver` compares the rest without their defaults.
 #[test]
 fn no_crate_has_gained_a_default_feature() {
     for (folder, released) in DEFAULTS {

@@ -14,7 +14,7 @@ fn is_unsafe() {
 }
 
 #[test]
-#[ignore = ".ci/outside runs it on a mended copy of openraft"]
+#[ignore = ".ci/deep outside runs it on a mended copy of openraft"]
 fn deep_passes_once_mended() {
     Test::new().check_async::<adapter::Adapter>();
 }

@@ -1,5 +1,5 @@
-# The report of .ci/reach. It reads the counts of lines, then the reasons, and then the sources,
-# which rustfmt has laid out.
+# The report of `.ci/deep reach`. It reads the counts of lines, then the reasons, and then the
+# sources, which rustfmt has laid out.
 #
 # A row of proofs/tests/reach/*.tsv has a path below impls/src, a function's name and a reason, with tabs
 # between them. It holds for all functions of that name in the file. A function with an unreached
