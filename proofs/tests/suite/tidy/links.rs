@@ -75,13 +75,13 @@ fn every_link_leads_somewhere() {
 }
 
 #[test]
-fn the_readme_lists_every_page_of_the_manual() {
+fn every_page_of_the_manual_is_in_an_index() {
     let readme = text("README.md");
-    let algorithms = text("docs/algorithms.md");
     for page in files("docs", ".md") {
-        let is_chapter = links(&algorithms).contains(&page.trim_start_matches("docs/"))
-            && page.starts_with(bisim_book::CHAPTERS);
-        let is_listed = is_chapter || links(&readme).contains(&page.as_str());
-        assert!(is_listed, "README.md has no link to {page}");
+        let is_chapter = page.starts_with(bisim_book::CHAPTERS);
+        let index = if is_chapter { "docs/algorithms.md" } else { "docs/contributing.md" };
+        let is_listed = links(&text(index)).contains(&page.trim_start_matches("docs/"))
+            || links(&readme).contains(&page.as_str());
+        assert!(is_listed, "neither README.md nor {index} has a link to {page}");
     }
 }
