@@ -6,7 +6,7 @@ use crate::evidence::{Deferred, deferred};
 pub(in crate::channel::channel) const DEFERRED: &[Deferred] = &[
     deferred("H3", "a permit that is returned when the channel closes wakes no waiting thread")
         .source("tokio PR 8260, 8075")
-        .needs("permits", "These channels cannot reserve capacity without sending a value."),
+        .needs("reservations", "These channels cannot reserve capacity without sending a value."),
     deferred("H7", "a send on a oneshot channel races with a close").source("tokio 4225").needs(
         "a oneshot channel",
         "The library has none, and in its channels a send and a close take the same lock.",
