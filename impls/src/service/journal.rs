@@ -63,7 +63,8 @@ impl<H: Default> Journal<H> {
 pub struct Record<H> {
     /// Its number. Records count from 1, through all restarts.
     pub serial: u64,
-    /// The last index that the member had applied. Storing it here saves a separate write.
+    /// The last index that the member had applied, not counting any fetched entries in this record.
+    /// Storing it here saves a separate write.
     pub decided: u64,
     /// The content.
     pub change: Change<H>,

@@ -1,18 +1,19 @@
 //! A member of a service: its state, and the one entry point.
 //!
-//! The layer is a protocol around a core, because the cores' messages are closed and their proofs
-//! assume fixed members. It has no clock, so a driver may limit the machine's steps and choose the
-//! time of a snapshot. By default one event does all the work.
+//! A member wraps a consensus core: a node of Raft, Multi-Paxos or Zab. It is a separate layer,
+//! because the cores' message types are not extensible and their proofs assume fixed members. It
+//! has no clock, so a driver may limit the state machine's steps and choose the time of a snapshot.
+//! By default one event does all the work.
 //!
 //! This layer does the state transfer, and the core replicates only the end of the log. A core
 //! installs a decided prefix when it receives its own kind of snapshot message. That message is
 //! empty here, and the layer delivers it only once the member holds the prefix. Any other way to
 //! install a prefix would need a second rule in each core.
 //!
-//! A member runs one core at a time, and drops it at the stop entry. A member that lags needs the
-//! decided stop, not a vote, and any member can supply that. Indices count through all
-//! configurations, so a read index stays valid after a stop, and a new configuration needs only one
-//! small record.
+//! A member runs one core at a time, and drops it at the stop entry, which ends a configuration. A
+//! member that lags needs the decided stop entry, not a vote, and any member can supply that.
+//! Indices count through all configurations, so a read index stays valid after a stop entry, and a
+//! new configuration needs only one small record.
 
 mod apply;
 mod calls;
@@ -74,8 +75,8 @@ struct Fields<C, S> {
     /// The latest applied entries. They end at `state.index`, and include all after the latest
     /// snapshot.
     history: History,
-    /// The number of the last configuration that the member has started. Between events it equals
-    /// the number of `state.configuration`.
+    /// The number of the last configuration that the member has started. Between events, in a
+    /// running member, it equals the number of `state.configuration`.
     started: u64,
     /// The consensus core of configuration `started`. Between events, a running member has one
     /// exactly if it is a voter. The core's index `i` is the service's `state.base + i`.
@@ -86,7 +87,8 @@ struct Fields<C, S> {
     /// The numbering of records and requests. A record's serial grows across restarts, and
     /// `outbox.stored` is at most `state.index`.
     outbox: outbox::Outbox,
-    /// The proposed commands that await a reply. Between events only a leader has any.
+    /// The commands that this member has proposed as the leader. Between events a follower has
+    /// none.
     calls: calls::Calls,
     /// The pending reads, and at most one round in which the leader confirms that it still leads.
     reads: reads::Reads,
@@ -98,7 +100,7 @@ struct Fields<C, S> {
     election: leadership::Election,
     /// The transfer of leadership in progress. Meanwhile the member proposes no command or stop.
     transfer: Option<leadership::Transfer>,
-    /// The pending reconfiguration request. A later request replaces it.
+    /// The pending reconfiguration request. A later request may replace it.
     change: Option<reconfiguration::Change>,
     /// The configuration that has invited this member, while it joins.
     hosts: Option<Arc<Configuration>>,
@@ -168,8 +170,8 @@ impl<C: Core, M: Machine> Member<C, M> {
         &self.0.state.sessions
     }
 
-    /// Returns the nodes to which the member sends messages on its own initiative, with their
-    /// addresses. It also responds to any node that sends it a message.
+    /// Returns the nodes that the member contacts regularly, with their addresses. It may also send
+    /// to other nodes that it has heard from.
     pub fn contacts(&self) -> impl Iterator<Item = (NodeId, &str)> {
         self.0.contacts().chain(self.0.guests())
     }
@@ -338,8 +340,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.tick_reads(out);
     }
 
-    /// Takes every step that the last event has enabled. Asks `may` for permission before each
-    /// apply, query or restore of the state machine.
+    /// Does the pending work, such as applying decided entries and replying to reads. Asks `may`
+    /// for permission before each apply, query or restore of the state machine.
     fn advance(&mut self, out: &mut impl Out<Member<C, M>>, may: &mut impl FnMut(Work) -> bool) {
         // Reads come first, or a steady stream of commands would starve them.
         self.answer_reads(out, may);

@@ -9,30 +9,30 @@ use super::snapshot::Snapshot;
 use super::{Core, ELECTION_TICKS, Entry, Part, Status, Ticket};
 use crate::consensus::Entries;
 
-/// The last known state of a node that the member has heard from since it started. No consensus
-/// decision depends on it.
+/// The last known state of a node that the member has heard from since the member started.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Peer {
-    /// The incarnation in the peer's last message. This may not be the greatest one seen, because a
-    /// copy of the peer's disk may have run elsewhere.
+    /// The incarnation in the peer's last message. It can decrease, for example if a message is
+    /// delayed, or if a copy of the peer's disk has run elsewhere.
     pub(super) incarnation: u64,
-    /// The last index that the peer has applied in that incarnation.
+    /// The last index that the peer is known to have applied. A change of `incarnation` resets it.
     pub(super) index: u64,
     /// The greatest index that the peer has reported as durable, unless `note_status` has reset it.
     pub(super) stored: u64,
-    /// The number of consecutive statuses in which the peer has reported `hears`, but a durable
-    /// index below `stored`.
+    /// The number of consecutive statuses in which the peer has reported a durable index below
+    /// `stored`, although it receives this member's messages (`Status::hears`).
     #[serde(default)]
     denials: u32,
     pub(super) status: Option<Status>,
-    /// The ticks since the peer's last message.
+    /// The ticks since a message, or a piece of a large one, last arrived from the peer.
     pub(super) silence: u32,
     /// The ticks since the peer became live, capped at an election timeout.
     pub(super) presence: u32,
     /// True from when the peer lacks entries that this member's consensus core has discarded, until
     /// the peer has caught up to within `Settings::step_bytes`.
     pub(super) lags: bool,
-    /// True from the first piece of a large message until a whole message arrives.
+    /// True while a large message from the peer is arriving: from its first piece until any whole
+    /// message arrives.
     #[serde(default)]
     pub(super) is_sending: bool,
     /// True if this member has acknowledged a piece of a large message since the last tick.
@@ -61,9 +61,11 @@ impl Peer {
         self.is_live() && self.status.is_some_and(|status| status.leads)
     }
 
-    /// Records a status from the peer. A peer that restarts with lost state halts when this
-    /// member's first status tells it so. If the peer instead keeps reporting less than `stored`,
-    /// the greater index came from a process that ran on a copy of its disk, so this forgets it.
+    /// Records a status from the peer.
+    ///
+    /// A peer that has lost durable state halts at this member's first status. If the peer instead
+    /// keeps reporting a durable index below `stored`, this method assumes that `stored` came from
+    /// a process that ran on a copy of the peer's disk, and lowers it.
     pub(super) fn note_status(&mut self, status: Status) {
         self.denials =
             if status.hears && status.stored < self.stored { self.denials + 1 } else { 0 };

@@ -34,8 +34,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Applies decided entries that the member `donor` has sent, while `may` allows it. They must
-    /// follow the last applied entry. Journals them before any other record can depend on them.
+    /// Applies decided entries from the member `donor`, while `may` allows it, and then writes the
+    /// applied ones to the journal in one record. `entries` must follow the last applied entry.
     pub(super) fn append(
         &mut self,
         entries: &[Entry],
@@ -54,7 +54,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Applies the next entry, and replies if its client waits here. A stop entry drops the core.
+    /// Applies the next entry, and replies if its client waits at this member. A stop entry, which
+    /// ends the configuration, drops the consensus core.
     #[inline]
     fn apply(&mut self, entry: Entry, donor: Option<NodeId>, out: &mut impl Out<Member<C, M>>) {
         let (configuration, index) = (self.number(), self.state.index + 1);
@@ -76,8 +77,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.snapshot_if_due();
     }
 
-    /// Starts the new configuration, if the member has applied a stop entry or installed a snapshot
-    /// that ends the one that it last started.
+    /// Starts the current configuration, if the member has just reached it by applying a stop entry
+    /// or by installing a snapshot.
     pub(super) fn start_configuration(&mut self, out: &mut impl Out<Member<C, M>>) {
         if self.started != self.number() {
             C::timers().for_each(|(_, timeout)| out.cancel(Timer::Core(timeout)));
@@ -86,8 +87,9 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Starts the configuration, with a core if the member is a voter. The core's messages wait for
-    /// the `Start` record, so they leave only once the configuration's starting state is durable.
+    /// Starts the current configuration. Writes a `Start` record and, if the member is a voter,
+    /// creates a consensus core that recovers from `durable`. The core's records follow `Start`, so
+    /// they are durable only once the configuration's starting state is.
     pub(super) fn start(&mut self, durable: C::Durable, out: &mut impl Out<Member<C, M>>) {
         self.started = self.number();
         let written = out.write(self.outbox.record(self.state.index, Change::Start));

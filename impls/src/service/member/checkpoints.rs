@@ -1,4 +1,6 @@
-//! Snapshots on the disk. A member writes one chunk at a time, so a commit waits for one at most.
+//! The writing of snapshots to the journal.
+//!
+//! A member writes one chunk at a time, so a commit waits behind at most one chunk.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -66,14 +68,14 @@ impl<S> Checkpoints<S> {
 }
 
 impl<C: Core, M: Machine> Server<C, M> {
-    /// Returns the size of the entries between two snapshots. It grows with the state, so that
-    /// snapshots take a bounded share of the disk's time.
+    /// Returns the bytes of applied entries after which the next snapshot is due. The interval
+    /// grows with the state, so that snapshots take a bounded share of the disk's time.
     #[inline]
     pub(super) fn snapshot_interval(&self) -> u64 {
         self.checkpoints.bytes.max(self.settings.snapshot_bytes as u64)
     }
 
-    /// Takes a snapshot if it is due. Members whose disks keep up take theirs at the same indices.
+    /// Takes a snapshot if one is due, unless snapshots are manual or one is still being written.
     #[inline]
     pub(super) fn snapshot_if_due(&mut self) {
         if self.history.bytes() - self.checkpoints.mark >= self.snapshot_interval()
@@ -103,7 +105,7 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.trim_history();
     }
 
-    /// Writes the next record of a snapshot, if the last one is durable.
+    /// Continues to write a snapshot to the journal, once its previous chunk is durable.
     #[inline]
     pub(super) fn advance_checkpoint(&mut self, out: &mut impl Out<Member<C, M>>) {
         let durable = self.outbox.durable;
@@ -139,8 +141,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.write_behind(Change::Checkpoint(Arc::new(checkpoint)), out)
     }
 
-    /// Replaces the state with a later one from `snapshot`. The consensus core keeps its promises
-    /// and votes.
+    /// Replaces the state with `state`, which was restored from `snapshot`, and clears the history.
+    /// Does not change the consensus core.
     pub(super) fn install(&mut self, state: State<BySnapshot<M>>, snapshot: Arc<Snapshot>) {
         self.history = History::after(state.index);
         self.checkpoints.keep(snapshot, &self.history);

@@ -69,11 +69,13 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.give_core(Event::Disconnected(peer), out);
     }
 
-    /// Delivers a message to the consensus core, with two exceptions. A message that would install
-    /// a decided prefix that this member lacks is dropped, and breaks the link unless `may_lose`
-    /// holds. A `may_lose` message is also dropped if its sender fails `is_in_step`.
+    /// Delivers a message to the consensus core, with two exceptions. It drops a message that would
+    /// install a decided prefix that this member lacks, and then breaks the link unless the core
+    /// tolerates the loss (`may_lose`). It also drops a `may_lose` message if the sender lags or
+    /// has sent no status yet.
     ///
-    /// The core's record follows the prefix in the journal, so its response waits for both.
+    /// The journal holds a prefix before the core's record that installs it, so a response that
+    /// waits for that record also waits for the prefix.
     pub(super) fn deliver(
         &mut self,
         from: NodeId,
@@ -103,9 +105,10 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Compacts the core's log up to the index that all live voters have applied, keeping at most
-    /// `tail_bytes` of applied entries for a slow voter. This bounds the size of the core's
-    /// messages, and the compaction record preserves the decided index across a restart.
+    /// Compacts the consensus core's log up to the index that all live voters have applied, but
+    /// keeps at most `tail_bytes` of applied entries for a slow voter. A short log keeps the core's
+    /// messages small, and the compaction record preserves the core's decided index across a
+    /// restart.
     pub(super) fn compact_core(&mut self, out: &mut impl Out<Member<C, M>>) {
         let Some(core) = &self.core else { return };
         let voters = self.members().voters().filter_map(|id| self.peers.get(&id));

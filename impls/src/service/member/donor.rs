@@ -56,7 +56,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         let latest = self.checkpoints.latest().filter(|_| !self.withholds_from(after));
         let Some(latest) = latest else { return };
         let pinned = &mut self.peers.entry(to).or_default().pinned;
-        // Unpin a snapshot that the peer has reached. The peer would reject its chunks in a loop.
+        // Unpin the snapshot if the peer has already applied its index. Otherwise the peer would
+        // reject each chunk and ask again.
         pinned.take_if(|it| it.index() <= after);
         let snapshot = pinned.get_or_insert_with(|| Arc::clone(latest));
         let resume = resume.filter(|(digest, _)| *digest == snapshot.manifest.digest);
@@ -68,9 +69,9 @@ impl<C: Core, M: Machine> Server<C, M> {
 
     /// Discards old entries from the history, and unpins the snapshots that peers no longer need.
     ///
-    /// The history keeps 4/3 of a snapshot interval. A member that lacks more gets a snapshot and
-    /// the entries after it: at most two intervals, or 1.5 times what it lacks. For a member that
-    /// is catching up, the history grows to four intervals.
+    /// The history keeps the entries after the latest snapshot, and the last 4/3 of a snapshot
+    /// interval, or `tail_bytes` if that is more. For a peer that is catching up, it keeps up to
+    /// four times the greater of the interval and `tail_bytes`.
     pub(super) fn trim_history(&mut self) {
         let (interval, tail) = (self.snapshot_interval(), self.settings.tail_bytes());
         let usual = self.history.index_before_last(interval.saturating_add(interval / 3).max(tail));

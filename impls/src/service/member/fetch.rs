@@ -1,4 +1,6 @@
-//! State transfer at the receiver. It asks for one message at a time, so heartbeats pass between.
+//! State transfer at the receiver.
+//!
+//! The receiver requests one message at a time, so that heartbeats can pass between the responses.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -29,7 +31,7 @@ pub(super) struct Fetch {
     /// The ticks for which peers were ahead and the consensus core received nothing, up to
     /// [`STALLED_TICKS`]. It jumps to that limit if a peer's core has discarded a needed entry.
     stalled: u32,
-    /// The core's decided index at the last check. A change resets `stalled`.
+    /// The consensus core's decided index when `advance_fetch` last ran. A change resets `stalled`.
     decided: u64,
     donor: Option<NodeId>,
     /// The request in flight.
@@ -56,8 +58,8 @@ impl Fetch {
         self.request.is_some() && self.donor == Some(donor)
     }
 
-    /// Resets the stall count, because data for the core is arriving. On a slow link, the core's
-    /// decided index advances only much later.
+    /// Postpones a voter's state transfer, because data for its consensus core is arriving. On a
+    /// slow link, the core's decided index advances only much later.
     #[inline]
     pub(super) fn note_core_progress(&mut self) {
         self.stalled = 0;
@@ -130,8 +132,9 @@ impl<C: Core, M: Machine> Server<C, M> {
     }
 
     /// Chooses the peer to fetch from, among those with at least half of the entries that this
-    /// member lacks. The leader needs its bandwidth for commits, so it is the last choice. It must
-    /// also have been live for two ticks, which gives the others time to send their status.
+    /// member lacks. The leader needs its bandwidth for commits, so it is the last choice. The
+    /// leader is chosen only once it has been live for two ticks, which gives the other peers time
+    /// to send their status.
     fn choose_donor(&self) -> Option<NodeId> {
         let donors = self.peers.iter().filter(|(_, peer)| self.can_donate(peer));
         let half = donors.clone().map(|(_, peer)| peer.index).max()?.midpoint(self.state.index);
@@ -182,8 +185,8 @@ impl<C: Core, M: Machine> Server<C, M> {
             self.fetch.entries = Some((donor, after, entries));
             return;
         }
-        // If the member has caught up with its donor, it tells the leader at once. Under load, it
-        // would be far behind again by the next tick.
+        // If the member has caught up with the peer that sent the entries, it sends its status to
+        // the leader at once. Under load, the member would be far behind again by the next tick.
         let is_level = self.peers.get(&donor).is_some_and(|peer| peer.index <= self.state.index);
         if let Some(leader) = self.leader().filter(|leader| is_level && *leader != self.me) {
             self.send_status(leader, true, out);

@@ -29,7 +29,8 @@ const REMEMBERED: usize = 256;
 pub(super) struct Recent(VecDeque<(NodeId, Name, u32)>);
 
 impl Recent {
-    /// Returns whether a large message is a retransmission of a recent one. If not, records it.
+    /// Returns whether `entries` begins with the same command as a recent message to `to`. If not,
+    /// records the message. Ignores a message whose first entry is not a client's command.
     pub(super) fn repeats(&mut self, to: NodeId, entries: &[consensus::Entry<Entry>]) -> bool {
         let Some(Entry::Call(first)) = entries.first().map(|entry| &entry.command) else {
             return false;

@@ -14,7 +14,8 @@ use crate::service::{
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Election {
-    /// The ticks since the election timer was armed, up to `ELECTION_TICKS`. `None` if it is off.
+    /// The ticks since the election timer was armed, up to `ELECTION_TICKS`, or `None` if the timer
+    /// is off. A pre-vote rearms the timer, but sets this count to the limit.
     waited: Option<u32>,
     /// The voters that have granted the pre-vote in progress.
     granted: Option<Vec<NodeId>>,
@@ -32,7 +33,8 @@ impl Election {
         self.waited.is_some()
     }
 
-    /// Notes that the core arms or cancels a timer. For the election timer, that ends a pre-vote.
+    /// Records that a timer of the core was armed (`runs`) or cancelled. Either change to the
+    /// election timer ends the pre-vote in progress.
     #[inline]
     pub(super) fn note_timer(&mut self, timeout: Timeout, runs: bool) {
         if timeout == Timeout::Election {
@@ -48,7 +50,8 @@ pub(super) struct Transfer {
     successor: NodeId,
     /// The configuration and term in which the leader has resigned, once it has.
     resigned: Option<(u64, Term)>,
-    /// The ticks without progress. Once the leader has resigned, the ticks since the resignation.
+    /// The ticks since the transfer last made progress, or since the leader resigned if it has. The
+    /// transfer fails when this count reaches a timeout.
     ticks: u32,
     /// The sum of the indices that leader and successor had applied at the last tick.
     #[serde(default)]
@@ -170,7 +173,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Lets the first leader campaign as soon as a majority has reached the configuration.
+    /// Starts a campaign if this member is the new configuration's designated first leader, as soon
+    /// as a majority of the voters has reached that configuration.
     fn open_configuration(&mut self, first_leader: NodeId, out: &mut impl Out<Member<C, M>>) {
         if self.state.index > self.state.base || self.reported_leader().is_some() {
             self.election.expected = None;

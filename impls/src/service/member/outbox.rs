@@ -18,7 +18,7 @@ pub(super) struct Outbox {
     pub(super) written: u64,
     /// The serial of the last durable record.
     pub(super) durable: u64,
-    /// The index up to which the member would recover.
+    /// The log index up to which the member would recover after a crash.
     pub(super) stored: u64,
     /// The core's writes in flight: each record's serial, and the core's last log index after it.
     pub(super) of_core: VecDeque<(u64, LogIndex)>,
@@ -58,8 +58,9 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.outbox.written
     }
 
-    /// Sends a message that does not come from the core. Its content stays true after a crash, so
-    /// it waits for the disk only until the first record of this incarnation is durable.
+    /// Sends a message that does not come from the consensus core. The message waits for the disk
+    /// only if the first record since the restart, whose serial is the incarnation, is not durable
+    /// yet.
     pub(super) fn send(
         &self,
         to: NodeId,

@@ -1,9 +1,9 @@
 //! Linearizable reads without a log entry or a clock (Ongaro's dissertation, section 6.4).
 //!
-//! The reader asks the leader for a read index. The leader records its decided index, and a
-//! majority then confirms that it has promised no later term. So when the round began, no other
-//! leader had decided anything later, and no later configuration existed. The reader replies once
-//! it has applied the entries up to that index.
+//! The reader asks the leader for a read index. The leader records its decided index and begins a
+//! round, in which a majority confirms that it has promised no later term. So when the round began,
+//! no other leader had decided anything later, and no later configuration existed. The reader
+//! replies once it has applied the entries up to that index.
 
 use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use core::mem::{replace, take};
@@ -20,7 +20,7 @@ use crate::service::{
     Work,
 };
 
-/// The most reads that wait at one member.
+/// The maximum number of pending reads at one member.
 const MAX_READS: usize = 4096;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -111,7 +111,7 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.end_round(out);
         self.ask_leader(out);
         self.begin_round(out);
-        // A single voter is its own majority.
+        // If the leader is the only voter, a round that has just begun already has its majority.
         self.end_round(out);
     }
 
@@ -137,7 +137,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Sends the leader one read-index request for all reads that have no index yet.
+    /// Sends the leader one read-index request for all reads that have no index yet, unless a
+    /// request to that leader from the current tick is still pending.
     fn ask_leader(&mut self, out: &mut impl Out<Member<C, M>>) {
         if self.reads.waiting.back().is_some_and(|read| read.index.is_none())
             && let Some(leader) = self.leader()
@@ -153,9 +154,10 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Begins a round for the waiting requests, if the leader is ready. The read index is the last
-    /// index that it has decided or applied. No round begins while a decided stop entry is
-    /// unapplied, because the next configuration may already have decided more.
+    /// Begins a round that confirms leadership for the waiting read-index requests, if this member
+    /// leads and knows all decisions of earlier leaders. The read index is the last index that it
+    /// has decided or applied. No round begins while a decided stop entry is unapplied, because the
+    /// next configuration may already have decided more.
     fn begin_round(&mut self, out: &mut impl Out<Member<C, M>>) {
         if self.reads.round.is_none()
             && !self.reads.questions.is_empty()
@@ -214,7 +216,8 @@ impl<C: Core, M: Machine> Server<C, M> {
     /// Assigns `index` to the reads that began before the request with this `ticket` was sent.
     pub(super) fn take_read_index(&mut self, ticket: Ticket, index: u64) {
         // Ignore a response to another incarnation. A copy of this member's disk may have run
-        // elsewhere with a greater one, and its ticket would wrongly cover every waiting read.
+        // elsewhere with a greater incarnation, whose tickets would wrongly cover every waiting
+        // read.
         if ticket.incarnation != self.outbox.incarnation {
             return;
         }

@@ -1,4 +1,4 @@
-//! A change of members at the leader: the new voters catch up, and then it proposes the stop.
+//! Reconfiguration at the leader: the new voters catch up, and the leader proposes the stop entry.
 
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
@@ -20,10 +20,11 @@ pub(super) struct Change {
     from: u64,
     members: Membership,
     is_proposed: bool,
-    /// The ticks since the request arrived, up to [`PATIENCE_TICKS`].
+    /// The ticks since the request first arrived, up to [`PATIENCE_TICKS`]. A retry keeps the
+    /// count.
     ticks: u32,
-    /// The nodes whose status has arrived since the request. An earlier status does not count,
-    /// because its sender may have crashed since.
+    /// This member, and the nodes whose status has arrived since the request. An earlier status
+    /// does not count, because its sender may have crashed since.
     pub(super) heard: BTreeSet<NodeId>,
 }
 

@@ -45,7 +45,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         out: &mut impl Out<Member<C, M>>,
     ) {
         let peer = self.peers.get(&to);
-        // Every voter has stored at least entry 1: it was a founder, or caught up before it joined.
+        // A running voter must have entry 1: a founder creates it at startup, and any other voter
+        // fetched it before it joined.
         let at_least = u64::from(self.members().is_voter(to));
         let status = Status {
             configuration: self.number(),
@@ -53,8 +54,9 @@ impl<C: Core, M: Machine> Server<C, M> {
             stored: self.outbox.stored,
             receiver_stored: peer.map_or(0, |peer| peer.stored).max(at_least),
             leads: self.leading().is_some(),
-            // A peer fetches only from members that report `hears`. Reporting false therefore sends
-            // a peer that needs a withheld snapshot to another donor.
+            // A peer fetches state only from members that report `hears`. If the peer needs a
+            // snapshot that this member withholds, reporting false makes it fetch from another
+            // member.
             hears: peer.is_some_and(|peer| peer.is_live() && !self.withholds_from(peer.index)),
             is_answer,
         };
@@ -116,9 +118,9 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.fetch.note_status(from, status.floor > self.state.index);
     }
 
-    /// Counts a tick of silence for each peer, and forgets long-silent non-members. A core that
-    /// needs ordered links has no heartbeat, so the member reports a silent voter to it as a broken
-    /// link.
+    /// Counts a tick of silence for each peer, and forgets long-silent non-members. If the
+    /// consensus core needs ordered links, breaks the link to a voter whose silence reaches an
+    /// election timeout.
     pub(super) fn tick_peers(&mut self, out: &mut impl Out<Member<C, M>>) {
         let (members, mut lost) = (&self.state.configuration.members, Vec::new());
         self.peers.retain(|id, peer| {

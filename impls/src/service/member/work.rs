@@ -9,7 +9,8 @@ use crate::service::{Core, Footprint, Machine, Work};
 /// The driver's controls over a member's steps and snapshots. The default restricts nothing.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Pace {
-    /// The maximum number of state machine steps in one event, or `None` for no limit.
+    /// The maximum number of state machine steps in one event, or `None` for no limit. Replaying
+    /// the journal does not count.
     steps: Option<u32>,
     /// True if only [`Member::take_snapshot`] takes snapshots.
     pub(super) has_manual_snapshots: bool,
