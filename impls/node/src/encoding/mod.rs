@@ -21,7 +21,7 @@ pub(crate) use unknown::{Loss, Unknown, unknown_field};
 /// The deepest nesting of a command, a query or an answer.
 pub(crate) const MAX_DEPTH: usize = 256;
 
-/// A token. The order of the variants is part of the folder's format.
+/// A token of the encoding. The order of the variants is part of the disk and wire formats.
 #[derive(Clone, Copy, Serialize, Deserialize)]
 enum Token<'a> {
     Unit,

@@ -26,7 +26,7 @@ pub(super) struct Map<'w, 'a> {
     pub(super) content_hash: u64,
     /// The number of maps that begin before this one.
     pub(super) index: usize,
-    /// The `index` of the map whose field encloses this map, if any.
+    /// The `index` of the innermost map that has this map within one of its fields, if any.
     pub(super) outer: Option<usize>,
 }
 
@@ -40,7 +40,8 @@ pub(super) struct Field<'a> {
     /// The value, if it is a string.
     pub(super) string: Option<&'a str>,
     pub(super) is_none: bool,
-    /// True if `skip_serializing_if` omits the field. Content and label hashes then ignore it.
+    /// True if the entry only marks a field that `skip_serializing_if` omits. Such an entry adds
+    /// nothing to its map's `content_hash`.
     pub(super) is_skipped: bool,
 }
 
@@ -72,7 +73,8 @@ impl<'a> Field<'a> {
         Some(Self { name, name_hash, path, bytes, string, is_none, is_skipped })
     }
 
-    /// Returns a hash of the name, and of the value if that is a string.
+    /// Returns a hash of the name, and of the value if that is a string. Returns 0 for a field that
+    /// `skip_serializing_if` omits.
     pub(super) fn label_hash(&self) -> u64 {
         match self.string {
             Some(string) => xxh3_64_with_seed(string.as_bytes(), self.name_hash),
@@ -93,7 +95,7 @@ pub(super) struct Summary {
 }
 
 impl Summary {
-    /// Summarizes an encoded value. Returns `None` if the bytes are malformed.
+    /// Summarizes an encoded value. Returns `None` if a token is malformed or missing.
     pub(super) fn of(bytes: &[u8]) -> Option<Self> {
         let mut walk = Walk::new(bytes, None);
         Some(Self { content_hash: walk.value(0, None)?, ..walk.summary })
@@ -138,8 +140,8 @@ impl<'v, 'a> Walk<'v, 'a> {
         self.bytes.len() - self.reader.rest.len()
     }
 
-    /// Consumes the value at `path`, and returns its hash. `outer` is the index of the map whose
-    /// field encloses the value, if any.
+    /// Consumes the value at `path`, and returns its hash. `outer` is the index of the innermost
+    /// map that has the value within one of its fields, if any.
     fn value(&mut self, path: Path, outer: Option<usize>) -> Option<u64> {
         let start = self.position();
         let token = self.reader.take().ok()?;
@@ -196,7 +198,8 @@ impl<'v, 'a> Walk<'v, 'a> {
     }
 }
 
-/// Returns the table key for the maps at `path`. It differs from `path`, which is the fields' key.
+/// Returns the hash that identifies the maps at `path`. It differs from `path` itself, which
+/// identifies the fields at that path, so one table can count both maps and fields.
 pub(super) fn map_key(path: Path) -> u64 {
     combine(path, 2)
 }

@@ -55,8 +55,8 @@ pub(super) struct Reader<'de> {
     /// The allowed range of stack addresses. `nested` fails if the stack has grown beyond it.
     pub(super) stack: RangeInclusive<usize>,
     /// True once the type has called `deserialize_any` or `deserialize_ignored_any`, and so may
-    /// have dropped data. serde calls the former to buffer a tagged, untagged or flattened value,
-    /// and may then drop fields of the buffered copy.
+    /// have dropped data. serde calls the former to buffer a value, such as an untagged enum or a
+    /// flattened struct, and may then drop fields of the buffered copy.
     pub(super) may_have_ignored: bool,
 }
 
@@ -137,7 +137,8 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         self.visit(visitor)
     }
 
-    /// Reads a value without a `Some` token as `Some`, so that a field can become optional.
+    /// Reads a plain value, which has no `Some` token, as `Some`. A later version of a type can
+    /// thus make a field optional. A unit is read as `None`.
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
         match self.peek()? {
             Token::Unit | Token::None | Token::Some => self.visit(visitor),

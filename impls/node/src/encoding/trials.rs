@@ -1,7 +1,8 @@
 //! Trials, which edit an encoded value and observe whether its type notices the edit.
 //!
 //! A type notices an edit if decoding fails, rejects more variants of an untagged enum, or yields a
-//! different value.
+//! different value. If the unedited bytes themselves decode differently each time, two values count
+//! as different only if their numbers of fields differ.
 
 use std::borrow::Cow;
 use std::cell::OnceCell;
@@ -12,13 +13,14 @@ use super::outline::Summary;
 use super::read::count_errors;
 use super::{Token, compact};
 
-/// The trials of one value may decode this many bytes, or run `MIN_TRIALS` times if that is more.
+/// The budget for decoding edited copies of one value (trials), in bytes. A large value still gets
+/// a budget of `MIN_TRIALS` trials.
 const TRIAL_BYTES: usize = 16 << 20;
 pub(super) const MIN_TRIALS: usize = 32;
 
 /// A key that no type declares.
 const ODD_KEY: Token<'_> = Token::Str("\0is this field read?");
-/// A value of such an unusual shape that only a type that accepts anything accepts it.
+/// A value of an unusual shape. A type that accepts it is assumed to accept any value.
 const ODD_VALUE: [Token<'_>; 7] =
     [Token::Seq, Token::Unit, Token::Map, ODD_KEY, Token::Bool(true), Token::End, Token::End];
 
@@ -27,7 +29,7 @@ pub(super) type RoundTrip = fn(Cow<'_, [u8]>) -> Option<Vec<u8>>;
 
 /// The result of a round trip.
 struct Outcome {
-    /// The number of errors that decoding recovered from, one for each rejected untagged variant.
+    /// The number of errors that decoding recovered from, such as rejected untagged variants.
     errors: u64,
     value: Summary,
 }
@@ -48,7 +50,8 @@ pub(super) fn outermost(ranges: impl IntoIterator<Item = Range<usize>>) -> Vec<R
     ranges
 }
 
-/// The trials of one encoded value. Maps and entries are given as ranges of its bytes.
+/// Decodes edited copies of one encoded value, to learn which parts of it the user's type ignores.
+/// The methods take maps and entries as byte ranges of the value.
 pub(super) struct Trials<'a> {
     bytes: &'a [u8],
     round_trip: RoundTrip,
@@ -67,12 +70,14 @@ impl<'a> Trials<'a> {
         self.count >= MIN_TRIALS.max(TRIAL_BYTES / self.bytes.len())
     }
 
-    /// Returns whether the unedited bytes survive a round trip. If not, the trials are meaningless.
+    /// Returns whether the unedited bytes can be decoded and encoded again. If they cannot, a
+    /// failure to decode an edited copy says nothing about the edit.
     pub(super) fn can_repeat(&self) -> bool {
         self.unedited.get_or_init(|| Outcome::of(self.bytes.into(), self.round_trip)).is_some()
     }
 
-    /// Returns whether the type discards all `maps`: replacing them with `ODD_VALUE` has no effect.
+    /// Returns whether the type discards all `maps`, that is, whether it does not notice when they
+    /// are replaced with `ODD_VALUE`.
     pub(super) fn discards(&mut self, maps: impl IntoIterator<Item = Range<usize>>) -> bool {
         self.ignores_edit(outermost(maps), &ODD_VALUE)
     }
@@ -96,7 +101,7 @@ impl<'a> Trials<'a> {
     }
 
     /// Replaces each of the sorted and disjoint `ranges` with `tokens`, and returns whether the
-    /// type ignores that.
+    /// user's type ignores the edit.
     fn ignores_edit(&mut self, ranges: Vec<Range<usize>>, tokens: &[Token<'_>]) -> bool {
         let replacement = Vec::from_iter(tokens.iter().flat_map(compact::encode));
         let kept = self.bytes.len() - ranges.iter().map(Range::len).sum::<usize>();
@@ -114,7 +119,8 @@ impl<'a> Trials<'a> {
         let repeat = || Outcome::of(self.bytes.into(), self.round_trip);
         let Some(unedited) = self.unedited.get_or_init(repeat) else { return false };
         let differs = |outcome: Outcome| outcome.value != unedited.value;
-        // A field may default to the current time, so the value may differ without an edit.
+        // A field may default to the current time, so two decodings of the unedited bytes may
+        // differ. A different value then does not show that the type has noticed the edit.
         let is_unstable = || repeat().is_some_and(differs);
         outcome.errors <= unedited.errors
             && outcome.value.fields == unedited.value.fields

@@ -9,7 +9,8 @@
 //! 3. Removing the field changes nothing, apart from order.
 //! 4. The type reads the enclosing struct, which is thus not within a `skip_deserializing` field.
 //!
-//! A loss is only suspected if the first or the second condition cannot be observed.
+//! The search tests conditions 2 to 4 by trials, which decode edited copies of the value. If the
+//! trials are inconclusive or use up their budget, it may report `Unknown::Suspected` instead.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
@@ -26,7 +27,8 @@ use super::trials::{MIN_TRIALS, RoundTrip, Trials, outermost};
 use super::write::Writer;
 use super::{Token, decode, encode};
 
-/// The maximum number of locations at which to try a field, among structs with equal field names.
+/// The maximum number of occurrences of a missing field that the search tests, among the maps that
+/// have the same field names.
 const PLACES: usize = 4;
 
 /// The unknown fields that count as a loss.
@@ -72,8 +74,9 @@ fn find<'a>(
 ) -> Option<Unknown<'a>> {
     let [valued, empty] = missing_fields(before, &again().filter(|after| after != before)?)?;
     let search = |missing| Search { before, again, trials: Trials::new(before, trip) }.run(missing);
-    // Search the fields with values first, in the same way for both kinds of `Loss`. A leader then
-    // never admits a command that would later stop it when it applies the command.
+    // Search the fields that are not `None` first, in the same way for both kinds of `Loss`. A
+    // leader admits a command with `AnyField` and applies it with `FieldWithValue`, and the second
+    // check must not prove a loss that the first has missed.
     let is_shown = |found: &Unknown<'_>| matches!(found, Unknown::Shown(_));
     let found = search(valued);
     if loss == Loss::FieldWithValue || found.as_ref().is_some_and(is_shown) {
@@ -91,7 +94,7 @@ struct Candidate {
     group: u64,
     /// A hash of the map's path, and of its first value if that is a string, such as an enum's tag.
     place: u64,
-    /// The number of candidates of the same `group` that the search tries before this one.
+    /// The number of candidates with the same `group` hash that the search tries before this one.
     rank: usize,
 }
 
@@ -103,7 +106,8 @@ impl Candidate {
     }
 }
 
-/// Keeps at most [`PLACES`] candidates of each `group`, the first for each `place`, and ranks them.
+/// Prunes the candidates that share a `group` hash to at most `PLACES`, keeping only the first for
+/// each `place` hash. Sets the `rank` of those that remain.
 fn keep_first_places(candidates: &mut Vec<Candidate>) {
     candidates.sort_unstable_by_key(|it| (it.group, it.field.start));
     let (mut group, mut places) = (None, Vec::new());
@@ -120,17 +124,17 @@ fn keep_first_places(candidates: &mut Vec<Candidate>) {
 
 /// The search for an unknown field among those that are missing after re-encoding a value.
 struct Search<'v, 'a> {
-    /// The stored encoding.
+    /// The original encoding, from which the value was decoded.
     before: &'a [u8],
     again: Again<'v>,
     trials: Trials<'a>,
 }
 
 impl<'a> Search<'_, 'a> {
-    /// Returns the first proven loss, or otherwise the first suspected one.
+    /// Tests the `missing` fields, and returns a proven loss, or otherwise a suspected one, if any.
     fn run(mut self, missing: Missing) -> Option<Unknown<'a>> {
-        // Fast path: if this program wrote the value, missing fields are usually within
-        // `skip_deserializing` fields. One trial then shows that the type discards all their maps.
+        // Fast path: the missing fields may all lie within `skip_deserializing` fields. Decoding
+        // one edited copy then shows that the type discards all the maps that contain them.
         if missing.starts.is_empty() || self.trials.discards(missing.maps) {
             return None;
         }
@@ -142,8 +146,9 @@ impl<'a> Search<'_, 'a> {
             } else if self.trials.are_spent() {
                 return suspected.or((rank == 0).then_some(Unknown::Suspected(name)));
             } else if !self.trials.ignores_entry(&map, Token::Str(name)) {
-                // The type reads this field, but may drop its contents on purpose. If so, remove
-                // the candidates within it, so that they do not use up the trials.
+                // The type notices a second entry called `name`, so it reads this field. It may
+                // still drop the contents on purpose. If it does, and many candidates lie within
+                // fields of this name, skip them so that they do not use up the search's budget.
                 let named = if pending.len() > MIN_TRIALS { self.named(name) } else { Vec::new() };
                 if pending.iter().filter(|other| other.is_within(&named)).count() > MIN_TRIALS
                     && self.trials.ignores_removal(named.clone())
@@ -155,8 +160,9 @@ impl<'a> Search<'_, 'a> {
                     pending.retain(|other| other.map != map);
                 }
             } else if self.trials.discards([map.clone()]) {
-                // The type discards this whole map. One more trial can rule out the candidates
-                // under the same parent field in all other elements of a collection.
+                // The type discards the whole map that contains this field. Test at once whether it
+                // also discards the maps of all other candidates whose enclosing field has the same
+                // name, as in the other elements of a collection.
                 let parents = self.ancestors(&field).first().map(|parent| self.named(parent.name));
                 let parents = parents.unwrap_or_default();
                 let alike = pending.iter().filter(|other| other.is_within(&parents));
@@ -175,8 +181,9 @@ impl<'a> Search<'_, 'a> {
         suspected
     }
 
-    /// Returns a stack of the fields to try, given [`Missing::starts`]. Low ranks are on top, so
-    /// that every group gets a trial before a frequent alias can use up the budget.
+    /// Returns a stack of the fields to test, given their byte offsets in `starts`. The first
+    /// candidate of each `group` hash is above all later ones, so that a frequent field, such as an
+    /// alias, does not use up the search's budget before the other fields are tested.
     fn schedule(&self, starts: Vec<usize>) -> Vec<Candidate> {
         let (mut starts, mut stack) = (starts.into_iter().peekable(), Vec::new());
         visit_maps(self.before, |map| {
@@ -186,7 +193,8 @@ impl<'a> Search<'_, 'a> {
                 (sum(map.fields().map(|field| field.name_hash)), place)
             });
             for field in map.fields().filter(|it| starts.next_if_eq(&it.bytes.start).is_some()) {
-                // Most candidates duplicate a `place`, so prune them before the stack reallocates.
+                // A large collection yields many equivalent candidates. Prune them whenever the
+                // stack is full, to limit its memory.
                 if stack.len() == stack.capacity() {
                     keep_first_places(&mut stack);
                     stack.reserve_exact(stack.len() / 2 + 16);
@@ -231,8 +239,8 @@ impl<'a> Search<'_, 'a> {
         field: &Range<usize>,
         map: &Range<usize>,
     ) -> Option<Unknown<'a>> {
-        // If two keys of a map decode as equal, the map drops one whole entry. A field within that
-        // entry is not an unknown field.
+        // If two keys of a map decode as equal, the map drops one whole entry. A field that is
+        // missing only because its entry was dropped is not an unknown field.
         let mut entries = Vec::new();
         visit_maps(self.before, |map| entries.extend(map.compound_entry_at(field.start)));
         if entries.into_iter().any(|entry| self.trials.ignores_removal([entry])) {
@@ -243,8 +251,9 @@ impl<'a> Search<'_, 'a> {
         // key, which it treats as a field index.
         let is_struct = self.trials.ignores_entry(map, Token::U64(u64::MAX));
 
-        // If an enclosing field is missing too, the struct was not written again, or was written
-        // under another name. The field may then be one with `skip_deserializing`.
+        // If an enclosing field is missing after re-encoding too, the type has omitted the struct
+        // or written it under another name. `field` may then be a known field with
+        // `skip_deserializing`.
         let mut missing = self.ancestors(field);
         let mut lost = HashMap::<_, isize>::from_iter(missing.iter().map(|it| (it.path, 0)));
         let mut is_name_written = false;

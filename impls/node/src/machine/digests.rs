@@ -7,7 +7,7 @@
 //!
 //! A member must not supply a diverged state to others. But it learns of a divergence only some
 //! time after it starts, and from one peer at a time. So after a start and after each new mismatch,
-//! its state is in doubt until a majority confirms it or [`DOUBT_ROUNDS`] rounds have passed.
+//! it waits for a majority to confirm its state, for at most [`DOUBT_ROUNDS`] exchanges of digests.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -20,7 +20,7 @@ pub(crate) type Digest = (u64, u64);
 
 /// The number of its own recent digests that a member keeps.
 const KEPT: usize = 64;
-/// The number of its newest digests that a member sends to its peers in each periodic exchange.
+/// The maximum number of digests in one message to a peer. A member sends its newest ones.
 const SENT: usize = 8;
 /// The minimum time between two digests, as a multiple of the time to compute one.
 const REST: u32 = 100;
@@ -28,7 +28,7 @@ const REST: u32 = 100;
 /// state. The missing voters may be down, or may need its snapshot before they can compare.
 const DOUBT_ROUNDS: u32 = 5;
 
-/// The recent digests of one state machine, and their schedule. They never affect the state.
+/// The recent digests of one state machine, and the schedule for taking the next one.
 #[derive(Default)]
 pub(crate) struct Samples {
     /// The number of entries between two digests under load: a power of two, or 0 to take none.
@@ -42,8 +42,8 @@ pub(crate) struct Samples {
 }
 
 impl Samples {
-    /// Takes a digest if `index` is a multiple of the stride. If the last digest is too recent,
-    /// doubles the stride instead.
+    /// Takes a digest if `index` is a multiple of `stride`, the number of entries between digests.
+    /// If the last digest is too recent, doubles `stride` instead.
     #[inline]
     pub(crate) fn applied(&self, index: u64, digest: impl FnOnce() -> Option<u64>) {
         let stride = self.stride.get();
@@ -76,28 +76,32 @@ impl Samples {
 /// The state of a member's periodic exchange of digests with its peers.
 #[derive(Default)]
 pub(crate) struct Comparison {
-    /// The time and the applied index at which this member last sent its digests (the last round).
+    /// The time and the applied index at the start of the last periodic exchange of digests.
     round: (Duration, u64),
-    /// For each peer, the last index at which both members have a digest, and whether those match.
+    /// For each peer, the log index of the last comparison with it, and whether the digests
+    /// matched.
     results: BTreeMap<NodeId, (u64, bool)>,
     /// The last digests of each peer.
     received: BTreeMap<NodeId, Vec<Digest>>,
     /// The pairs of peers that differed from each other when last compared, in both orders.
     differing: BTreeSet<(NodeId, NodeId)>,
-    /// The index of the latest new mismatch. An earlier match does not confirm the state.
+    /// The highest log index at which this member has found a new mismatch with a peer. A match
+    /// at a lower index does not confirm this member's state.
     doubted: u64,
-    /// The number of rounds for which the member still waits for a majority to confirm its state.
+    /// The remaining number of digest exchanges for which the member waits for a majority to
+    /// confirm its state.
     doubt_rounds: u32,
 }
 
 /// Whether a member's state can be trusted, based on the voters' digests.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Standing {
-    /// No other state is known to have more voters.
+    /// The member is not outvoted. A majority has confirmed its state, or it does not wait for
+    /// that.
     Trusted,
     /// No majority has confirmed the state yet, and the member waits for more voters' digests.
     InDoubt,
-    /// More voters share another state.
+    /// More voters appear to share another state than are known to share this member's.
     Outvoted,
 }
 
@@ -118,8 +122,9 @@ impl Comparison {
         now >= self.round.0 + period
     }
 
-    /// Starts a round of the exchange, and returns the digests to send. An idle member takes a
-    /// digest now. A busy member adjusts its stride to take at most about one digest per round.
+    /// Starts a periodic exchange, and returns the digests to send. An idle member takes a digest
+    /// now, unless its last one is too recent. A busy member adjusts the number of entries between
+    /// its digests, so that it takes at most about one per exchange.
     pub(crate) fn round(
         &mut self,
         now: Duration,
@@ -174,8 +179,9 @@ impl Comparison {
 
     /// Returns whether the state of the member `me` is trusted, unconfirmed or outvoted.
     ///
-    /// If all voters differ from each other, none counts as outvoted. If they did, a faulty digest
-    /// function would make all of them withhold snapshots, and no lagging member could catch up.
+    /// If all voters are known to differ from each other, no voter counts as outvoted. Otherwise a
+    /// faulty digest function would make all voters withhold their snapshots, and a member that
+    /// needs a snapshot could not catch up.
     pub(crate) fn standing(&self, me: NodeId, members: &Membership) -> Standing {
         let agrees = |id: &NodeId| {
             let result = self.results.get(id);

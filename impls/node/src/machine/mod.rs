@@ -75,7 +75,8 @@ pub trait StateMachine: Default + Serialize + DeserializeOwned + 'static {
     }
 }
 
-/// A session's random tag. It lets a client detect that another has picked the same client id.
+/// A random tag of a client session, which each command carries and its response repeats. It lets a
+/// client detect that another client has picked the same id.
 pub(crate) type Nonce = [u8; NONCE];
 pub(crate) const NONCE: usize = 8;
 
@@ -167,7 +168,7 @@ fn answer<T: Serialize>(request: &[u8], run: impl FnOnce() -> Result<T, String>)
     encode(nonce, &Err::<(), _>(line)).unwrap_or_default().into()
 }
 
-/// Stops the member by unwinding its thread. Continuing would let the members diverge.
+/// Stops the member with a fatal error of kind `Machine`, by unwinding its thread.
 fn halt(why: impl Display) -> ! {
     resume_unwind(Box::new(ErrorKind::Machine.because(why)))
 }
@@ -190,7 +191,7 @@ pub(crate) struct Encoded<M> {
 
 impl<M: StateMachine> Encoded<M> {
     /// Fails if the initial state cannot be encoded and decoded again. Without this check, the user
-    /// would notice the problem only at a restart.
+    /// might not notice the problem until a member restores a snapshot.
     pub(crate) fn check_round_trip() -> Result<(), Error> {
         let decoded = decode::<M>(&Self::default().snapshot().concat(), usize::MAX);
         decoded.map(drop).map_err(|why| {
@@ -198,7 +199,7 @@ impl<M: StateMachine> Encoded<M> {
         })
     }
 
-    /// Decodes a state, unless that would lose a field.
+    /// Decodes a state. Fails if that provably loses a field, and warns if it may have lost one.
     pub(crate) fn decode_whole(bytes: &[u8], loss: Loss) -> Result<Self, String> {
         let (state, may_have_ignored) =
             decode_checked(bytes, usize::MAX).map_err(|why| why.to_string())?;
@@ -256,7 +257,7 @@ impl<M: StateMachine> Encoded<M> {
     }
 }
 
-/// Clones through a snapshot, so the user's type need not be `Clone`. Only checkers clone a member.
+/// Clones through a snapshot, so the user's type need not be `Clone`.
 impl<M: StateMachine> Clone for Encoded<M> {
     fn clone(&self) -> Self {
         Self::from_snapshot(&self.snapshot())

@@ -118,7 +118,7 @@ impl<C: Core, M: StateMachine> Context<C, M> {
         }
     }
 
-    /// Calls the state machine outside the driver, and logs a warning if the call is slow.
+    /// Runs `step` on the state machine, and logs a warning that mentions `name` if it is slow.
     pub(crate) fn timed<T>(&self, name: &str, step: impl FnOnce(&Encoded<M>) -> T) -> T {
         let start = Instant::now();
         let result = step(self.member().machine());

@@ -24,14 +24,16 @@ use crate::{Error, ErrorKind, NodeId, Options, Role, StateMachine, Status};
 const HAND_OVER: RequestId = RequestId(0);
 /// The number of election timeouts after which a leader stops even if no successor has taken over.
 const HAND_OVER_TIMEOUTS: u32 = 5;
-/// After a step at least this long, the engine polls the sockets even if the next step is due.
+/// If one step of the main loop takes at least this long, the engine polls the sockets before the
+/// next step, even if that is already due.
 const LONG_STEP: Duration = Duration::from_millis(1);
 
 /// The engine's ends of the channels to its [`Node`](crate::Node) handle.
 pub(crate) struct Control {
     /// Signals that the member has started, once its first write is durable.
     pub(crate) started: Option<oneshot::Sender<()>>,
-    /// A message requests a graceful stop. Closing the channel stops the member at once.
+    /// A message requests a graceful stop, in which a leader first tries to transfer leadership.
+    /// Closing the channel stops the member without a transfer.
     pub(crate) stop: oneshot::Receiver<()>,
     pub(crate) status: watch::Sender<Option<Status>>,
 }
@@ -249,8 +251,8 @@ impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, 
         }
     }
 
-    /// Returns an error if the member must stop. Otherwise publishes any change of the membership,
-    /// role or leader.
+    /// Returns an error if the member has a fatal fault. Otherwise updates the route for forwarded
+    /// requests, and publishes any change of the membership, role or leader.
     fn observe(&mut self) -> Result<(), Error> {
         let (member, hub) = (self.context.member(), &self.context.hub);
         match member.fault() {

@@ -1,6 +1,7 @@
 //! Sends responses to clients, and queues work until a client's connection has room.
 //!
-//! A slow reader's responses wait instead of being dropped, because the client would only retry.
+//! A slow reader's responses wait, up to a memory limit, because dropping them would only make the
+//! client retry.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound::{Excluded, Unbounded};
@@ -12,13 +13,12 @@ use tokio::sync::OwnedSemaphorePermit;
 use crate::network::wire::{self, Answer, Note};
 use crate::network::{Budget, Outbox};
 
-/// The size of a connection's send queue from which large responses must wait. Below it, the queue
-/// has room for a response of the maximum size.
+/// The number of bytes in a connection's send queue at which its large responses, queries and
+/// backups must wait. Below this number, the queue has room for a response of the maximum size.
 const ROOM: usize = 2 << 20;
 /// The size in bytes up to which a response is sent without waiting for room in the queue.
 const SMALL: usize = 1 << 10;
-/// The maximum size in bytes of all waiting responses. It can be generous, because a command's
-/// response shares its memory with the output that the session keeps for retries.
+/// The maximum total size in bytes of the responses that wait for room in a send queue.
 const WAITING_BYTES: usize = 96 << 20;
 
 /// The sender of a request: a client's or forwarding member's connection, and the request number.
@@ -67,7 +67,8 @@ pub(super) enum Work {
     /// A query that is ready to run. The member has applied every entry that was committed when the
     /// query arrived, so any state from now on gives a linearizable result.
     Query(Bytes),
-    /// A backup that is ready to be encoded, under the same condition as a query.
+    /// A backup that is ready to be encoded. The member has applied every entry that was committed
+    /// when the request arrived.
     Backup,
 }
 
@@ -87,8 +88,8 @@ impl Answers {
         Self { queues: BTreeMap::new(), served: 0, budget: Budget::new(WAITING_BYTES) }
     }
 
-    /// Sends a response now, or queues it until the connection has room. If too many responses are
-    /// already queued, tells the client to retry.
+    /// Sends a response now, or queues it until the connection has room. If the queued responses
+    /// would exceed `WAITING_BYTES`, tells the client to retry instead.
     pub(super) fn send(&mut self, caller: Caller, answer: Answer) {
         let size = if let Answer::Value(value) = &answer { value.len() } else { 0 };
         if size <= SMALL || caller.connection.queued() < ROOM {
@@ -121,7 +122,7 @@ impl Answers {
         all.find(|(_, jobs)| jobs[0].0.connection.queued() < ROOM).map(|(id, _)| *id)
     }
 
-    /// Returns the delay until the next call to [`pop`](Self::pop), or `None` if no job is queued.
+    /// Returns how long to wait before calling [`pop`](Self::pop), or `None` if no job is queued.
     pub(super) fn pause(&self) -> Option<Duration> {
         let is_ready = self.next().is_some();
         (!self.queues.is_empty()).then(|| Duration::from_millis(if is_ready { 0 } else { 2 }))

@@ -11,7 +11,7 @@ use super::answers::{Answers, Caller};
 use crate::network::wire::{Answer, Ask, Note, Request};
 use crate::network::{Budget, Outbox};
 
-/// The maximum size in bytes of the forwarded commands that await a response.
+/// The maximum total size in bytes of the forwarded requests that await the leader's response.
 const FORWARDED_BYTES: usize = 8 << 20;
 
 pub(super) struct Forwarding {
@@ -53,7 +53,7 @@ impl Forwarding {
     }
 
     /// Relays the leader's response to the client. With a value or status, also sends the leader's
-    /// address, so that the client can try to contact the leader directly.
+    /// address if it is known, so that the client can try to contact the leader directly.
     pub(super) fn answer(&mut self, from: &Outbox, number: u64, answer: Answer, out: &mut Answers) {
         if let Some((route, address)) = &self.route
             && route.peer() == from.peer()
