@@ -34,6 +34,6 @@ pub(crate) fn jitter(most: Duration) -> Duration {
 }
 
 pub(crate) fn random() -> u64 {
-    // The standard library gives each of these hashers another random key.
+    // Each `RandomState` has different keys, so even the hash of no input is random.
     RandomState::new().build_hasher().finish()
 }

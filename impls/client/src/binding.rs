@@ -1,4 +1,4 @@
-//! What the driver must know to run one of the clients in [`bisim`] on etcd.
+//! The interface through which the driver runs one of the clients in [`bisim`] on etcd.
 //!
 //! A client reports the kind (`Name`) of its request in flight, so the driver never has to guess it
 //! from the request's shape. This allows two shorter encodings that etcd has and the abstract store
@@ -62,7 +62,8 @@ pub(crate) trait Binding: Send + Sync + Sized + 'static {
         None
     }
 
-    /// Observes a reply to the user. May return an alarm that watches what the client now holds.
+    /// Observes a reply to the user, unless `is_lost` holds for it. May return an alarm that
+    /// watches the key that the client now holds.
     fn replied(&self, _etcd: &Etcd, _reply: &Reply<Self>) -> Option<Alarm<Timer<Self>>> {
         None
     }
@@ -83,11 +84,12 @@ pub(crate) trait Binding: Send + Sync + Sized + 'static {
         false
     }
 
-    /// Runs just before `LEAVE`. Tells the client if its last reply never reached the user.
+    /// Runs just before the driver gives the client `LEAVE`. The queue uses it to tell its client
+    /// that the user never received the claimed task.
     fn before_leaving(&self, _client: &mut Self::Client) {}
 
-    /// Returns an error message if this reason for ignoring an event means that the client will
-    /// never reply to its user.
+    /// Takes the reason for which the client has ignored an event. Returns an error message if that
+    /// reason is fatal, and the driver then stops the client.
     fn fault(_ignored: <Self::Client as Protocol>::Ignored) -> Option<&'static str> {
         None
     }

@@ -1,4 +1,4 @@
-//! The types of a store as etcd's messages, and back.
+//! Conversions between the types of `bisim::store` and etcd's gRPC messages.
 
 use bisim::store::{
     Answer, By, Compare, Direction, Event, KeyValue, Keys, LeaseId, Operation, Property, Put,
@@ -11,7 +11,8 @@ use crate::proto;
 pub(crate) fn bounds(keys: &Keys) -> (Vec<u8>, Vec<u8>) {
     match keys {
         Keys::One(key) => (key.to_vec(), Vec::new()),
-        // Encode an empty range with fixed bounds: an empty or zero end is special to etcd.
+        // This range is empty. Send fixed bounds, because etcd would read an empty `range_end` as a
+        // single key, and `[0]` as no upper bound.
         Keys::Between(first, end) if end <= first && !first.is_empty() => (vec![1], vec![1]),
         Keys::Between(first, end) => (first.to_vec(), end.to_vec()),
         Keys::From(first) => (first.to_vec(), vec![0]),
@@ -130,7 +131,8 @@ impl proto::Request {
         Self::Txn(proto::TxnRequest { success: success.into(), ..Default::default() })
     }
 
-    /// Returns a key that this request reads, and so needs read permission for.
+    /// Returns the first key of a range, or of a transaction's first comparison. etcd serves the
+    /// request only if the user may read that key.
     pub(crate) fn read_key(&self) -> Option<&[u8]> {
         match self {
             Self::Range(range) => Some(&range.key),

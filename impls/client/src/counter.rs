@@ -30,7 +30,7 @@ pub struct Counter {
     /// The client's initial state, from which a stopped client is restarted.
     fresh: Adder,
     user: User<Proposals>,
-    /// The sequence number of the last add.
+    /// The greatest sequence number that this client has used. `add` takes the next one.
     last: u64,
 }
 
@@ -136,14 +136,14 @@ const TURN_TTL: u32 = 3;
 /// The counter's binding to etcd. It tracks the attempts of the current add.
 ///
 /// Under contention, each round of compare-and-swap costs every client a request, and an unlucky
-/// client can starve. So a client whose add fails twice waits for its *turn*: the lock
+/// client can starve. So a client whose comparison fails repeatedly waits for its *turn*: the lock
 /// `NAME/.turn`. The lock only reduces contention. Correctness rests on the add's comparison.
 struct Proposals {
     /// The results that this process has written, or may have written, for the current add. Any
     /// other result comes from a process with the same client id.
     own: watch::Sender<Vec<Added>>,
-    /// True once a comparison of the current add has failed. The first failure need not indicate
-    /// contention, because the client may not know of the adds since its own last one.
+    /// True once `needs_turn` has recorded a failed comparison of the current add. The first
+    /// failure need not indicate contention, because the client's cached count may simply be old.
     has_lost: AtomicBool,
     turns: Lock,
     /// The task that holds the turn lock, and a sender that makes it release the lock when dropped.
@@ -162,8 +162,8 @@ impl Proposals {
         self.has_lost.swap(true, Relaxed) && !has_turn
     }
 
-    /// Tries to acquire the turn lock, and ignores a failure. A task releases the lock after `SOON`
-    /// at the latest, so a failing add does not block other clients for long.
+    /// Tries to acquire the turn lock, and ignores a failure. A background task releases the lock
+    /// at `end_turn` or after `SOON`, so that a stalled add does not block other clients for long.
     async fn take_turn(&self) {
         let Ok(guard) = self.turns.acquire().await else { return };
         let (turn, ended) = oneshot::channel();
@@ -174,8 +174,8 @@ impl Proposals {
         *self.turn.lock().await = Some((turn, holder));
     }
 
-    /// Releases the turn lock and waits for that, because the process may exit once the add
-    /// returns.
+    /// Releases the turn lock, if this client holds it. Waits for the release, because the process
+    /// may exit once the add returns.
     async fn end_turn(&self) {
         let Some((turn, holder)) = self.turn.lock().await.take() else { return };
         drop(turn);
@@ -213,9 +213,8 @@ impl Binding for Proposals {
         let mut result = call.send(etcd).await?;
         if has_succeeded(&result) == Some(false) && !call.is_in_doubt && self.needs_turn().await {
             self.take_turn().await;
-            // The count is stale after the wait, so resend the request to learn the current one. A
-            // plain read could be stale again before the next attempt. This response arrives with
-            // that of the winning add, so neither client has a head start.
+            // Other clients may have added during the wait for the turn lock. Resend the
+            // transaction: its comparison fails again, but the response has the current count.
             result = call.send(etcd).await?;
         }
         if has_succeeded(&result) != Some(false) {

@@ -1,9 +1,9 @@
-//! The driver of the clients in [`bisim`]: it carries out their effects.
+//! The driver of the clients in [`bisim`]: it executes their effects against etcd.
 //!
-//! The driver sends a client's requests, and returns etcd's responses unchanged. It decides only
-//! when a request leaves, when a response arrives, and when a timer fires. The explored network may
-//! delay each of these for any time, so these choices need no model. Where a client would poll, the
-//! driver watches the keys and then fires the client's timer.
+//! The driver sends a client's requests, and passes etcd's responses back. It decides when a
+//! request leaves, when a response arrives, and when a timer fires. The model checker already
+//! explores arbitrary delays of all three, so these choices need no model of their own. Where a
+//! client would poll, the driver watches the keys and then fires the client's timer.
 
 use std::collections::BTreeMap;
 use std::future::pending;
@@ -41,7 +41,7 @@ pub(crate) struct Driver<B: Binding> {
     ttl: Duration,
     reports: UnboundedSender<Report<Reply<B>>>,
     pub(crate) is_lost: watch::Sender<bool>,
-    /// One task for each call, which repeats the request by itself.
+    /// One task for each request in flight. Each task retries its own request.
     tasks: JoinSet<Answered>,
     calls: BTreeMap<CallId, AbortHandle>,
     /// The time to live in the last grant or keep-alive response, capped at [`Driver::ttl`].
@@ -236,7 +236,7 @@ impl<B: Binding> Driver<B> {
                         return Err(Error::Refused(fault.into()));
                     }
                 }
-                // A client writes nothing, and leaves its connections to the driver.
+                // These clients persist nothing, send only requests, and manage no connections.
                 Effect::Write { .. } | Effect::Send { .. } | Effect::Disconnect(_) => {}
             }
         }

@@ -1,6 +1,6 @@
-//! Notices a change of leader under a request.
+//! Detects a change of etcd's leader while a request is in flight.
 //!
-//! A member forwards a write to its leader. If that one has died, the member stays silent for 7
+//! A member forwards a write to its leader. If the leader has died, the member stays silent for 7
 //! seconds. A retry on a shorter timer would add load whenever etcd is merely slow.
 //!
 //! The client polls the term with a read, because only root may call `Status` in some versions.
@@ -20,7 +20,7 @@ const POLL: Duration = Duration::from_millis(400);
 #[derive(Debug, Default)]
 pub(crate) struct Term {
     latest: watch::Sender<u64>,
-    /// A key that the user has been allowed to read.
+    /// A key that the user has been allowed to read. `ask` reads it to learn the current term.
     readable: watch::Sender<Vec<u8>>,
     /// Held by the one waiting request that polls the term on behalf of all the others.
     polling: Mutex<()>,

@@ -47,7 +47,8 @@ impl fmt::Display for Error {
 impl std::error::Error for Error {}
 
 impl Error {
-    /// Adds advice on the likely fix to an error from the first request of a connection.
+    /// Adds advice on the likely fix to an error from `Etcd::connect`. Also turns an `Unanswered`
+    /// that mentions a certificate into a `Refused`.
     pub(crate) fn with_advice(self) -> Self {
         match self {
             Self::Unanswered(why) if why.to_lowercase().contains("certificate") => Self::Refused(
@@ -71,14 +72,14 @@ impl From<&Status> for Error {
             message => with_cause(message, status),
         };
         match status.code() {
-            // Another member may answer.
+            // A learner's rejection or a transient fault is not final: a retry may succeed.
             _ if is_learner(status) || is_transient(&why) => Self::Unanswered(why),
-            // etcd may have applied the request.
+            // etcd may have applied a request for which it reports a full database.
             _ if is_full(&why) => Self::Unanswered(format!(
                 "{why}; free space with `etcdctl compact` and `etcdctl defrag`, then run `etcdctl \
                  alarm disarm`"
             )),
-            // Match these by their text, because etcd's proxy drops the gRPC status code.
+            // Match login and permission errors by text, because etcd's proxy drops the gRPC code.
             _ if why.ends_with("etcdserver: permission denied")
                 || why.contains("etcdserver: authentication failed")
                 || needs_login(status) =>

@@ -1,4 +1,4 @@
-//! The connection: requests of a store, sent to an etcd cluster.
+//! The connection to an etcd cluster, which executes the requests of `bisim::store`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::pin::pin;
@@ -22,6 +22,7 @@ use crate::{Options, proto};
 /// would only queue in etcd, time out, and be retried.
 const IN_FLIGHT: usize = 32;
 /// The timeout of a counter's add, and the interval at which `in_time` decides whether to give up.
+/// The driver also uses it in place of a time to live for clients that have no lease.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(15);
 
 /// The result of a request. The inner error is one that the store's API defines, such as an unknown
@@ -33,7 +34,8 @@ pub(crate) type Outcome = Result<Result<Response, store::Error>, Error>;
 pub struct Etcd {
     pub(crate) shared: Arc<Shared>,
     pub(crate) deadline: Duration,
-    /// True if the deadline holds even for a request that makes progress.
+    /// True if `deadline` limits a request's total time, and false if it limits the server's
+    /// silence.
     is_strict: bool,
 }
 
@@ -43,7 +45,8 @@ pub(crate) struct Shared {
     pub(crate) in_flight: Semaphore,
     lines: sync::Mutex<BTreeMap<String, Weak<Mutex<()>>>>,
     term: Term,
-    /// The greatest revision that this connection has seen.
+    /// The greatest revision that this connection has seen in a key-value response or a watch
+    /// event.
     pub(crate) revision: AtomicU64,
     /// The cluster's minimum time to live in seconds, as far as its lease grants have revealed it.
     pub(crate) least_ttl: AtomicU64,
@@ -53,7 +56,8 @@ pub(crate) struct Shared {
 }
 
 impl Shared {
-    /// Returns the local mutex on which the clients of this connection queue for the lock `name`.
+    /// Returns the local mutex that this connection's queue workers take before they wait for the
+    /// etcd lock `name`.
     pub(crate) fn line(&self, name: &str) -> Arc<Mutex<()>> {
         let mut lines = self.lines.lock().unwrap_or_else(PoisonError::into_inner);
         lines.retain(|_, line| line.strong_count() > 0);
@@ -147,6 +151,7 @@ impl Etcd {
     }
 
     /// Returns a handle to the same connection whose requests time out after `deadline` of silence.
+    /// A keep-alive still times out after `deadline` in total.
     pub(crate) fn patient(&self, deadline: Duration) -> Self {
         Self { deadline, is_strict: false, shared: self.shared.clone() }
     }
@@ -186,7 +191,8 @@ impl Etcd {
         request: &Request,
         lease_ttl: &mut Option<Duration>,
     ) -> Outcome {
-        // A client that stops after a restore still gives its lease back.
+        // Once the cluster's revision has gone backwards, allow only the revocation of a lease, so
+        // that a client can still clean up as it stops.
         if !matches!(request, Request::LeaseRevoke(_)) {
             self.check_history()?;
         }
@@ -278,7 +284,8 @@ impl Etcd {
         }
     }
 
-    /// Sends a request once, as soon as fewer than `IN_FLIGHT` others are in flight.
+    /// Sends a key-value request once, after it gets one of the connection's `IN_FLIGHT` permits.
+    /// Fails early if the client notices an election while it waits for the response.
     pub(crate) async fn operate_in_turn(&self, request: proto::Request) -> Outcome {
         let _permit = self.shared.in_flight.acquire().await;
         Box::pin(self.until_election(self.operate(request))).await
@@ -349,7 +356,8 @@ impl Etcd {
 
     async fn renew(&self, id: u64) -> Result<proto::LeaseResponse, Status> {
         let route = (Lane::Renewals, "Lease/LeaseKeepAlive");
-        // A late renewal is useless, so limit the total time. The next member may be in time.
+        // A late renewal is useless, so limit its total time. A retry at the next member may still
+        // renew the lease before it expires.
         let limit = Limit::Total(self.deadline);
         let call = self.shared.transport.call(route, proto::LeaseRequest { id }, limit);
         let (lease, rest) = call.await?;

@@ -1,4 +1,4 @@
-//! One TCP connection to a member, and whether anything arrives on it.
+//! A TCP connection to an etcd member that tracks how long the member has been silent.
 //!
 //! A member keeps sending bytes while it receives a long request or sends a long response. Silence
 //! therefore distinguishes a dead connection from a slow one.
@@ -20,8 +20,9 @@ use tower::{ServiceExt, service_fn};
 
 use crate::dialer::Dialer;
 
-/// The silence after which a timeout replaces the connection. It is also the ping interval of the
-/// connections that ping: etcd closes those that ping more often than every 5 seconds.
+/// A request that times out replaces its connection if nothing has arrived for this long. This is
+/// also the HTTP/2 ping interval: etcd closes connections that ping more often than every 5
+/// seconds.
 pub(crate) const SILENCE: Duration = Duration::from_secs(10);
 
 /// A connection, which opens when it is used.

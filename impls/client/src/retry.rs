@@ -1,7 +1,7 @@
-//! Repeats a request until its outcome is known.
+//! Retries a request until etcd responds or refuses.
 //!
-//! A request is repeated when its connection has been silent, or after an election. It is not
-//! repeated because it is slow.
+//! A request is retried after an `Error::Unanswered`, such as a silent or broken connection, or an
+//! election. A slow key-value request is not retried while data still arrives on its connection.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::etcd::Outcome;
 use crate::settle::settle;
 use crate::{Error, Etcd, proto};
 
-/// An idempotent request, with the state of its retries.
+/// A request that is safe to send more than once, with the state of its retries.
 pub(crate) struct Call<'a> {
     request: &'a Request,
     /// The gRPC message, if this is a key-value request.
@@ -35,7 +35,8 @@ impl<'a> Call<'a> {
         Self { request, message, is_in_doubt: false, lease_ttl: None }
     }
 
-    /// Makes the transaction's multi-key ranges return keys only. etcd 3.7 then omits leases too.
+    /// Makes the multi-key ranges in the transaction's success branch return keys without values.
+    /// etcd 3.7 then omits their leases too.
     pub(crate) fn names_only(&mut self) -> &mut Self {
         self.each(|operation| {
             if let proto::Request::Range(range) = operation {
@@ -62,8 +63,9 @@ impl<'a> Call<'a> {
         self
     }
 
-    /// Sends the request, and retries with backoff until etcd responds or refuses.
-    /// [`Error::Refused`] means that no attempt has changed a key, and that none will.
+    /// Sends the request, and retries with backoff until etcd responds or refuses. If etcd refuses
+    /// the retry of a key-value request, the error is `Error::Unanswered`, because an earlier
+    /// attempt may have been applied.
     pub(crate) async fn send(&mut self, etcd: &Etcd) -> Outcome {
         let mut backoff = Backoff::up_to(etcd.deadline);
         let members = etcd.shared.transport.members();
@@ -98,8 +100,9 @@ impl<'a> Call<'a> {
             Err(Error::Unanswered(why)) if is_full(&why) => why,
             other => return other,
         };
-        // The database is full, and etcd may have applied the request anyway. That matters only for
-        // a transaction: an unused lease changes no key.
+        // The database is full, but etcd may have applied the request anyway. Find the outcome only
+        // for a transaction: the clients put keys only in transactions, and an unused lease is
+        // harmless.
         let Request::Operation(Operation::Txn(txn)) = self.request else {
             return Err(Error::Refused(why));
         };

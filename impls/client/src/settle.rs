@@ -2,12 +2,11 @@
 //!
 //! etcd applies the writes that cross its quota, and then reports the error. From then on it
 //! refuses a transaction with a put in either branch, so the client cannot ask again. But etcd
-//! still reads. The client reads at one revision, and computes the answer that a second copy would
-//! have had there.
+//! still serves reads. The client reads at one revision, and computes the response that a retry
+//! would have got at that revision.
 //!
-//! Before 3.4.20, and from 3.5.0 to 3.5.6, etcd also refuses transactions without puts. Other
-//! versions answer those as usual, so they never get here. The method is the same for all, because
-//! it needs only reads.
+//! Before 3.4.20, and from 3.5.0 to 3.5.6, a full etcd also refuses transactions without puts. This
+//! module handles those in the same way, because it needs only reads.
 
 use bisim::store::{
     Answer, Compare, KeyValue, Operation, Property, Range, Relation, Response, Revision, Txn,
@@ -17,8 +16,9 @@ use crate::etcd::Found;
 use crate::proto::RangeRequest;
 use crate::{Error, Etcd};
 
-/// Computes, from reads alone, the response that a retry of the idempotent `txn` would get. Returns
-/// `None` if the retry would change a key, which shows that the first attempt was not applied.
+/// Computes, from reads alone, the response that a retry of `txn` would get. Returns `None` if the
+/// retry would change a key. If the comparisons of `txn` guard against duplicates, `None` shows
+/// that the first attempt was not applied.
 pub(crate) async fn settle(etcd: &Etcd, txn: &Txn) -> Result<Option<Response>, Error> {
     let mut snapshot = Snapshot { etcd, revision: None };
     let answer = snapshot.answer(txn).await?;

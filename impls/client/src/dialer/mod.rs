@@ -1,8 +1,9 @@
 //! The choice among the addresses of a host name, after Happy Eyeballs (RFC 8305).
 //!
-//! The attempts start one after another, and no attempt is cut short. So a host that is down delays
-//! a connection only briefly, and a slow link keeps all its time. The kernel accepts connections
-//! even for a frozen process, so an address stays last in line until it has sent something.
+//! Connection attempts start one after another, and a new attempt does not cancel earlier ones. So
+//! a host that is down delays a connection only briefly, and a slow one can still succeed. The
+//! kernel accepts connections even for a frozen process, so an address that was dialed is tried
+//! last until it has sent something.
 
 use std::io;
 use std::net::SocketAddr;
@@ -14,7 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 use tonic::transport::Uri;
 
-/// The time after which the next address is tried too.
+/// The time that `dial` waits for a connection attempt before it also tries the next address.
 const HEAD_START: Duration = Duration::from_millis(250);
 
 /// Opens the TCP connections to one endpoint.
@@ -98,7 +99,7 @@ async fn resolve(uri: &Uri) -> io::Result<Vec<SocketAddr>> {
     Ok(tokio::net::lookup_host((host, port)).await?.collect())
 }
 
-/// Puts the step that has failed before the text of the operating system's error.
+/// Returns the error `why`, with its message prefixed by `step`, which says what has failed.
 fn explain(step: &str, why: &io::Error) -> io::Error {
     io::Error::new(why.kind(), format!("{step}: {why}"))
 }

@@ -1,4 +1,4 @@
-//! Names with several addresses, of which one has a scripted server.
+//! Tests of host names that resolve to several addresses, some of which do not respond.
 
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::time::timeout;
@@ -7,7 +7,7 @@ use tonic::Status;
 use super::*;
 use crate::{Error, Etcd};
 
-/// Resolves an endpoint of the form `localhost:1/ADDRESS/ADDRESS`, in place of the system.
+/// Replaces DNS in tests: returns the addresses in a URI of the form `localhost:1/ADDRESS/ADDRESS`.
 pub(super) fn addresses_of(uri: &Uri) -> Option<Vec<SocketAddr>> {
     uri.path().split('/').skip(1).map(|address| address.parse().ok()).collect()
 }
@@ -55,7 +55,8 @@ async fn the_client_skips_unreachable_hosts_and_frozen_processes() {
 #[tokio::test]
 async fn a_slow_address_keeps_its_time_beside_silent_ones() {
     let [(slow, listener), (down, _down)] = [silent(true).await, silent(true).await];
-    // The kernel sends a dropped SYN again after a second, and then finds room in the backlog.
+    // The backlog of `slow` is full, so it drops the first SYN. The kernel resends the SYN after a
+    // second, and by then the listener accepts connections.
     tokio::spawn(async {
         sleep(2 * HEAD_START).await;
         serve(listener).await;

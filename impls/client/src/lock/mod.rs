@@ -96,7 +96,8 @@ pub struct Guard {
     user: Mutex<User<Contender>>,
 }
 
-// Only the driver's task changes the shared state, so a panic in the holder cannot corrupt it.
+// The lock's state machine runs in the driver's task, so a panic in the guard's owner cannot leave
+// it half updated.
 impl std::panic::UnwindSafe for Guard {}
 
 impl Guard {

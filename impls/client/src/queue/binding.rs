@@ -1,4 +1,4 @@
-//! The queue's binding to etcd. It decides when a client sends requests, and changes no response.
+//! The queue's binding to etcd. It delays and shortens a client's requests, and watches for tasks.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
@@ -23,7 +23,7 @@ pub(super) struct Participant {
     /// True while the user waits for a task.
     is_wanted: watch::Receiver<bool>,
     pub(super) turn: watch::Sender<Turn>,
-    /// The revision at which this client last listed the tasks. Its next watch starts after it.
+    /// The revision at which this client last listed the tasks. `look` watches for later changes.
     listed: AtomicU64,
     /// The fencing token of the last task that `Worker::next` has returned to the user.
     pub(super) delivered: AtomicU64,
@@ -117,8 +117,9 @@ impl Binding for Participant {
         }))
     }
 
-    /// Releases the turn lock (the right to list the queue), unless a draw from a batch has done
-    /// so. Holding it until the reply lets the next holder's listing include this worker's claim.
+    /// Releases the lock `NAME/.turn` (the right to list the queue), if the worker still holds it.
+    /// A worker that claims a task straight from its listing holds the lock until this reply, so
+    /// that the next holder's listing includes the claim.
     fn replied(&self, _etcd: &Etcd, _reply: &Reply) -> Option<Alarm<Timer>> {
         self.turn.send_replace(Turn::Unneeded);
         None

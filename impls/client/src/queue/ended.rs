@@ -1,8 +1,8 @@
 //! Lists and removes the tasks that have ended.
 //!
 //! A page takes several reads. None is at a past revision, which etcd may have compacted, and none
-//! is a transaction, which a full etcd refuses. Instead, a page leaves out the results that are
-//! newer than its first read. The others have not changed since then.
+//! is a transaction, which a full etcd may refuse. To stay consistent, a page instead leaves out
+//! the results that were written after it read the dead letters.
 
 use bisim::store::{Bytes, Compare, Keys, Operation, Property, Range, Relation, Txn};
 

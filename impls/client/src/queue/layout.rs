@@ -2,7 +2,7 @@
 
 use bisim::store::{Bytes, Keys};
 
-/// A key prefix `NAME/PART/`, under which each key ends in a task id.
+/// A key prefix such as `NAME/task/`, under which each key ends in a task id.
 #[derive(Clone, Debug)]
 pub(super) struct Folder(Bytes);
 

@@ -119,7 +119,7 @@ impl Queue {
         }
     }
 
-    /// Starts a queue client, which begins a claim only while `is_wanted` is true.
+    /// Starts a queue client. Before it claims a task, the client waits for `is_wanted` to be true.
     pub(super) fn user(
         &self,
         ttl: Duration,

@@ -1,4 +1,4 @@
-//! The turn to list a queue's tasks, and to watch for new ones: the lock `NAME/.turn`.
+//! The turn lock, `NAME/.turn`, whose holder may list a queue's tasks and watch for new ones.
 //!
 //! If every idle worker listed and watched, each new task would cost one request per worker. So
 //! idle workers queue for this lock (the leader/followers pattern). The lock only delays requests,
@@ -30,8 +30,8 @@ pub(super) enum Turn {
     Refused(Error),
 }
 
-/// Acquires the lock `name` for a worker whenever `turn` is `Needed`. Runs until the sender of
-/// `is_wanted` is dropped.
+/// Acquires the lock `name` for a worker whenever `turn` is `Needed` and the user waits for a task.
+/// Runs until the sender of `is_wanted` is dropped.
 pub(super) async fn keep(
     etcd: Etcd,
     name: String,
@@ -51,7 +51,7 @@ pub(super) async fn keep(
         };
         turn.send_if_modified(|now| change(now, &Turn::Held, Turn::Needed));
         if let Some((place, _first)) = place {
-            // The lease ends by itself if etcd does not answer.
+            // Ignore a failure to release the lock: its lease then expires by itself.
             let _left = place.leave().await;
         }
         match ended {
@@ -84,7 +84,7 @@ async fn hold(
     }
 }
 
-/// Waits until the user has not asked for a task for `LINGER`, or has dropped the worker.
+/// Waits until `is_wanted` has stayed false for `LINGER`, or the user has dropped the worker.
 async fn absence(is_wanted: &mut watch::Receiver<bool>) {
     while is_wanted.wait_for(|is_wanted| !is_wanted).await.is_ok() {
         if !matches!(timeout(LINGER, is_wanted.changed()).await, Ok(Ok(()))) {
@@ -93,7 +93,6 @@ async fn absence(is_wanted: &mut watch::Receiver<bool>) {
     }
 }
 
-/// Sets `now` to `to` if it equals `from`, and returns whether it did.
 fn change(now: &mut Turn, from: &Turn, to: Turn) -> bool {
     let is_due = now == from;
     if is_due {

@@ -87,7 +87,8 @@ impl Worker {
         }
     }
 
-    /// Replaces this worker with a new one, and waits until the old one has released everything.
+    /// Replaces this worker with a new one, and waits for the old one to stop. Ignores a failure to
+    /// stop, because the old leases then expire by themselves.
     async fn restart(&mut self) {
         let _failed = std::mem::replace(self, self.queue.worker()).stop().await;
     }
