@@ -18,10 +18,11 @@ use crate::error::{is_full, is_learner, needs_login};
 use crate::link::{Link, SILENCE};
 use crate::{Error, Options, proto};
 
-/// The default time for which a request waits on a silent connection. It equals `etcdctl`'s
-/// timeout.
+/// The default time for which a request waits on a silent connection. It also limits the wait for a
+/// new connection or a ping. It equals `etcdctl`'s default command timeout.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(5);
-/// The largest flow-control window of HTTP/2. Unread streams would use up a smaller one.
+/// The flow-control window of a connection, in bytes: the largest that HTTP/2 allows. Unread
+/// streams could use up a smaller window, and block the other streams.
 const WINDOW: u32 = (1 << 31) - 1;
 
 /// A kind of traffic. Each has its own TCP connection, so that none waits behind another.
@@ -60,7 +61,8 @@ type Token = Arc<Option<AsciiMetadataValue>>;
 pub(crate) struct Transport {
     /// For each endpoint, one link for each [`Lane`].
     members: Vec<[Link; 4]>,
-    /// The failover count. Modulo the number of members, it is the index of the current endpoint.
+    /// The index of the current endpoint, modulo the number of members. Each failover adds 1, and
+    /// `Etcd::connect` sets it to each endpoint that it tries.
     pub(crate) turns: watch::Sender<usize>,
     options: Options,
     token: watch::Sender<Token>,
@@ -112,7 +114,8 @@ impl Transport {
         &self.members[turn % self.members.len()][lane as usize]
     }
 
-    /// Waits until `limit` expires on `link`, and returns the timeout error.
+    /// Waits until `limit` expires on `link`, and returns the timeout error. Also replaces the
+    /// link's connection if it has been silent for `SILENCE`.
     async fn expiry(link: &Link, limit: Limit) -> Status {
         let (Limit::Total(time) | Limit::Silence(time)) = limit;
         match limit {
@@ -184,7 +187,7 @@ impl Transport {
         }
     }
 
-    /// Logs in, if there is a user.
+    /// Logs in at endpoint `turn`, if the options contain a user name and password.
     pub(crate) async fn log_in(&self, turn: usize) -> Result<(), Status> {
         let token = self.token.borrow().clone();
         let late = |_| Status::deadline_exceeded("no response to the login request");

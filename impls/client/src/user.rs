@@ -26,7 +26,8 @@ pub(crate) struct User<B: Binding> {
 }
 
 impl<B: Binding> User<B> {
-    /// Starts a client in a task of its own. Its leases live for `ttl` after a renewal.
+    /// Starts a client in its own Tokio task. `ttl` is the time to live that the client requests
+    /// for its leases, if it has any.
     pub(crate) fn start(client: B::Client, binding: B, etcd: &Etcd, ttl: Duration) -> Self {
         let (requests, inbox) = unbounded_channel();
         let (outbox, reports) = unbounded_channel();
@@ -49,7 +50,7 @@ impl<B: Binding> User<B> {
     pub(crate) fn tell(&mut self, request: Request<B>) {
         self.is_waiting = true;
         if self.fault.is_none() {
-            // If the client has stopped, there will be no reply.
+            // The send fails only if the driver has stopped. `reply` then returns an error.
             let _sent = self.requests.send(request);
         }
     }

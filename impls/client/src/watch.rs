@@ -12,8 +12,8 @@ use crate::proto::{RangeRequest, Request, WatchCreate, WatchRequest, WatchRespon
 use crate::transport::{Answers, Lane};
 use crate::{Error, Etcd};
 
-/// The time without an event after which a client rereads watched keys, in case etcd has dropped
-/// one. A lock adds jitter to it.
+/// The longest time for which a client waits on a watch before it rereads the watched keys, in case
+/// etcd has dropped an event. A lock adds jitter to this time.
 pub(crate) const RECHECK: Duration = Duration::from_secs(60);
 
 type Stream = Answers<WatchRequest, WatchResponse>;
@@ -117,7 +117,8 @@ impl Watch {
         }
     }
 
-    /// Reads the first key. That renews the token, and finds out if the cluster was restored.
+    /// Sends a read of the first watched key, and discards the result. The read renews an expired
+    /// authentication token, and fails if the cluster's revision has gone backwards.
     async fn probe(&self) -> Result<(), Error> {
         let (Keys::One(key) | Keys::Between(key, _) | Keys::From(key)) = &self.keys;
         self.etcd.operate(Request::Range(RangeRequest::of(key).count_only())).await.map(drop)
@@ -138,9 +139,11 @@ impl Watch {
         Ok(stream)
     }
 
-    /// Handles a watch response. etcd never splits the events of one revision across responses.
+    /// Buffers the events of a watch response, and advances `from` past them. etcd sends all events
+    /// of one revision in the same response. Fails if etcd has cancelled the watch.
     fn hear(&mut self, answer: WatchResponse) -> Result<(), Error> {
-        // From 3.5 on, the proxy cancels a new watch if it cannot read the keys just then.
+        // From etcd 3.5 on, the gRPC proxy cancels a new watch if it cannot read the keys at that
+        // moment. A retry may succeed.
         if answer.canceled && is_transient(&answer.cancel_reason) {
             return Err(Error::Unanswered(answer.cancel_reason));
         }

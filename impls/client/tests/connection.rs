@@ -21,7 +21,7 @@ tests! {
 
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// An address at which nobody answers.
+/// Returns the URL of a loopback port on which no server listens.
 fn nobody() -> String {
     format!("http://{}", free_address())
 }
@@ -86,7 +86,7 @@ async fn a_watch_misses_nothing_when_a_member_is_lost() {
     etcd.execute(&put).await.unwrap().unwrap();
     let mut seen = changes(&mut watch, 1).await;
     drop(servers.remove(0));
-    // The put may happen more than once, since the client repeats it without an answer.
+    // This loop retries after an error, so etcd may apply the put more than once.
     let revision = loop {
         if let Ok(answer) = etcd.execute(&put).await {
             break answer.unwrap().revision;

@@ -1,4 +1,4 @@
-//! The cost of a hand-over or a task does not grow with the crowd.
+//! The cost of a lock hand-over, a task or an add, among many clients or queued tasks.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
@@ -27,8 +27,8 @@ tests! {
         a_crowd_of_adders_takes_turns;
 }
 
-/// The most bytes of one request for eight pages of a batch, with its response. The pages hold 128
-/// ids of six bytes.
+/// An upper bound on the bytes of one read from a batch (the workers' shared list of task ids),
+/// including the response. One read returns eight pages, which hold 128 ids of six bytes.
 const READ_OF_PAGES: f64 = 1_900.0;
 
 fn show(what: &str, Cost { requests, bytes, seconds }: &Cost) {
@@ -41,7 +41,8 @@ async fn lock_cost_is_constant(crowds: &[usize]) {
         let turns = async {
             let cost = hand_overs(&server, &etcd, waiters, || take_turn(etcd.clone())).await;
             show(&format!("a hand-over among {waiters}"), &cost);
-            // A hand-over takes two requests, plus at most one late read from joining the queue.
+            // Passing the lock to the next waiter takes two requests. The limit also allows for one
+            // late read by a waiter that has just joined the lock's queue.
             assert!(cost.requests < 3.5, "{cost:?}");
         };
         let whole = measure(&server, waiters, turns).await;
@@ -58,8 +59,8 @@ async fn deep_a_thousand_waiters() {
     lock_cost_is_constant(&[200, 1_000]).await;
 }
 
-/// Returns the cost of a task in a queue of 500, and that of the first `done` of `tasks` tasks.
-/// Checks that the requests do not grow.
+/// Returns the cost per task in a queue of 500, and for the first `done` of `tasks` tasks. Asserts
+/// that the requests per task grow by less than 10%.
 async fn queue_costs(tasks: usize, done: usize, workers: usize, connections: usize) -> [Cost; 2] {
     let few = queue_cost((500, 500), workers, connections).await;
     let many = queue_cost((done, tasks), workers, connections).await;
@@ -71,18 +72,18 @@ async fn queue_costs(tasks: usize, done: usize, workers: usize, connections: usi
     [few, many]
 }
 
-/// Checks that a backlog adds nothing to the cost of the first 500 tasks.
+/// Asserts that a backlog adds less than 10% to the requests and bytes of the first 500 tasks.
 async fn backlog_costs_nothing(tasks: usize, workers: usize) {
     let [few, many] = queue_costs(tasks, 500, workers, 1).await;
     assert!(many.bytes < few.bytes * 1.1, "{few:?} {many:?}");
 }
 
-/// Checks that a task costs 50 workers no more than it costs one worker in a short queue, plus at
-/// most one read of the batch's pages.
+/// Asserts that a task costs 50 workers about as much as it costs one worker in a short queue, plus
+/// at most one read from the batch (the workers' shared list of task ids).
 ///
-/// A worker reads 128 entries of the batch at once, and other workers draw most of them. How often
-/// it reads again depends on the workers' timing. A run of 500 tasks is not a valid baseline: its
-/// workers are still starting, and the end of the batch cuts many reads short.
+/// A worker reads 128 ids at once, and other workers claim most of those tasks. How often it reads
+/// again depends on timing. So 50 workers on 500 tasks are no baseline for the bytes: they are
+/// still starting, and the end of the batch cuts many reads short.
 async fn crowd_cost_is_bounded(tasks: usize, connections: usize) {
     let alone = queue_cost((500, 500), 1, 1).await;
     let [_, many] = queue_costs(tasks, tasks, 50, connections).await;
@@ -178,7 +179,8 @@ async fn a_task_takes_few_requests_beside_many_running_ones() {
     };
     let cost = measure(&server, 150, tasks).await;
     show("beside 300 running tasks", &cost);
-    // Each listing reads the names of the running tasks and of their claims, once.
+    // The byte limit allows each listing of the queue to read the keys of the 300 running tasks and
+    // of their claims once.
     assert!(cost.requests < 12.0 && cost.bytes < 30_000.0, "{cost:?}");
     // A worker must still find a failed task among all the running ones.
     let failed = jobs.pop().unwrap();
@@ -214,8 +216,9 @@ async fn a_crowd_of_adders_takes_turns() {
     assert!(requests < 15.0, "{requests} requests for an add");
 }
 
-/// Adds 1, and counts it in `total`. On a busy machine an add may time out while it waits for its
-/// turn. It is then retried, unless 200 other adds have overtaken it, which counts as starvation.
+/// Adds 1 to `counter`, and counts the add in `total`. Makes up to 20 attempts, because an add may
+/// time out on a busy machine. Panics if an attempt fails after 200 other adds have overtaken this
+/// one, which counts as starvation.
 async fn add_in_turn(counter: &mut Counter, number: u64, total: &AtomicU64) {
     let before = total.load(Relaxed);
     for _ in 0..20 {

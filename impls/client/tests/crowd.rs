@@ -12,11 +12,12 @@ use tokio::time::{sleep, timeout};
 
 use crate::server::{Server, filled, read, write};
 
-/// The time to live, in seconds. No waiter or worker runs long enough to renew its lease.
+/// The time to live of the leases, in seconds. It is so long that no renewal adds to the cost.
 pub(crate) const TTL: u32 = 6_000;
 const PATIENCE: Duration = Duration::from_secs(1_800);
 
-/// The cost of one hand-over or task, by etcd's own metrics.
+/// The average cost of one operation, such as a lock hand-over or a task. The requests and bytes
+/// come from etcd's metrics.
 #[derive(Debug)]
 pub(crate) struct Cost {
     pub(crate) requests: f64,
@@ -40,7 +41,8 @@ async fn measure_without_deadline(server: &Server, units: usize, work: impl Futu
     Cost { requests, bytes, seconds }
 }
 
-/// Queues `waiters` clients behind a holder, and measures from its release until all have finished.
+/// Queues `waiters` clients behind a lock's holder, and returns the average cost of a hand-over,
+/// measured from the holder's release until all have finished. Each client runs `turn`.
 pub(crate) async fn hand_overs<F>(
     server: &Server,
     etcd: &Etcd,
@@ -88,7 +90,8 @@ pub(crate) async fn fill(etcd: &Etcd, tasks: usize) {
     }
 }
 
-/// Completes `tasks` tasks with one worker per connection, and returns the cost of one task.
+/// Completes `tasks` tasks with one worker for each element of `connections`, and returns the
+/// average cost of a task.
 pub(crate) async fn work(server: &Server, connections: &[Etcd], tasks: usize) -> Cost {
     let left = Arc::new(Semaphore::new(tasks));
     let workers = connections.iter().map(|etcd| {
@@ -99,7 +102,8 @@ pub(crate) async fn work(server: &Server, connections: &[Etcd], tasks: usize) ->
                     let job = worker.next().await.expect("there is a task");
                     job.complete("", vec![filled("effects", 0)]).await
                 };
-                // The deadline is for one task, because a busy machine may take long for all.
+                // Each task has its own timeout, because the whole run may be slow on a busy
+                // machine.
                 let status = timeout(PATIENCE, task).await.expect("the task ends");
                 assert_eq!(status, Ok(Status::Done("".into())));
             }
@@ -111,7 +115,6 @@ pub(crate) async fn work(server: &Server, connections: &[Etcd], tasks: usize) ->
     cost
 }
 
-/// Opens `count` connections.
 pub(crate) async fn connect(server: &Server, count: usize) -> Vec<Etcd> {
     let mut connections = Vec::new();
     for _ in 0..count {

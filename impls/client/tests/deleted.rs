@@ -24,7 +24,8 @@ async fn delete(etcd: &Etcd, prefix: &[u8]) {
     write(etcd, Operation::DeleteRange(tasks)).await;
 }
 
-/// Gives each worker a task, and deletes the first of them. Its claim stays.
+/// Lets each worker claim a task, and returns the jobs. Deletes the first job's task from etcd, but
+/// leaves its claim.
 async fn with_one_deleted<'w>(etcd: &Etcd, workers: &'w mut [Worker]) -> Vec<Job<'w>> {
     fill(etcd, workers.len()).await;
     let mut jobs = Vec::new();
@@ -71,8 +72,8 @@ async fn the_claim_of_a_deleted_task_hides_no_failed_task() {
     assert_eq!(soon(worker.next()).await.unwrap().id, id);
 }
 
-/// Each round uses a new worker on a new connection, and a new task is always available. So no
-/// worker has to wait, and none lists the queue a second time.
+/// A failed task must get its second attempt, although a new task is always available. Each round
+/// submits a task, and starts a new worker on a new connection.
 async fn a_stream_of_new_tasks_starves_no_failed_task() {
     let (server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", TTL, 2);

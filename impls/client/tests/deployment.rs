@@ -120,7 +120,7 @@ async fn long_an_outage_is_reported_with_its_cause_and_ends() {
 }
 
 async fn long_a_lease_lasts_as_long_as_etcd_has_granted() {
-    // The shortest lease is one and a half election timeouts: 15 seconds.
+    // etcd's shortest lease lasts one and a half election timeouts, which is 15 seconds here.
     let flags = ["--election-timeout=10000", "--heartbeat-interval=1000"];
     let (mut server, etcd) = Server::with(&flags, Options::new()).await;
     let (lock, mut guard) = (Lock::new(&etcd, "lock", 1), None);
@@ -145,7 +145,7 @@ async fn running_clients_report_a_restore() {
     until(async || says_so(soon(watch.next()).await.unwrap_err())).await;
     soon(guard.lost()).await;
     assert!(says_so(Counter::new(&etcd, "count").add(1).await.unwrap_err()));
-    // The failed client has left no key that blocks the lock.
+    // The clients that failed after the restore must have left no key that blocks the lock.
     let etcd = Etcd::connect([&server.endpoint]).await.unwrap();
     soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap();
 }

@@ -1,4 +1,5 @@
-//! The same random requests for a real etcd and for the store of `bisim`: all answers are equal.
+//! Differential tests: a real etcd and `bisim::store::Store` must respond alike to the same
+//! requests.
 
 use std::time::Duration;
 
@@ -46,7 +47,7 @@ fn lease() -> impl Strategy<Value = LeaseId> {
     (0..5_u64).prop_map(LeaseId)
 }
 
-/// A revision that keys are likely to have.
+/// Generates revision 0 or a recent revision, which a key is likely to have.
 fn revision(now: Revision) -> impl Strategy<Value = Revision> {
     prop_oneof![Just(0), now.0.saturating_sub(12)..=now.0].prop_map(Revision)
 }
@@ -93,7 +94,7 @@ fn operation(now: Revision) -> impl Strategy<Value = Operation> {
 fn request(now: Revision) -> impl Strategy<Value = Request> {
     prop_oneof![
         12 => operation(now).prop_map(Request::from),
-        // No lease ends during the test by itself.
+        // The time to live is so long that no lease expires during the test.
         1 => (lease(), 1_000..2_000_u32).prop_map(|(id, ttl)| Request::LeaseGrant { id, ttl }),
         1 => lease().prop_map(Request::LeaseKeepAlive),
         1 => lease().prop_map(Request::LeaseRevoke),
@@ -175,7 +176,7 @@ async fn shrink(mut requests: Vec<Request>, mut why: String) -> (Vec<Request>, S
 
 async fn etcd_and_the_store_give_the_same_answers() {
     let requests = requests();
-    // A request that is too large is a test of its own.
+    // The random requests must cause every store error except `TooLarge`, which other tests cover.
     for error in Error::ALL.into_iter().filter(|error| *error != Error::TooLarge) {
         assert!(expected(&requests).0.contains(&Err(error)), "no request is refused: {error}");
     }
@@ -195,7 +196,7 @@ async fn a_lease_that_runs_out_deletes_its_keys_in_one_revision_and_in_order() {
     for request in &requests {
         etcd.execute(request).await.unwrap().unwrap();
     }
-    // In the store, the driver revokes a lease that has run out.
+    // `Store` has no clock, so an explicit revocation stands in for the expiry of the lease.
     let (results, events) = expected(&[&requests[..], &[Request::LeaseRevoke(lease)]].concat());
     let revision = Revision(5);
     assert_eq!(results.last(), Some(&Ok(Response { revision, answer: Answer::Lease })));

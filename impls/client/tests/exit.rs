@@ -9,8 +9,8 @@ use crate::server::{Server, read, soon, until};
 
 tests! {
     [ETCD]:
-        a_worker_that_has_stopped_has_left_the_line,
-        an_add_that_has_returned_has_left_the_line;
+        a_stopped_worker_leaves_no_leased_key,
+        a_completed_add_leaves_no_leased_key;
 }
 
 /// Runs `program` on its own runtime and then drops the runtime, as a process exit would. Returns
@@ -23,12 +23,13 @@ async fn left_by(program: impl AsyncFnOnce(&Server) + Send + 'static) -> Vec<Str
     keys.filter(|kv| kv.lease.0 != 0).map(|kv| kv.key.to_string()).collect()
 }
 
-async fn a_worker_that_has_stopped_has_left_the_line() {
+async fn a_stopped_worker_leaves_no_leased_key() {
     let left = left_by(async |server| {
         let connections = connect(server, 2).await;
         let [mut one, mut other] =
             [0, 1].map(|at| Queue::new(&connections[at], "jobs", TTL, 1).worker());
-        // One has the turn, and the other waits for it.
+        // Idle workers queue for the lock `jobs/.turn`. Wait until one worker holds that lock and
+        // the other waits for it.
         let line = Keys::prefix(&"jobs/.turn/".into());
         tokio::select! {
             job = one.next() => panic!("{job:?}"),
@@ -40,7 +41,7 @@ async fn a_worker_that_has_stopped_has_left_the_line() {
     assert_eq!(left.await, [""; 0]);
 }
 
-async fn an_add_that_has_returned_has_left_the_line() {
+async fn a_completed_add_leaves_no_leased_key() {
     let left = left_by(async |server| {
         let etcd = Etcd::connect([&server.endpoint]).await.unwrap();
         let adders = (0..8).map(|_| Counter::new(&etcd, "count"));

@@ -14,7 +14,7 @@ tests! {
     [ETCD]:
         one_client_at_a_time_holds_the_lock,
         a_holder_that_was_overtaken_changes_nothing,
-        who_stops_waiting_leaves_the_queue,
+        a_cancelled_waiter_leaves_the_queue,
         the_holder_learns_that_etcd_is_gone,
         a_write_that_is_too_large_does_not_lose_the_lock,
         a_write_has_the_documented_limits,
@@ -52,7 +52,7 @@ async fn one_client_at_a_time_holds_the_lock() {
     let add = async |etcd: Etcd| {
         for _ in 0..ROUNDS {
             let guard = Lock::new(&etcd, "lock", 10).acquire().await.unwrap();
-            // Without the lock, another client would change the value between the two.
+            // Without the lock, another client could change `count` between the read and the write.
             let before = read(&etcd, &Bytes::from("count")).await;
             let before = before.first().map_or(0, |kv| kv.value.len());
             guard.write(put("count", &"x".repeat(before + 1))).await.unwrap();
@@ -88,7 +88,8 @@ async fn the_lock_and_that_of_etcdctl_exclude_each_other() {
     assert_eq!(keys[0].create_revision, guard.token().0);
     assert!(other.wait().unwrap().success());
 
-    // The other way round, etcdctl prints the queue when it holds the lock.
+    // Now etcdctl waits for this client's lock. Once it holds the lock, it prints the keys under
+    // `lock/`, and only its own key must be left.
     let show = ["etcdctl", "get", "--prefix", "--keys-only", "lock/"];
     let mut other = etcdctl(&[&["lock", "lock", "--"], &show[..]].concat());
     until_queue_has(&etcd, 2).await;
@@ -113,7 +114,7 @@ async fn a_holder_that_was_overtaken_changes_nothing() {
     assert_eq!(old.release().await, Err(Error::Lost));
 }
 
-async fn who_stops_waiting_leaves_the_queue() {
+async fn a_cancelled_waiter_leaves_the_queue() {
     let (_server, etcd) = Server::start().await;
     let lock = Lock::new(&etcd, "lock", 3_000);
     let guard = lock.acquire().await.unwrap();

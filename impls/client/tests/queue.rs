@@ -16,14 +16,14 @@ tests! {
         a_task_that_is_dropped_is_tried_again_until_it_is_dead,
         a_worker_that_waits_finds_a_new_task_at_once,
         a_worker_that_stopped_waiting_claims_nothing,
-        a_claim_that_nobody_saw_is_no_attempt,
+        a_claim_that_the_user_never_received_uses_no_attempt,
         a_worker_goes_on_after_a_cancelled_completion,
         the_largest_task_can_be_claimed_and_buried,
         a_task_of_the_documented_size_outlives_its_worker_as_a_dead_letter,
         ended_tasks_are_listed_in_pages_and_removed,
         a_damaged_batch_loses_no_task,
         tasks_with_long_names_are_done_in_order,
-        a_connection_that_vanishes_in_its_turn_blocks_no_other,
+        an_idle_worker_that_crashes_blocks_no_other,
         long_cancelled_calls_lose_no_task_and_no_attempt,
         a_run_whose_result_was_removed_does_not_submit_its_task_again;
 }
@@ -102,7 +102,7 @@ async fn a_worker_that_stopped_waiting_claims_nothing() {
     assert_eq!(soon(other.next()).await.unwrap().attempt, 1);
 }
 
-async fn a_claim_that_nobody_saw_is_no_attempt() {
+async fn a_claim_that_the_user_never_received_uses_no_attempt() {
     let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
     queue.submit("a", "data").await.unwrap();
@@ -239,7 +239,8 @@ async fn tasks_with_long_names_are_done_in_order() {
     let flags = ["--max-request-bytes=20000"];
     let (_server, etcd) = Server::with(&flags, Options::new()).await;
     let queue = Queue::new(&etcd, "jobs", 600, 1);
-    // One page of the shorter names fits into a request, and none of the longer ones.
+    // Workers store task ids in pages of 16. One page of 1,100-byte ids fits into a request of
+    // 20,000 bytes, and a page of 1,500-byte ids does not.
     for length in [1_100, 1_500] {
         let ids = Vec::from_iter((0..20).rev().map(|id| format!("{id:length$}")));
         for id in &ids {
@@ -254,7 +255,7 @@ async fn tasks_with_long_names_are_done_in_order() {
     }
 }
 
-async fn a_connection_that_vanishes_in_its_turn_blocks_no_other() {
+async fn an_idle_worker_that_crashes_blocks_no_other() {
     let (server, etcd) = Server::start().await;
     let endpoint = server.endpoint.clone();
     let process = tokio::runtime::Runtime::new().unwrap();

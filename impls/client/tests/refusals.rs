@@ -11,7 +11,7 @@ use crate::server::{Server, filled, free_address, read, soon, write};
 tests! {
     []:
         a_refusal_after_a_lost_answer_leaves_the_outcome_unknown,
-        the_limit_of_one_member_says_nothing_about_a_copy_at_another;
+        a_retry_that_is_too_large_for_another_member_leaves_the_outcome_unknown;
     [ETCD]:
         a_member_that_is_still_starting_is_passed_over,
         a_request_that_a_learner_refuses_goes_to_the_next_member;
@@ -19,7 +19,8 @@ tests! {
         a_full_database_refuses_only_what_it_has_not_done;
 }
 
-/// Starts a server that answers with these errors in order, and then repeats the last one.
+/// Starts a fake etcd, and returns its address. It fails key-value requests with `errors` in order,
+/// and then repeats the last error. It denies all other requests.
 async fn scripted(errors: Vec<Status>) -> String {
     let listener = TcpListener::bind(free_address()).await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
@@ -28,7 +29,7 @@ async fn scripted(errors: Vec<Status>) -> String {
     tokio::spawn(async move {
         while let Ok((socket, _)) = listener.accept().await {
             let Ok(mut connection) = h2::server::handshake(socket).await else { continue };
-            // A request that is dropped would reset its stream.
+            // Keep the requests alive, because dropping a request would reset its HTTP/2 stream.
             let mut requests = Vec::new();
             while let Some(Ok((request, mut respond))) = connection.accept().await {
                 let error = match request.uri().path().contains("KV/") {
@@ -42,7 +43,7 @@ async fn scripted(errors: Vec<Status>) -> String {
     address
 }
 
-/// The answer for a user who may connect, but not use the key.
+/// Returns etcd's error for a user who may connect, but may not access the key.
 fn denied() -> Status {
     Status::permission_denied("etcdserver: permission denied")
 }
@@ -56,7 +57,7 @@ async fn a_refusal_after_a_lost_answer_leaves_the_outcome_unknown() {
     assert_eq!(counter.add(1).await, Err(Error::Refused(denied().message().into())));
 }
 
-async fn the_limit_of_one_member_says_nothing_about_a_copy_at_another() {
+async fn a_retry_that_is_too_large_for_another_member_leaves_the_outcome_unknown() {
     let lost = scripted(vec![denied(), Status::unavailable("etcdserver: request timed out")]).await;
     let strict = scripted(vec![Status::invalid_argument("etcdserver: request is too large")]).await;
     let queue = Queue::new(&Etcd::connect([lost, strict]).await.unwrap(), "jobs", 600, 1);
@@ -88,7 +89,7 @@ macro_rules! until_full {
             match $attempt {
                 Ok(_) => $number += 1,
                 Err(Error::Refused(why)) if why.contains("space") => break $number..=$number,
-                // A busy machine has missed a deadline.
+                // The last attempt may or may not have been applied, for example after a timeout.
                 Err(Error::Unanswered(why)) if why.contains("unknown") => {
                     break $number..=$number + 1;
                 }
@@ -99,8 +100,8 @@ macro_rules! until_full {
 }
 
 async fn a_full_database_refuses_only_what_it_has_not_done() {
-    // etcd updates its size at each backend commit. Frequent commits make it reach the quota while
-    // requests are in flight.
+    // etcd updates its database size at each backend commit. A small batch limit makes commits
+    // frequent, so that the database reaches its quota while requests are in flight.
     let flags = ["--quota-backend-bytes=800000", "--backend-batch-limit=10"];
     let (server, etcd) = Server::with(&flags, Options::new()).await;
     let ended = Queue::new(&etcd, "ended", 600, 1);

@@ -23,14 +23,14 @@ use crate::server::{Server, filled};
 /// The length of the header of a gRPC message.
 const HEADER: usize = 5;
 
-/// What a relay does besides passing calls on.
+/// The behaviour that a relay imitates while it forwards gRPC calls to etcd.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Quirk {
     /// A keys-only range omits leases, as in etcd 3.7.
     OmitsLeases,
     /// Only root may ask for the status, as in etcd 3.6.0 to 3.6.11.
     StatusNeedsRoot,
-    /// Before each read, etcd forgets all past revisions.
+    /// The relay compacts etcd's history before it forwards each `Range` call.
     Compacts,
     /// A keep-alive renews nothing, and is answered late with the lease's remaining time. The
     /// `grpc-proxy` of etcd 3.5.30 does that for a user with a password.
@@ -64,7 +64,7 @@ where
     address.to_string()
 }
 
-/// Connects through a relay with a quirk.
+/// Connects to `server` through a new relay that imitates `quirk`.
 pub(crate) async fn relay(server: &Server, quirk: Quirk) -> Etcd {
     let endpoint = server.endpoint.clone();
     let serve = move |client, server| serve(client, server, quirk, endpoint.clone());
@@ -125,7 +125,8 @@ async fn serve(client: TcpStream, server: TcpStream, quirk: Quirk, endpoint: Str
     }
 }
 
-/// Returns the message that replaces the client's, if the quirk changes this request about a lease.
+/// Rewrites a lease request according to `quirk`. Returns the new message, `Some(None)` if the
+/// request stays unchanged, or `None` if its stream fails.
 async fn lease_request(
     quirk: Quirk,
     uri: &mut Uri,
@@ -133,7 +134,8 @@ async fn lease_request(
 ) -> Option<Option<Bytes>> {
     match quirk {
         Quirk::AnswersRemainingTime if uri.path().ends_with("/LeaseKeepAlive") => {
-            // The messages of both methods have the lease and its time in the same fields.
+            // Turn the keep-alive into a `LeaseTimeToLive` call. Both methods use the same protobuf
+            // fields for the lease id and the time to live.
             *uri = uri.to_string().replace("KeepAlive", "TimeToLive").parse().unwrap();
             sleep(Duration::from_millis(500)).await;
             next(body).await
@@ -217,7 +219,8 @@ async fn compact(endpoint: String) {
     grpc.unary(request, path.parse().unwrap(), ProstCodec::<_, ()>::default()).await.unwrap();
 }
 
-/// Connects over links that each pass 50,000 bytes a second. Also returns their count of bytes.
+/// Connects through a relay that forwards at most 50,000 bytes a second in each direction of each
+/// TCP connection. Also returns a counter of all forwarded bytes.
 pub(crate) async fn slow_link(server: &Server) -> (Etcd, Arc<AtomicUsize>) {
     async fn trickle(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, sum: Arc<AtomicUsize>) {
         let mut buffer = [0; 2_500];

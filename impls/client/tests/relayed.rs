@@ -36,7 +36,7 @@ async fn a_waiter_is_idle_and_acquires_if_keys_only_omits_leases() {
     until(async || server.metric("etcd_debugging_mvcc_watcher_total") == 2.0).await;
     let before = server.metric("grpc_server_started_total");
     sleep(Duration::from_millis(300)).await;
-    // The holder and the waiter may each still read that key once.
+    // The holder and the waiter may each still read the holder's key once, but must not poll.
     assert!(server.metric("grpc_server_started_total") <= before + 2.0);
     assert!(!waiter.is_finished());
     holder.release().await.unwrap();
@@ -97,7 +97,8 @@ async fn a_full_database_that_accepts_deletes_removes_tasks_and_refuses_the_rest
     let is_full = |error| matches!(error, Error::Refused(why) if why.contains("space exceeded"));
     let queue = Queue::new(&full, "jobs", TTL, 1);
     let mut counter = Counter::with_client(&full, "count", "till", 2);
-    // etcd refuses a repeated request too, and the client finds its answer by reading.
+    // Task `a` and add number 1 were applied before the database was full. The relay refuses their
+    // repetitions, so the client must find the original results by reading.
     assert_eq!(queue.submit("a", "").await, Ok(Status::Done("sent".into())));
     assert_eq!(counter.add_once(1, 5).await.map(|added| added.value), Ok(5));
     assert!(is_full(queue.submit("b", "").await.unwrap_err()));
@@ -116,7 +117,7 @@ async fn long_a_holder_learns_in_time_that_its_keep_alives_renew_nothing() {
     let etcd = etcd.with_deadline(Duration::from_secs(15));
     let queue = Queue::new(&etcd, "jobs", SECONDS, 1);
     queue.submit("a", "").await.unwrap();
-    // Both leases begin after this time, so neither ends before `SECONDS` have passed.
+    // The lock's and the worker's leases start after `began`, and last at least `SECONDS`.
     let began = Instant::now();
     let holder = async {
         Lock::new(&etcd, "lock", SECONDS).acquire().await.unwrap().lost().await;
@@ -127,7 +128,8 @@ async fn long_a_holder_learns_in_time_that_its_keep_alives_renew_nothing() {
         began.elapsed()
     };
     let (holder, worker) = soon(async { tokio::join!(holder, worker) }).await;
-    // An answer with little time left does not shorten what the grant has promised.
+    // Both clients must report the loss in the last tenth of the granted time to live. A keep-alive
+    // response with little time left must not make them report it earlier.
     let ttl = Duration::from_secs(SECONDS.into());
     let in_time = ttl * 9 / 10..ttl;
     assert!(in_time.contains(&holder) && in_time.contains(&worker), "{holder:?}, {worker:?}");
@@ -142,7 +144,8 @@ async fn long_a_lease_that_is_shorter_than_requested_is_renewed_and_lost_in_time
     soon(guard.lost()).await;
 }
 
-/// The payload takes 18 seconds each time, which is longer than every deadline of the client.
+/// One transfer of the payload over the slow link takes 18 seconds. That exceeds the client's
+/// timeouts of 5 and 15 seconds, but the client must not resend the request.
 async fn deep_a_slow_request_is_sent_once() {
     const PAYLOAD: usize = 900_000;
     let (server, _) = Server::start().await;

@@ -105,7 +105,8 @@ async fn a_user_logs_in_again_when_the_token_is_void() {
     let guard = Lock::new(&etcd, "app/held", 600).acquire().await.unwrap();
     assert!(matches!(guard.write(vec![filled("other", 1)]).await, Err(Error::Refused(_))));
     assert!(matches!(Counter::new(&etcd, "other").add(1).await, Err(Error::Refused(_))));
-    // etcd forgets all tokens.
+    // Disabling and re-enabling authentication invalidates all tokens, so clients must log in
+    // again.
     let logins = || server.metric("grpc_server_started_total{grpc_method=\"Authenticate\"");
     server.etcdctl("--user=root:root auth disable").await;
     server.etcdctl("auth enable").await;

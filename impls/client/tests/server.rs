@@ -14,7 +14,7 @@ use bisim_client::{Etcd, Options};
 use bisim_test_support::{Process, output};
 use tokio::time::{sleep, timeout};
 
-/// The longest time until new servers answer.
+/// The timeout for new servers to respond, and for helpers such as `soon`, `until` and `read`.
 const START: Duration = Duration::from_secs(90);
 
 /// A loopback address that is free, and that no other test of this process gets.
@@ -42,12 +42,11 @@ pub(crate) struct Server {
 }
 
 impl Server {
-    /// Starts a server.
     pub(crate) async fn start() -> (Self, Etcd) {
         Self::with(&[], Options::new()).await
     }
 
-    /// Starts a server with more flags. It uses TLS if they name a certificate.
+    /// Starts a server with extra etcd `flags`. It uses TLS if they include `--cert-file`.
     pub(crate) async fn with(flags: &[&str], options: Options) -> (Self, Etcd) {
         let (mut servers, etcd) = Self::launch(1, flags, options).await;
         (servers.remove(0), etcd)
@@ -55,7 +54,7 @@ impl Server {
 
     /// Starts a cluster of `size` servers.
     pub(crate) async fn cluster(size: usize) -> (Vec<Self>, Etcd) {
-        // Without pre-vote, a member that a busy machine holds up deposes the leader.
+        // Without pre-vote, a member that stalls on a busy machine could depose the leader.
         Self::launch(size, &["--pre-vote"], Options::new()).await
     }
 
@@ -184,7 +183,7 @@ impl Server {
     }
 }
 
-/// The name of a server: its port.
+/// Returns the port of the URL `peer`, which serves as the member's name.
 fn name(peer: &str) -> &str {
     peer.rsplit(':').next().expect("an address has a port")
 }
@@ -196,7 +195,6 @@ impl Drop for Server {
     }
 }
 
-/// Reads keys.
 pub(crate) async fn read(etcd: &Etcd, keys: impl Into<Keys>) -> Vec<KeyValue> {
     let etcd = etcd.clone().with_deadline(START);
     match etcd

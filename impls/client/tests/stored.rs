@@ -1,8 +1,8 @@
-//! The keys that release dadb819 left in etcd when its process was killed, with all their hints.
+//! Tests on the keys that a client of release 0.1.1 left in etcd when its process was killed.
 //!
-//! It had submitted the tasks `t00` to `t39` with two attempts each. `t00` is done, `t01` has
-//! failed once, `t02` is claimed, and no user saw the claim of `t03`. A worker of the queue `idle`
-//! had the turn.
+//! The client had submitted the tasks `t00` to `t39` with two attempts each. `t00` is done, `t01`
+//! has failed once, `t02` is claimed, and no user saw the claim of `t03`. A worker held the lock
+//! `idle/.turn`, which lets one worker at a time list the queue `idle`.
 
 use bisim::store::{Bytes, Keys, LeaseId, Put, Request};
 use bisim_client::{Counter, Etcd, Lock, Queue, Status};

@@ -1,5 +1,5 @@
-//! The checks at the end: the history is linearizable, so that each add counts once; each task has
-//! had its effect once; and the resource has accepted no stale token.
+//! The checks after a run with fault injection: the history is linearizable, each task has had its
+//! effect exactly once, and etcd has accepted no write with a stale fencing token.
 
 use std::fs::File;
 use std::path::Path;

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 
 use super::history::History;
 
-/// The time to live of all leases, in seconds: the shortest that etcd allows.
+/// The time to live of the lock's and the workers' leases, in seconds: etcd's default minimum.
 const TTL: u32 = 2;
 
 /// Runs the counter, lock and queue workloads until standard input closes.
@@ -74,7 +74,7 @@ async fn work(etcd: &Etcd, mut history: History, mut end: watch::Receiver<bool>)
         // The claim can fail while the cluster has no leader.
         let Ok(job) = job else { continue };
         sleep(Duration::from_millis(50)).await;
-        // The result of a task is a register, which is written once.
+        // The history models a task's result as a register, and its completion as a write.
         let id = job.id.clone();
         history.begin(&format!("jobs/{id}"), "write", json!(id.to_string()));
         let effect = Put::new(&[b"effect/", &id[..]].concat().into(), "");
@@ -107,7 +107,7 @@ pub(super) async fn submit(etcd: &Etcd, mut history: History, until: Instant) ->
         history.begin(&format!("jobs/{id}"), "read", json!(null));
         let submitted = queue.submit(&id, "").await;
         history.end(&submitted, result);
-        // Without an answer, the same task is submitted again.
+        // If the submission has failed, the next iteration submits the same id again.
         tasks += usize::from(submitted.is_ok());
         sleep(Duration::from_millis(50)).await;
     }

@@ -39,10 +39,11 @@ pub(super) fn read(path: &Path) -> Vec<Value> {
     lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-/// Returns the process that believes that it holds the lock, according to the history.
+/// Returns the process that has just acquired the lock, if the history's latest lock event is a
+/// successful `acquire`. Ignores events with an unknown outcome.
 pub(super) fn holder(path: &Path) -> Option<usize> {
     let lines = read_to_string(path).unwrap();
-    // The last line may not be whole yet.
+    // Skip a line that does not parse: a client may still be writing the last one.
     let event = lines.lines().rev().find_map(|line| {
         let event = line.contains(r#""key":"lock""#).then(|| serde_json::from_str(line).ok())??;
         Some(event).filter(|event: &Value| event["type"] != "info")

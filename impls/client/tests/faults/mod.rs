@@ -29,7 +29,8 @@ tests! {
 }
 
 const CLIENTS: usize = 3;
-/// The timeout for each wait, such as for the remaining work after fault injection ends.
+/// The time limit for the remaining tasks to finish, for the clients to exit, and for another
+/// client to take the lock from a suspended holder.
 const END: Duration = Duration::from_secs(60);
 
 async fn twenty_seconds() {
@@ -43,7 +44,7 @@ async fn deep_five_minutes() {
 /// The environment variables that pass a client process its endpoints, history file and number.
 const VARIABLES: [&str; 3] = ["BISIM_ENDPOINTS", "BISIM_HISTORY", "BISIM_CLIENT"];
 
-/// Returns the work of this process, if another test has started it as a client.
+/// Returns the client workload if a test has spawned this process as a client, or else `None`.
 pub(crate) fn own_client() -> Option<impl Future<Output = ()>> {
     let [Ok(endpoints), Ok(history), Ok(number)] = VARIABLES.map(env::var) else { return None };
     let number = number.parse().unwrap();
@@ -101,7 +102,7 @@ fn leader(servers: &[Server]) -> Option<usize> {
         let mut etcdctl = Command::new("etcdctl");
         etcdctl.env("ETCDCTL_API", "3").args(["endpoint", "status", "--command-timeout=1s"]);
         let output = output(etcdctl.args(["--endpoints", &server.endpoint]));
-        // The address, the name, the version, the size, and then whether it leads.
+        // `etcdctl` prints the endpoint, id, version and database size, and then "is leader".
         String::from_utf8_lossy(&output.stdout).split(", ").nth(4) == Some("true")
     };
     servers.iter().position(leads)
@@ -145,8 +146,8 @@ async fn stop_holders(clients: &[Process], history: &Path, until: Instant) -> us
     stops
 }
 
-/// Ends the leases of the lock and of a task early, as if etcd's clock were too fast. Their clients
-/// do not notice at once. Returns how many it has ended.
+/// Repeatedly revokes the leases of the lock's holder and of the oldest task claim, as if etcd's
+/// clock ran too fast. Returns the number of revoked leases.
 async fn end_leases(etcd: &Etcd, until: Instant) -> usize {
     let mut ends = 0;
     while Instant::now() < until {
@@ -154,7 +155,7 @@ async fn end_leases(etcd: &Etcd, until: Instant) -> usize {
         sleep(Duration::from_millis(770)).await;
         for claims in ["lock/", "jobs/claim/"] {
             let claims = Range::of(Keys::prefix(&claims.into()));
-            // There may be no leader.
+            // The read can fail while the cluster has no leader.
             let Ok(Ok(response)) = etcd.execute(&claims.into()).await else { continue };
             let Answer::Range { kvs, .. } = response.answer else { continue };
             if let Some(oldest) = kvs.iter().min_by_key(|kv| kv.create_revision) {
