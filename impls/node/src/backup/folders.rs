@@ -1,9 +1,9 @@
 //! Builds a backup of a stopped cluster from its members' data folders.
 //!
-//! It brings the folders' states to the highest index that any of them has applied, and applies the
-//! [undecided](super::undecided) entries that a new leader would keep. The backup holds the most
-//! common result. Unacknowledged commands may take effect too. That is safe, because their clients
-//! saw an unknown outcome.
+//! It brings the folders' states to the highest index that any of them has applied. It then applies
+//! the [undecided](super::undecided) entries that a new leader would keep. If the states' digests
+//! differ, the backup holds the most common state. Unacknowledged commands may take effect too,
+//! which is safe because their clients saw an unknown outcome.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -40,7 +40,7 @@ pub struct FolderBackup {
 /// A stopped member, recovered in memory.
 pub(crate) struct Source<C: Core, M: StateMachine> {
     journal: Journal<C::Hard>,
-    /// The member as it recovers from exactly the records of `journal`.
+    /// The member that results from replaying the records of `journal`.
     pub(crate) member: Member<C, Encoded<M>>,
 }
 
@@ -146,7 +146,8 @@ impl<C: Core, M: StateMachine> Source<C, M> {
         Self { journal, member }
     }
 
-    /// Applies `entries` after the last applied one, by adding them to the journal and recovering.
+    /// Applies `entries` after the last applied entry. Appends them to the journal, and then
+    /// recovers the member from that journal again.
     fn extend(self, entries: Vec<Entry>) -> Self {
         let last = self.journal.records().last().filter(|_| !entries.is_empty());
         let Some(mut record) = last.cloned() else { return self };
@@ -160,7 +161,8 @@ impl<C: Core, M: StateMachine> Source<C, M> {
     }
 }
 
-/// Merges `sources` into one member that has applied both their decided and undecided entries.
+/// Merges `sources` into one member. The result has applied every entry that a source has applied,
+/// and then the undecided entries that a new leader would keep, up to any membership change.
 /// Returns `None` if `sources` is empty.
 pub(crate) fn merge<C: Undecided, M: StateMachine>(
     sources: Vec<Source<C, M>>,
@@ -170,16 +172,17 @@ pub(crate) fn merge<C: Undecided, M: StateMachine>(
     let newest = members().max_by_key(|member| member.applied())?;
     let (configuration, applied) = (newest.configuration(), newest.applied());
 
-    // Each configuration has its own log. `newest` has applied all earlier logs, so only the
-    // current one can hold further entries.
+    // Each configuration has its own log. The most advanced member, `newest`, has applied the logs
+    // of all earlier configurations, so read undecided entries only from its current one.
     let current = members().filter(|it| it.configuration().number == configuration.number);
     let disks = Vec::from_iter(current.filter_map(Member::core).map(C::durable));
     let mut undecided = C::undecided(&disks, LogIndex(applied - newest.base()));
 
     let present = BTreeSet::from_iter(members().map(Member::id));
     warnings.extend(check_majority(configuration, &present));
-    // A stop entry ends this configuration's log. If it was decided, the next configuration may
-    // have acknowledged more writes, so check for a majority of its voters too.
+    // `Entry::Stop` is a membership change, and ends this configuration's log. If it was decided,
+    // the next configuration may have acknowledged more writes. So check that a majority of that
+    // configuration's voters is present too.
     if let Some(stop) = undecided.iter().position(|entry| matches!(entry, Entry::Stop(_)))
         && let Some(Entry::Stop(next)) = undecided.split_off(stop).first()
     {
@@ -242,12 +245,13 @@ fn stored_entries<C: Undecided, M: StateMachine>(
     entries.get(..(last - member.applied()) as usize).map(<[_]>::to_vec)
 }
 
-/// Returns the state that the most members share; the first one wins a tie. All states are at the
-/// same index, so their digests differ only if a member has diverged.
+/// Returns the state whose digest the most members share; the first one wins a tie. Returns the
+/// first state if the state machine has no digest. All `states` are at the same log index.
 ///
-/// Each state has a flag that is true if it results from decided entries; those states come first.
-/// The others rely on [`stored_entries`], so they can confirm a state but are never chosen. Warns
-/// if a member in `present` cannot be compared, unless a majority of `voters` has the chosen state.
+/// A state's flag is true if it caught up with decided entries; those states must come first. The
+/// others caught up with [`stored_entries`], which may be wrong, so they can only confirm a state.
+/// Warns about flagged states that differ from the result. Also warns if a member in `present`
+/// cannot be compared, unless a majority of `voters` has the chosen state.
 fn most_common<C: Core, M: StateMachine>(
     states: impl Iterator<Item = (Source<C, M>, bool)>,
     present: BTreeSet<NodeId>,
@@ -288,7 +292,8 @@ fn most_common<C: Core, M: StateMachine>(
     Some(state)
 }
 
-/// Returns the warning that the members `others` have another state than the backup.
+/// Returns a warning that the state of the members `others` differs from that of the members
+/// `chosen`, which the backup uses.
 pub(crate) fn mismatch_warning(chosen: &BTreeSet<NodeId>, others: &BTreeSet<NodeId>) -> String {
     format!(
         "the state of member {} differs from that of member {}, which the backup uses: verify the \

@@ -125,7 +125,7 @@ pub(super) fn split_checksum(backup: &[u8]) -> (&[u8], u64) {
     (content, u64::from_le_bytes(*checksum))
 }
 
-/// Parses the bytes between [`NAME`] and the checksum.
+/// Parses the bytes between [`NAME`] and the checksum into the header and the encoded state.
 fn parse(content: &[u8]) -> Option<(BackupInfo, &[u8])> {
     if let Some(rest) = content.strip_prefix(b"1\n") {
         let (origin, rest) = rest.split_first_chunk()?;
@@ -137,7 +137,8 @@ fn parse(content: &[u8]) -> Option<(BackupInfo, &[u8])> {
     let (line, state) = rest.split_at(rest.iter().position(|byte| *byte == b'\n')? + 1);
     let Header { cluster, origin, index, algorithm, warnings } =
         serde_json::from_slice(line).ok()?;
-    // Remove control characters, because programs print the warnings and the file is untrusted.
+    // Replace control characters with spaces, because programs print the warnings and the backup is
+    // untrusted input.
     let warnings = warnings.iter().map(|warning| warning.replace(char::is_control, " ")).collect();
     Some((BackupInfo { cluster: Some(cluster), origin, index, algorithm, warnings }, state))
 }

@@ -1,14 +1,15 @@
 //! Backups: their format, how to build one from stopped members' folders, and how to restore one.
 //!
-//! A restored founder's folder looks like that of a joiner with a snapshot. `restore_cluster`
-//! creates all founders and gives them one random origin (cluster identifier). `restore` creates
-//! one founder and derives the origin from its arguments, so two restores can end up sharing it.
+//! A founder is an initial member of a cluster. A restored founder's folder looks like that of a
+//! member that joined later and received a snapshot. `restore_cluster` creates all founders and
+//! gives them one random origin (cluster identifier). `restore` creates one founder and derives the
+//! origin from its arguments, so two restored clusters can have the same origin.
 //!
 //! A backup from folders chooses the undecided entries as a new leader would. Choosing the longest
 //! log would be wrong, because it may hold entries that a later leader has replaced.
 //!
-//! A member sends a backup in format 1, which older clients check. The client adds the cluster's
-//! name, its algorithm and any warning, which makes format 2.
+//! A member sends a backup in format 1, which older clients can read. The client converts it to
+//! format 2 by adding the cluster's name, its algorithm and any warnings.
 
 pub(crate) mod folders;
 mod format;

@@ -10,8 +10,8 @@ use crate::encoding::decode_within_stack;
 use crate::machine::{SERDE, STACK, guarded};
 use crate::{ErrorKind, StateMachine};
 
-/// Decodes an encoded state once, and sends a warning if that fails or panics. The channel closes
-/// without a message if the state is readable.
+/// Checks that `state` decodes as `M`. The returned channel receives a warning if decoding fails or
+/// panics, or if the check cannot start. It closes without a message if the state is readable.
 ///
 /// Decoding runs on its own thread, because it must neither block a runtime nor overflow the
 /// caller's stack. This check does not detect fields that decoding silently drops.

@@ -1,7 +1,7 @@
-//! Creates the founders' folders for a cluster that is restored from a backup.
+//! Creates the folders of the founders (initial members) of a cluster restored from a backup.
 //!
-//! A restored folder looks like that of a joiner that has caught up. Its member accepts only peers
-//! with the same origin (cluster identifier).
+//! A restored folder looks like that of a member that joined later and has caught up. Its member
+//! accepts only peers with the same origin (cluster identifier).
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
@@ -39,7 +39,8 @@ pub(crate) fn restore<M: StateMachine>(
     storage::create(path, &Identity { founders: None, ..identity.clone() }, Some(seed))
 }
 
-/// Creates the folders of all founders, with one random origin. Removes them again on failure.
+/// Creates a folder in `parent` for each founder, all with the same random cluster identifier. On
+/// failure, removes the founders' folders that it has created.
 pub(crate) fn restore_cluster<M: StateMachine>(
     parent: &Path,
     cluster: &str,

@@ -26,7 +26,7 @@ impl<M: StateMachine> Client<M> {
     /// The client then decodes the state once as `M`, on a thread of its own, so it needs memory
     /// for the state too. If that fails or panics, the backup succeeds and records a warning.
     pub async fn backup(&self) -> Result<Vec<u8>, Error> {
-        // A change of leader can make every member refuse for a moment, so try a second time.
+        // During a change of leader, the download can fail at every member, so retry once.
         match self.download_from_any().await {
             Err(why) if why.kind() == Unavailable => self.download_from_any().await,
             result => result,
@@ -46,7 +46,8 @@ impl<M: StateMachine> Client<M> {
         let relays = self.router.relays();
         let relays = Vec::from_iter(relays.iter().map(String::as_str)).repeat(donors.len());
 
-        // If all downloads fail, report the last error of the first non-empty group.
+        // Try the connected members, then the relays (such as load balancers), then the other
+        // members. If all downloads fail, report the last error of the first non-empty group.
         let mut cause = None;
         for group in [connected, relays, others] {
             let mut last = None;
@@ -63,8 +64,8 @@ impl<M: StateMachine> Client<M> {
         }))
     }
 
-    /// Dials all `addresses` concurrently. Then waits for them in order until one is connected, for
-    /// at most `PROMPT`.
+    /// Dials all `addresses` concurrently, and waits for each dial in order until one succeeds.
+    /// Waits for at most `PROMPT` in total.
     async fn connect_to_first(&self, addresses: &[&str]) {
         addresses.iter().for_each(|address| self.router.probe((*address).to_owned()));
         let deadline = Instant::now() + PROMPT;
@@ -106,7 +107,7 @@ impl<M: StateMachine> Client<M> {
             info.warnings.push(mismatch_warning(&[donor.id].into(), &others));
         }
         info.warnings.extend(warning);
-        // Close the connection now, because the member keeps its copy of the backup until then.
+        // Close the download connection now, so that the member frees its copy of the backup.
         drop(router);
         info.warnings.extend(backup::read_back::<M>(bytes.slice_ref(state)).await);
         info.log_warnings();

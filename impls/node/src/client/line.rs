@@ -12,7 +12,7 @@ use crate::network::Stall;
 use crate::network::wire::{self, Answer, Ask, Request};
 use crate::network::{Arrival, Inbox, Outbox};
 
-/// The request number that `Line::tell` uses. The client discards responses with this number.
+/// The request number for requests whose responses the client discards (see `Line::tell`).
 const UNHEEDED: u64 = 0;
 
 pub(super) struct Line {
@@ -31,7 +31,7 @@ struct Shared {
 /// The liveness information that a connection has received from its member.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Pulse {
-    /// The number of messages, fragments and pongs received so far.
+    /// The number of messages, message fragments, pings and pongs received so far.
     pub(super) arrivals: u64,
     /// The reason that the member gave in its latest pong for not serving requests, if any.
     pub(super) stall: Option<Stall>,
@@ -109,7 +109,7 @@ impl Drop for Line {
 }
 
 /// A guard that marks the connection as closed when the reader task ends or its runtime shuts down.
-/// The waiting requests, which may run on other runtimes, then reconnect.
+/// This wakes the requests that wait for a response, even on other runtimes, so they can retry.
 struct Closer(Arc<Mutex<Shared>>);
 
 impl Drop for Closer {

@@ -1,8 +1,9 @@
 //! The retry loop of one request.
 //!
-//! An attempt waits as long as its connection stays open, and the client never duplicates a pending
-//! attempt on that connection. If the member is silent or stalled, the client also sends the
-//! request to the next member, and uses the first final response.
+//! An attempt stays pending until it gets a response, its connection closes or the request ends.
+//! The client does not repeat a pending attempt on the same connection. If the member is silent or
+//! stalled, the client normally sends the request to the next member too, and uses the first
+//! response that needs no retry.
 
 use std::collections::BTreeSet;
 use std::pin::Pin;
@@ -20,8 +21,8 @@ use crate::network::{PULSE, Stall, first};
 
 /// The number of `PULSE` intervals of silence after which a request also tries another member.
 const SILENT_PULSES: u32 = 4;
-/// The maximum backoff between attempts. The backoff starts at zero, because a membership change
-/// takes only milliseconds.
+/// The maximum backoff between attempts. The backoff starts at zero and grows by a millisecond with
+/// each failure.
 const PAUSE: Duration = Duration::from_millis(50);
 
 type Attempt<'a> = Pin<Box<dyn Future<Output = Result<Answer, Error>> + Send + 'a>>;
@@ -49,7 +50,7 @@ impl Failure {
         Self { weight, error, leader: None }
     }
 
-    /// Returns the response if it is final, or otherwise the failure that calls for a retry.
+    /// Classifies the result of an attempt. Returns `Ok` for a response that needs no retry.
     fn of(result: Result<Answer, Error>) -> Result<Answer, Self> {
         let no_leader = |why: &str| Unavailable.because(format!("no leader: {why}"));
         Err(match result {
@@ -78,8 +79,9 @@ impl Failure {
 }
 
 impl Router {
-    /// Retries a request until a member gives a final response, or the retries run out. Sets
-    /// `doubt` if an attempt without a final response may have taken effect.
+    /// Retries a request until a response needs no retry, `deadline` is near, or every known
+    /// address has refused. Sets `doubt` if the request changes the cluster and the effect of one
+    /// of its attempts is unknown.
     pub(super) async fn ask(
         self: &Arc<Self>,
         ask: &Ask,
@@ -109,7 +111,8 @@ struct Search<'a> {
     router: &'a Arc<Router>,
     ask: &'a Ask,
     deadline: Instant,
-    /// The number of sent attempts that may have taken effect, but have no final response.
+    /// The number of sent attempts whose effect is unknown: either they have no response, or their
+    /// response does not say whether they took effect.
     doubts: AtomicUsize,
 }
 
@@ -143,8 +146,8 @@ impl Search<'_> {
                     (watched.0.clone(), failure)
                 }
             };
-            // A partitioned member may redirect to a leader that is down. So ignore one redirect to
-            // an address after each failure of that address.
+            // A partitioned member may redirect the client to a leader that is down. So after an
+            // attempt at an address has failed, ignore the next redirect to that address.
             self.router.turn(&address, leader.filter(|leader| !failed.remove(leader)));
             refusing.extend((weight == Weight::Refused).then(|| address.clone()));
             failed.extend((weight != Weight::Redirected).then_some(address));
@@ -184,8 +187,9 @@ impl Search<'_> {
         Ok(answer)
     }
 
-    /// Waits until `target` is silent or stalled, or the deadline passes. Counts polls instead of
-    /// elapsed time, so that a pause of this process does not look like the member's silence.
+    /// Pings `target` until it is silent or stalled, its connection is abandoned, or the deadline
+    /// passes. Measures silence in polls instead of elapsed time, so that a pause of this process
+    /// does not look like the member's silence.
     async fn watch(&self, target: &Target) -> Failure {
         let at = target.0.as_str();
         let (mut arrivals, mut silence, mut stall) = (None, 0, None);
@@ -204,8 +208,9 @@ impl Search<'_> {
                 _ => silence += 1,
             }
             match stall {
-                // The slow query may be this request's own, and would be as slow on another member.
-                // So this request keeps waiting, and only later ones go to the next member.
+                // The member is stalled by a slow query. That may be this read's own query, which
+                // would be as slow on another member. So this read keeps waiting, and the router
+                // sends later requests to the next member.
                 Some(Stall::Query) if matches!(self.ask, Ask::Read(_)) => {
                     self.router.turn(at, None)
                 }

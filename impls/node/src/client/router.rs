@@ -22,11 +22,12 @@ use crate::{Error, Security};
 /// The time for which a failed dial is cached. Requests get its error instead of dialing again.
 const REDIAL: Duration = Duration::from_millis(20);
 
-/// The time within which a dial must fail for its address to remain a preferred one. Also the
-/// minimum time between two calls of `abandon_relay` that discard a connection to one address.
+/// The time limit for a quick dial failure. The router avoids an address whose dial took longer to
+/// fail. `abandon_relay` also discards at most one connection per address in this time.
 pub(super) const PROMPT: Duration = Duration::from_secs(1);
 
-/// The end time and result of the last dial of an address, or `None` before the first dial.
+/// The end time and result of the last dial of an address. `None` if no dial has finished yet, or
+/// none since `Router::abandon_relay` discarded the connection.
 type Dialed = Option<(Instant, Result<Arc<Line>, Error>)>;
 
 pub(super) struct Router {
@@ -43,12 +44,13 @@ struct Routes {
     /// The address that gets the next attempt.
     current: String,
     known: BTreeMap<String, Route>,
-    /// The seed addresses that the membership does not list, such as a load balancer's. Each may
-    /// lead to any member.
+    /// The addresses passed to `Client::new` that the membership does not list, such as a load
+    /// balancer's. Each may lead to any member.
     relays: Vec<String>,
     /// The number of members that the cluster lists.
     members: usize,
-    /// The leader that the client last dialed to avoid forwarding, and the time of that dial.
+    /// The last leader address that `Router::take_shortcut` tried, and the time of that attempt.
+    /// The client connects to the leader directly so that no member has to forward its requests.
     shortcut: Option<(String, Instant)>,
 }
 
@@ -57,7 +59,8 @@ struct Route {
     /// The result of the last dial. A task holds this lock while it dials.
     dialed: Arc<tokio::sync::Mutex<Dialed>>,
     /// True if the last dial succeeded, or failed within [`PROMPT`], so trying this address costs
-    /// little time. False during a dial. Before the first dial, it is true only for seed addresses.
+    /// little time. False during a dial and after a cancelled one. Before the first dial, it is
+    /// true only for the addresses passed to `Client::new`.
     is_prompt: bool,
     /// The last time at which `Router::abandon_relay` discarded the connection to this address.
     abandoned: Option<Instant>,
@@ -71,8 +74,8 @@ impl Route {
 }
 
 impl Routes {
-    /// Advances `current` in round-robin order. Prefers an allowed address with `Route::is_prompt`,
-    /// then one of `relays`, and then any allowed address.
+    /// Advances `current` in round-robin order. Prefers an allowed address that is quick to dial,
+    /// then one of `relays` (allowed or not), and then any allowed address.
     fn advance(&mut self, is_allowed: impl Fn(&String) -> bool) {
         let current = self.current.as_str();
         let later = self.known.range::<str, _>((Excluded(current), Unbounded));
@@ -148,7 +151,8 @@ impl Router {
         lock(&self.routes).known.keys().all(condition)
     }
 
-    /// Notes the addresses of the members, and forgets those of former members.
+    /// Records the members' addresses. Forgets all other addresses, except the current one and
+    /// those passed to `Client::new`. Ignores an empty list.
     pub(super) fn learn(&self, members: Vec<String>) {
         if members.is_empty() {
             return;
@@ -170,8 +174,8 @@ impl Router {
         is_ours
     }
 
-    /// Switches from the address `from` to `leader`, or to the next address if `leader` is `None`
-    /// or may be slow to dial. Does nothing if another request has already switched.
+    /// Changes the current address from `from` to `leader`. If `leader` is `None` or may be slow to
+    /// dial, advances in round-robin order instead. Does nothing if `from` is no longer current.
     pub(super) fn turn(self: &Arc<Self>, from: &str, leader: Option<String>) {
         let mut routes = lock(&self.routes);
         if routes.current != from {
@@ -217,7 +221,7 @@ impl Router {
         });
     }
 
-    /// Returns the connection to an address, if there is one.
+    /// Returns the open connection to `address`, if there is one, without dialing or waiting.
     pub(super) fn open_line(&self, address: &str) -> Option<Arc<Line>> {
         lock(&self.routes).known.get(address)?.open_line()
     }

@@ -1,8 +1,9 @@
 //! The sessions of a client. Each carries one command at a time.
 //!
-//! A session's id is its creation time in nanoseconds, so the cluster expires older sessions first.
-//! Two processes can pick the same id. It then belongs to the process whose first command was
-//! applied. The response contains that process's nonce, so the other one detects the collision.
+//! A session's id is normally its creation time in nanoseconds, so the cluster expires older
+//! sessions first. Two processes can pick the same id. The id then belongs to the process whose
+//! command is applied first. The response contains that process's nonce, so the other process
+//! detects the collision.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Mutex;
@@ -23,12 +24,12 @@ pub(crate) struct Session {
 #[derive(Default)]
 pub(crate) struct Sessions {
     idle: Mutex<Vec<Session>>,
-    /// The greatest session id that this client has used, or knows to be taken.
+    /// The greatest session id that this client has used or skipped. New sessions get greater ids.
     last: Mutex<u64>,
 }
 
-/// A guard for a session in use. `owns_id` is true once a response has shown that the id belongs to
-/// this client. Dropping the guard then returns the session to the pool, even on cancellation.
+/// A guard for a session in use. `owns_id` is true if a response has shown that the session's id
+/// belongs to this client. If it is true when the guard drops, the session returns to the pool.
 pub(super) struct Lease<'a> {
     pub(super) session: Session,
     pub(super) owns_id: bool,

@@ -1,4 +1,4 @@
-//! The facts about a member that never change.
+//! The permanent identity of a member, and the validation of identities and memberships.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -65,7 +65,7 @@ pub struct Identity {
 }
 
 impl Identity {
-    /// The version of the folder's format.
+    /// The version of the data folder's format.
     pub(crate) const FORMAT: u32 = 1;
 
     /// Creates the identity of a founder: one of the initial members of a new cluster.

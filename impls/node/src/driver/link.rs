@@ -8,7 +8,8 @@ use std::cmp::Ordering;
 
 use serde::{Deserialize, Serialize};
 
-/// The incarnation of one end, which grows with each restart, and the number of breaks since then.
+/// The epoch of one end of a link: its incarnation, which grows with each restart, and a counter
+/// that grows each time this end breaks the link.
 type Epoch = (u64, u64);
 
 /// The header of a frame: the two epochs that identify its link, and its sequence number.
@@ -30,7 +31,7 @@ pub(crate) struct Link {
 
 /// The result of checking a received frame's `Stamp`.
 pub(crate) struct Arrival {
-    /// True if the previous link has broken.
+    /// True if the frame has revealed that the link broke. A new link has then replaced it.
     pub(crate) broke: bool,
     /// True if the frame is the next in sequence on the current link.
     pub(crate) is_next: bool,
@@ -67,8 +68,8 @@ impl Link {
                 }
             }
         } else if stamp.receiver > self.mine {
-            // The peer knows a later epoch for this end, so another process has used this id: a
-            // copy, or a member that was discarded before it joined. Skip past that epoch.
+            // The peer knows a later epoch for this end, so another process has used this member's
+            // id, such as a copy of this member. Move this end's epoch past that one.
             self.mine = stamp.receiver;
             self.renew();
             arrival.broke = true;

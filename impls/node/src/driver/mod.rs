@@ -1,5 +1,6 @@
-//! The sans-I/O core of the driver: group commit, effects that wait for a write, timers, links,
-//! backpressure and the scheduling of the state machine. Both the engine and the simulator run it.
+//! The sans-I/O driver of a member. It handles group commit, effects that wait for a write, timers,
+//! FIFO links, backpressure and the scheduling of the state machine. Both a real node and the
+//! simulation tests run it.
 
 pub(crate) mod link;
 mod snapshots;
@@ -89,7 +90,7 @@ pub(crate) struct Driver<C: Core, M: Machine> {
     /// The group of records being synced: the first write id after it, its size in bytes, and its
     /// last record.
     syncing: Option<(WriteId, usize, Record<C::Hard>)>,
-    /// The first write that is not durable.
+    /// The id of the first write that is not yet durable.
     unsynced: WriteId,
     waiting: BTreeMap<WriteId, Vec<Action<C>>>,
     backlog: usize,
@@ -133,8 +134,8 @@ impl<C: Core, M: Machine> Driver<C, M> {
         self.backlog > self.tuning.backlog_bytes
     }
 
-    /// Handles a request, or replies `Busy` if there is no room for it. Commands wait in `held`
-    /// until a `flush` proposes them in batches.
+    /// Handles a request, or replies `Busy` if there is no room for it. Queues a command in `held`
+    /// until `flush` proposes it as part of a batch.
     pub(crate) fn request(&mut self, request: Request) {
         let busy = match request {
             Request::Call(call) if self.held_bytes + size(&call) <= self.tuning.held_bytes => {
@@ -154,8 +155,9 @@ impl<C: Core, M: Machine> Driver<C, M> {
         self.due.push(Action::Reply(busy));
     }
 
-    /// Handles a frame from a peer. Messages of the consensus core and their parts must be next in
-    /// sequence on the current link. The service's own messages are accepted from any link.
+    /// Handles a frame from a peer, or drops it if the driver is overloaded. If the algorithm uses
+    /// FIFO links, drops a consensus message (or a part of one) that is not next in sequence on the
+    /// current link. Other messages need no order.
     pub(crate) fn receive(&mut self, from: NodeId, frame: Frame<C::Message>) {
         if self.is_overloaded() {
             return;
@@ -181,8 +183,8 @@ impl<C: Core, M: Machine> Driver<C, M> {
         }
     }
 
-    /// Handles a closed connection to `peer`. Without this call, the driver would notice the break
-    /// only later, from a sequence gap or from silence.
+    /// Notes that the connection to `peer` has closed. If the algorithm uses FIFO links and the
+    /// driver is not overloaded, also breaks the link and notifies the member.
     pub(crate) fn disconnected(&mut self, peer: NodeId) {
         if self.member.configuration().members.contains(peer) {
             self.snapshots.closed.insert(peer);
@@ -194,7 +196,8 @@ impl<C: Core, M: Machine> Driver<C, M> {
         }
     }
 
-    /// Notes that the group in flight is durable.
+    /// Notes that the records of the last `Action::Write` are durable, and releases the actions
+    /// that waited for them.
     pub(crate) fn synced(&mut self) {
         let Some((next, bytes, last)) = self.syncing.take() else { return };
         self.unsynced = next;
@@ -214,8 +217,8 @@ impl<C: Core, M: Machine> Driver<C, M> {
         self.timers.first().into_iter().chain(work).min().filter(|_| !self.is_overloaded())
     }
 
-    /// Ends a batch of inputs: fires timers, proposes commands, lets the machine work for a while,
-    /// and returns the due actions.
+    /// Ends a batch of inputs: fires timers, proposes commands and runs the state machine for one
+    /// time slice, unless the driver is overloaded. Returns the actions to perform now.
     pub(crate) fn flush(&mut self, clock: impl Fn() -> Duration) -> Vec<Action<C>> {
         let now = clock();
         if !self.is_overloaded() {

@@ -13,21 +13,24 @@ use bisim::service::{Core, ELECTION_TICKS, Footprint, Machine, Member, RequestId
 /// The request id that the driver uses to transfer leadership before a snapshot.
 pub(super) const HANDOVER: RequestId = RequestId(u64::MAX);
 
-/// The ticks of silence after which a peer is assumed to be pausing.
+/// The ticks of silence after which a peer is assumed to have paused to take a snapshot.
 const PAUSE_TICKS: u32 = 3;
-/// The length in ticks from which a pause justifies a transfer of leadership.
+/// The length in ticks from which a snapshot pause counts as long. A leader that expects a long
+/// pause tries to transfer leadership first.
 const SLOW_TICKS: u32 = ELECTION_TICKS / 2;
 /// The ticks of silence after which a peer is assumed to be down, and delays no snapshot.
 const GONE_TICKS: u32 = 10 * ELECTION_TICKS;
-/// The log size, in snapshot intervals, at which a member stops waiting for its turn if pauses seem
-/// to be long. Without a sign of long pauses, the limit is lower.
+/// The log size at which a member stops waiting for its turn to take a snapshot, as a multiple of
+/// the normal size between snapshots. A lower limit applies unless a peer is pausing or pauses have
+/// been long.
 const MOST_INTERVALS: u64 = 3;
 
 /// The ticks without an applied entry after which a member counts as idle.
 const IDLE_TICKS: u32 = 2 * ELECTION_TICKS;
-/// The minimum delay before an early snapshot (see `Schedule::is_due`), as a multiple of its cost.
-/// The factor doubles with each consecutive early snapshot, and three more times unless the member
-/// is idle, but at most `MOST_DOUBLINGS` times in all.
+/// The minimum time from the last snapshot to an early one (taken before the log has reached its
+/// normal size), as a multiple of a snapshot's estimated duration. The factor doubles with each
+/// consecutive early snapshot, and three more times unless the member is idle, but at most
+/// `MOST_DOUBLINGS` times in all.
 const THRIFT: u32 = 10;
 const MOST_DOUBLINGS: u32 = 7;
 /// The estimated time in nanoseconds to write one byte of a snapshot.
@@ -45,21 +48,23 @@ pub(super) struct Schedule {
     tick: Duration,
     /// The duration and the end time of the last encoding or restoring of a snapshot.
     last: (Duration, Duration),
-    /// The number of consecutive snapshots taken before the log had grown by a full interval.
+    /// The number of consecutive snapshots taken before the log had grown by `Footprint::interval`
+    /// bytes. Saturates at `MOST_DOUBLINGS`.
     early: u32,
     /// The applied index, and the time when it changed.
     applied: (u64, Duration),
     /// The peers whose connections have closed. They count as down, not as pausing.
     pub(super) closed: BTreeSet<NodeId>,
-    /// The state of this member's wait for its turn, while a snapshot is due.
+    /// The state of this member's wait for its turn to take a snapshot, or `None` if none is due.
     turn: Option<Turn>,
 }
 
 #[derive(Clone, Default)]
 struct Turn {
-    /// The last time at which a peer was pausing or catching up, or else the start of the wait.
+    /// The time from which this member's wait for its snapshot turn is measured. It restarts
+    /// whenever a voter is pausing or a peer is catching up.
     since: Duration,
-    /// The last voter that was seen in a long pause.
+    /// The last voter that was silent for at least `SLOW_TICKS`, presumably for a snapshot.
     pauser: Option<NodeId>,
     /// True if this member expects a long pause: either its own last snapshot was slow, or `pauser`
     /// has recovered from a long pause.
@@ -70,7 +75,7 @@ struct Turn {
     not_before: Duration,
 }
 
-/// The progress of the leadership transfer before a snapshot, which is attempted at most once.
+/// The progress of the leadership transfer that a leader attempts at most once per snapshot.
 #[derive(Clone, Copy, Default, PartialEq)]
 enum Handover {
     #[default]
@@ -88,7 +93,8 @@ struct Others {
     present: usize,
     /// The ticks of silence and the id of the voter that has been pausing the longest.
     pause: Option<(u32, NodeId)>,
-    /// True if a peer is catching up. This member may be sending it entries, so it avoids a pause.
+    /// True if a responsive peer is catching up. This member may be sending it entries, so it
+    /// postpones its snapshot.
     lags: bool,
 }
 
@@ -101,7 +107,7 @@ impl Schedule {
         self.last = (length, end);
     }
 
-    /// Notes the reply to [`HANDOVER`].
+    /// Notes that the leadership transfer with the id [`HANDOVER`] has succeeded or failed.
     pub(super) fn note_reply(&mut self) {
         self.turn.iter_mut().for_each(|turn| turn.handover = Handover::Over);
     }
@@ -130,10 +136,12 @@ impl Schedule {
         decision
     }
 
-    /// Returns whether a snapshot is due, normally because the log has grown by a full interval. An
-    /// early snapshot is due if the last snapshot and the log together reach that size, the log has
-    /// a command, and the delay of `THRIFT` has passed. The state may have shrunk, and only
-    /// encoding it can show that.
+    /// Returns whether a snapshot is due, normally because the log has grown by `size.interval`
+    /// bytes.
+    ///
+    /// An early snapshot is due if the last snapshot and the log together reach that size, the log
+    /// has a command, and the delay based on `THRIFT` has passed. The commands may have shrunk the
+    /// state, and only encoding it can show that.
     fn is_due(&self, size: &Footprint, now: Duration) -> bool {
         if size.entries >= size.interval.max(1) {
             return true;
@@ -185,8 +193,9 @@ impl Turn {
         }
         let (voters, rank) = rank(member);
         let is_spare = others.ready.len() > voters / 2;
-        // Postpone an early snapshot if it would be slow and the other voters could not form a
-        // majority meanwhile. With at most two voters they never can, so waiting would not help.
+        // A snapshot is early if the log is still below `size.interval`. Postpone an early snapshot
+        // if it would be slow and the other voters could not form a majority meanwhile. With at
+        // most two voters they never can, so waiting would not help.
         let is_untimely = size.entries < size.interval && self.is_slow && !is_spare && voters > 2;
         if now < self.not_before || is_untimely {
             return Decision::Wait;
@@ -198,10 +207,12 @@ impl Turn {
             true => size.interval.saturating_mul(MOST_INTERVALS),
             false => size.interval.saturating_add(share),
         };
-        // If no majority is responsive, nothing can commit anyway, so a pause costs nothing.
+        // If no majority is responsive, nothing can commit anyway, so this member may take its
+        // snapshot without waiting for its turn.
         let is_free = others.present < voters / 2;
-        // A peer that has just caught up counts toward a majority only after its consensus core has
-        // rejoined the leader. So before a long pause, even the first member in line waits a turn.
+        // A member that expects a slow snapshot waits one extra turn, even if it is first in line.
+        // This gives a peer that has just caught up time to rejoin the leader, which it must do
+        // before it counts toward a majority.
         let places = rank as u32 + u32::from(self.is_slow);
         let is_turn = now > self.since + tick * (PAUSE_TICKS + 1) * places;
         if !is_turn && !is_free && size.entries < limit {

@@ -1,4 +1,5 @@
-//! A member's timers. They discount the member's own stalls, which would look like peers' silence.
+//! A member's timers. A stall of the member postpones its election and lease timeouts, so that it
+//! does not mistake its own stall for its peers' silence.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -47,8 +48,9 @@ impl Timers {
         self.times.extract_if(.., |_, time| *time == Some(first)).next().map(|(timer, _)| timer)
     }
 
-    /// Detects a stall of this member: the earliest timer is more than a tick late. Then postpones
-    /// the election and lease timeouts by the excess, and leaves at least a tick to read input.
+    /// Compensates for a stall of this member. If the earliest timer is at least a tick late,
+    /// postpones the election and lease timeouts by the lateness beyond that tick. They then fire
+    /// no sooner than a tick from `now`, so that the member can first read its waiting messages.
     pub(super) fn discount_stall(&mut self, now: Duration) {
         let Some(stall) = self.first().and_then(|first| now.checked_sub(first + self.tick)) else {
             return;

@@ -8,20 +8,22 @@ use bisim::service::{Core, ELECTION_TICKS, Machine, Request, Work};
 use super::Driver;
 use super::snapshots::{Decision, HANDOVER};
 
-/// The pause after a full time slice, during which the same thread serves the sockets.
+/// The pause in the state machine's work, during which the same thread serves the sockets. It
+/// follows a full time slice or a snapshot, or precedes a slice that is expected to be slow.
 const REST: Duration = Duration::from_millis(1);
-/// The ticks for which the state machine counts as slow after one step outlasts a time slice.
+/// The ticks for which the state machine counts as slow after a command or query takes more than
+/// half a tick.
 const MEMORY_TICKS: u32 = 60 * ELECTION_TICKS;
 
 #[derive(Clone, Default)]
 pub(super) struct Slices {
-    /// No slice begins before this time.
+    /// The earliest time at which the state machine's next time slice may begin.
     pub(super) resume: Duration,
-    /// The time until which the state machine counts as slow. Meanwhile, the driver releases
-    /// pending actions before it starts a slice. The followers then learn of a decision at once,
-    /// and run a long step in parallel with the leader instead of after it.
+    /// The time until which the state machine counts as slow. Until then, the driver hands out its
+    /// pending messages and writes before it starts a time slice. The followers then learn of a
+    /// decision at once, and apply a slow command in parallel with the leader instead of after it.
     slow_until: Duration,
-    /// True if the next slice has already been postponed once to release pending actions.
+    /// True if the next time slice has already been postponed, which happens only once per slice.
     has_waited: bool,
     /// The longest step that exceeded half an election timeout since the last `take_long_step`.
     long_step: Option<(Work, Duration)>,

@@ -2,9 +2,9 @@
 //!
 //! A field is identified by its path, the field names that lead to it. The variants of an enum
 //! share a path, so one variant may lose a field that another still writes. Such a field counts as
-//! missing if more maps lack it than before, and no map has it beside the same sibling fields.
-//! Merely counting the maps that have the field would be wrong, because a set drops the elements
-//! that have become equal.
+//! missing if more maps lack it than before, `skip_serializing_if` does not explain that, and no
+//! map of the same variant still has it. Merely counting the maps that have the field would be
+//! wrong, because a set drops the elements that have become equal.
 //!
 //! A state may fill much of the memory, so the tables here are sorted vectors of hashes. Tables
 //! that only a few values need are built on demand.
@@ -76,27 +76,29 @@ fn context(field: &Field<'_>, labels_hash: u64) -> u64 {
     combine(field.path, labels_hash.wrapping_sub(field.label_hash()))
 }
 
-/// How the number of maps or fields with one key differs between the original (first) encoding and
-/// the re-encoded (second) one.
+/// How the number of maps or fields with one hash key differs between the original encoding and the
+/// re-encoded value.
 #[derive(Clone, Copy, Default)]
 struct Change {
-    /// The count in the first encoding minus the count in the second, excluding skipped fields.
+    /// The count in the original encoding minus the count after re-encoding. The latter excludes
+    /// the fields that `skip_serializing_if` omits.
     lost: i32,
-    /// True if the key occurs in the second encoding, even if only as a skipped field.
+    /// True if the key still occurs after re-encoding, even if only as a field that
+    /// `skip_serializing_if` omits.
     remains: bool,
 }
 
-/// The `Change` for each key of the first encoding. A map has two keys, its [`identity`] and its
-/// [`map_key`]. The key of a field is its path.
+/// The `Change` for each hash key of the original encoding. A map has two keys: [`identity`] hashes
+/// its path and content, and [`map_key`] only its path. A field's key is its path.
 struct Changes {
-    /// The keys of the first encoding, sorted and without duplicates.
+    /// The keys of the original encoding, sorted and without duplicates.
     keys: Vec<u64>,
     /// The change of each of `keys`.
     changes: Vec<Change>,
 }
 
 impl Changes {
-    /// Compares two encodings. `summary` is that of `before`.
+    /// Compares the original encoding `before`, which `summary` describes, with its re-encoding.
     fn between(before: &[u8], summary: Summary, after: &[u8]) -> Self {
         let mut keys = Vec::with_capacity(2 * summary.maps + summary.fields);
         visit_maps(before, |map| {
@@ -121,7 +123,7 @@ impl Changes {
         Self { keys, changes }
     }
 
-    /// Returns the change of a key, or the default if the first encoding lacks the key.
+    /// Returns the change of a key, or the default if the original encoding lacks the key.
     fn get(&self, key: u64) -> Change {
         self.keys.binary_search(&key).map(|index| self.changes[index]).unwrap_or_default()
     }
@@ -145,13 +147,15 @@ impl Hashes {
     }
 }
 
-/// Lookup tables for fields that only some of the maps at a path have lost. They tell which enum
-/// variants still write such a field.
+/// Lookup tables for partly lost fields: those that re-encoding removes from only some of the maps
+/// at a path. The tables tell which enum variants still write such a field.
 struct Variants {
-    /// The paths of the partly lost fields that `skip_serializing_if` omits from a changed map.
+    /// The field's path for each case where `skip_serializing_if` omits a partly lost field from a
+    /// map that re-encoding has changed. A field is partly lost if only some maps have lost it.
     skipped: Hashes,
-    /// Hashes from the re-encoded value: each map's scope (see `Scopes::get`), and the `context` of
-    /// each partly lost field, both alone and combined with its map's scope.
+    /// Hashes from the re-encoded value. For each map, this holds its scope: a hash of its path and
+    /// its enclosing maps' strings. For each field that only some maps have lost, it holds the
+    /// field's `context` hash, both alone and combined with its map's scope.
     written: Hashes,
     /// The hashes of each map's enclosing strings, such as enum tags, in the original encoding.
     scopes: Scopes,
@@ -184,7 +188,8 @@ impl Variants {
         Self { skipped, written, scopes: Scopes::of(before) }
     }
 
-    /// Returns whether the second encoding has a field with the same `context` as a field of `map`.
+    /// Returns whether the enum variant of `map` still writes a field after re-encoding. `context`
+    /// is the hash of that field's path and sibling fields.
     fn write(&self, map: &Map<'_, '_>, context: u64) -> bool {
         // A variant's tag may be in an enclosing map, so match the scope (the enclosing maps'
         // strings) too. If decoding has changed those strings, match the context alone.
