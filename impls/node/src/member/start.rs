@@ -1,4 +1,4 @@
-//! The start of a member: its checks, and its threads.
+//! Starts a member: recovers its state, binds its port and spawns its helper threads.
 
 use std::sync::{Arc, mpsc};
 use std::thread;
@@ -92,8 +92,8 @@ pub(crate) fn no_resources(why: std::io::Error) -> Error {
     ))
 }
 
-/// Binds the member's port. Fails if the security settings forbid the address, if peers would
-/// reject the certificate, or if this member is already running at its `listed` address.
+/// Binds the member's port. Refuses to do so if the security settings forbid the address, if peers
+/// would reject the certificate, or if a probe finds this member running at its `listed` address.
 async fn bind<M: StateMachine>(
     hub: &Hub,
     listed: &str,

@@ -1,4 +1,4 @@
-//! The thread that notices a long step or write, and serves the sockets during a long step.
+//! The thread that detects a slow engine step or disk write, and serves the sockets in a slow step.
 //!
 //! The engine's thread serves the sockets itself between steps, which saves a thread switch for
 //! each message. Without the watchdog, a member in a long step would therefore look dead.
@@ -10,16 +10,19 @@ use tokio::runtime::Runtime;
 
 use crate::network::{Activity, Hub, Stall};
 
-/// The time between two checks.
+/// The time between two checks for a stall, and the duration of an engine step from which the
+/// watchdog serves the sockets.
 const PERIOD: Duration = Duration::from_millis(100);
 /// The time for which the watchdog serves the sockets, before it checks again.
 const TURN: Duration = Duration::from_millis(10);
 /// The duration from which a step or a disk write counts as a stall.
 const STALL: Duration = Duration::from_secs(1);
-/// The number of election timeouts after which the watchdog warns that a step is stuck.
+/// The number of election timeouts after which the watchdog warns that an engine step is stuck. It
+/// waits at least `STALL`.
 const STUCK: u32 = 10;
 
-/// The last value read from an `Activity` counter, and the time at which the watchdog first saw it.
+/// The last value read from an `Activity` counter. If the value is odd (work is running), the
+/// `Instant` is the time at which the watchdog first saw it.
 struct Sample(u64, Instant);
 
 impl Sample {

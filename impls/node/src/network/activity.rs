@@ -46,9 +46,9 @@ impl Activity {
 /// The activity counters that the watchdog samples, and the stall that it derives from them.
 #[derive(Default)]
 pub(crate) struct Activities {
-    /// Active while the engine runs a step, and so does not serve the sockets.
+    /// Active while the engine's thread handles input, and so does not serve the sockets.
     pub(crate) step: Activity,
-    /// Active while a step runs a query, encodes a backup or releases a queued response.
+    /// Active while the engine runs a query, encodes a backup or sends a queued response.
     pub(crate) query: Activity,
     pub(crate) write: Activity,
     stall: watch::Sender<Option<Stall>>,

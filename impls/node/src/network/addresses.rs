@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use crate::Error;
 use crate::ErrorKind::Unavailable;
 
-/// The time after which the next address is tried too.
+/// The time that a connection attempt may take before `race` also tries the next address.
 const HEAD_START: Duration = Duration::from_millis(250);
 
 /// Returns the socket addresses of `host:port`, in the order in which to try them.
@@ -34,9 +34,10 @@ pub(super) async fn resolve(address: &str) -> io::Result<Vec<SocketAddr>> {
     Ok(sockets)
 }
 
-/// Returns the first attempt that succeeds. A refusal is returned only when all earlier attempts
-/// have failed, or at the `deadline`, because a stale address may respond sooner than a distant
-/// healthy one. If every socket is unavailable, returns the last error.
+/// Tries `sockets` in order, and returns the first connection that succeeds. Any error other than
+/// `Unavailable` is a refusal. A refusal is returned only when all earlier attempts have failed, or
+/// at the `deadline`, because a stale address may respond sooner than a distant healthy one. If
+/// every socket is unavailable, returns the last error.
 pub(super) async fn race<T, F: Future<Output = Result<T, Error>>>(
     sockets: Vec<SocketAddr>,
     deadline: Instant,
@@ -54,7 +55,8 @@ pub(super) async fn race<T, F: Future<Output = Result<T, Error>>>(
                     Err(why) => why,
                 };
                 if why.kind() != Unavailable {
-                    // Only an earlier address can still override this refusal.
+                    // This address has refused the connection. Give up on the later addresses, but
+                    // keep waiting for the earlier ones, which may still succeed.
                     running.retain(|(other, _)| *other < rank);
                     untried.by_ref().for_each(drop);
                     refusal = Some(why);

@@ -19,7 +19,8 @@ use super::{Arrival, Inbox, Outbox, PATIENCE, PULSE, Security};
 use crate::storage::Origin;
 use crate::{Error, ErrorKind, Identity, NodeId};
 
-/// The maximum size in bytes of the engine's input queue. When it is full, no connection is read.
+/// The maximum size in bytes of the engine's input queue. A connection whose next input does not
+/// fit stops reading until there is room.
 const INPUT_BYTES: usize = 8 << 20;
 
 /// An event of a connection.
@@ -75,8 +76,8 @@ impl Hub {
         self.tick * ELECTION_TICKS
     }
 
-    /// Returns the timeout for a handshake or an HTTP/2 ping. It is at least two election timeouts,
-    /// so this member keeps a connection through a pause that is too short to cause an election.
+    /// Returns the timeout for a handshake or an HTTP/2 ping: `PATIENCE` or two election timeouts,
+    /// whichever is longer.
     pub(super) fn patience(&self) -> Duration {
         PATIENCE.max(2 * self.election_timeout())
     }

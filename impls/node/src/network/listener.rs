@@ -26,7 +26,7 @@ use super::wire::{self, Hello, MAX_MESSAGE};
 use super::{Hub, Inbox, METHOD, Outbox, Raw, SILENCE, WINDOW, outgoing};
 use crate::error::root_cause;
 
-/// The maximum number of accepted connections. Those that the member dials itself do not count.
+/// The maximum number of open incoming connections.
 const MAX_CONNECTIONS: usize = 900;
 /// The number of connection slots reserved for peers. If only these are free, clients are refused.
 const RESERVED: usize = 100;

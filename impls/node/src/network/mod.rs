@@ -1,8 +1,8 @@
 //! Connections. Each is one gRPC stream of messages in both directions.
 //!
-//! Messages travel in fragments ("pieces") of up to 16 KiB. Each shows that the sender is alive,
-//! and no buffer stays as large as the largest message. New fields go only at the end of a message,
-//! where older releases ignore them.
+//! After the handshake, wire version 2 sends messages in fragments of up to 16 KiB. Each fragment
+//! shows that the sender is alive, and no buffer stays as large as the largest message. New fields
+//! go only at the end of a message, where older releases ignore them.
 //!
 //! Zab's links do not depend on connections. Each frame carries epochs and a sequence number, so a
 //! broken link is replaced without reconnecting.
@@ -40,17 +40,20 @@ use crate::error::root_cause;
 
 /// The only gRPC method. The handshake, not this name, carries the version of the wire format.
 const METHOD: &str = "/bisim.node.v1.Node/Connect";
-/// The minimum timeout for a handshake or an HTTP/2 ping.
+/// A client's timeout for a handshake or an HTTP/2 ping, and a member's minimum for that timeout. A
+/// client also waits this long before it redials the leader that an `Answer::Leader` names.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 /// The idle time after which each side sends an HTTP/2 ping. A ping could time out behind a large
 /// message, so the receiver acknowledges fragments, which keeps the sender from becoming idle.
 const SILENCE: Duration = Duration::from_secs(2);
-/// The interval between liveness probes, or unsolicited pongs, while a request waits.
+/// The interval at which a client pings a member while it waits for a response. A member sends
+/// unsolicited pongs at the same interval while a connection waits for room in the input queue.
 pub(crate) const PULSE: Duration = Duration::from_millis(250);
 /// The flow-control window of HTTP/2.
 const WINDOW: u32 = 2 << 20;
 
-/// Connects to a member. The error is `Refused` if another attempt would fail too.
+/// Connects to the member at `address`, and performs the handshake within `patience`. An error of
+/// the kind `Refused` points to a wrong configuration, such as another cluster's address.
 pub(crate) async fn dial(
     address: &str,
     security: &Security,

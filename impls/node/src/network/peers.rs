@@ -13,9 +13,9 @@ use crate::NodeId;
 /// The pause between two attempts to reach a peer.
 const REDIAL: Duration = Duration::from_millis(50);
 
-/// The connections to the peers. A peer's route is its oldest open connection, whichever side
-/// dialed it. So frames stay in order, and a member can reply to a node whose address it does not
-/// know.
+/// The connections to the peers. A member sends to a peer over their oldest open connection (the
+/// route), whichever side dialed it. So frames stay in order while that connection lasts, and a
+/// member can reply to a node whose address it does not know.
 #[derive(Default)]
 pub(crate) struct Peers {
     /// The open connections, oldest first, each with the time at which it opened.
@@ -39,14 +39,15 @@ impl Peers {
         self.connections.iter().map(|(open, _)| open).find(|open| open.peer() == Some(to))
     }
 
-    /// Returns whether `peer`'s latest connection used the current wire version.
+    /// Returns whether `peer` has connected, and its latest connection used wire version 2 or
+    /// later.
     pub(crate) fn is_current(&self, peer: NodeId) -> bool {
         self.processes.get(&peer).is_some_and(|process| process.is_current())
     }
 
     /// Returns whether to accept input from `connection`. While one process is connected as a peer,
-    /// a second process with the same id is ignored, because it may run on a copy of the folder. A
-    /// restarted peer is ignored only until a write or a ping fails on its old connection.
+    /// a second process with the same id is ignored, because it may run on a copy of the folder. So
+    /// a restarted peer is ignored until this member notices that the old connection has closed.
     pub(crate) fn is_heard(&self, connection: &Outbox, hub: &Hub) -> bool {
         let Some(peer) = connection.peer() else { return true };
         let is_first = self.route(peer).is_none_or(|it| it.process() == connection.process());
@@ -60,7 +61,8 @@ impl Peers {
         is_first
     }
 
-    /// Begins to connect to a peer, unless an attempt is running.
+    /// Spawns a task that dials a peer and then reads from the connection. Does nothing while an
+    /// earlier such task for that peer is running.
     pub(crate) fn dial(&mut self, hub: &Arc<Hub>, to: NodeId, address: &str) {
         self.dialers.retain(|_, dialer| !dialer.is_finished());
         self.dialers.entry(to).or_insert_with(|| {

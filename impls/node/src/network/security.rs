@@ -18,7 +18,7 @@ use crate::ErrorKind::Refused;
 use crate::cluster::host_of;
 use crate::error::root_cause;
 
-/// The advice that an error message gives when a certificate is rejected.
+/// The advice on certificates that the messages of TLS errors include.
 pub(super) const CERTIFICATES: &str = "use X.509 v3 certificates from one CA, with CA:FALSE, \
     serverAuth and clientAuth, and with the member's host as subjectAltName";
 
@@ -90,8 +90,8 @@ impl Security {
         Ok(())
     }
 
-    /// Checks that others can dial a member with this certificate: at the address that its cluster
-    /// lists, or at the one to which it has moved.
+    /// Checks that this member's certificate, if it uses TLS, is valid for the host of `listed`
+    /// (its address in the membership) or of `listen` (the address that it binds).
     pub(crate) fn check_certificate(&self, listed: &str, listen: &str) -> Result<(), Error> {
         let Mode::Tls(tls) = &self.0 else { return Ok(()) };
         let (host, moved) = (host_of(listed)?, host_of(listen)?);
@@ -162,8 +162,8 @@ impl Tls {
         Ok(Self { acceptor: Arc::new(server).into(), client, roots, chain })
     }
 
-    /// Verifies this process's certificate for `host`, as a dialer would. Accepts an unknown
-    /// issuer, because the dialer may trust another authority.
+    /// Verifies this process's certificate for `host`, as a dialer would. Accepts an unknown issuer
+    /// or a bad signature, because the dialer may trust another authority.
     fn serves(&self, host: &str) -> Result<(), Box<dyn std::error::Error>> {
         let own = ParsedCertificate::try_from(&self.chain[0])?;
         let (rest, now) = (&self.chain[1..], UnixTime::now());

@@ -21,7 +21,8 @@ use super::queue::{Receiver, Sender, queue};
 use super::wire::{MAX_MESSAGE, Process};
 use crate::NodeId;
 
-/// The maximum size of a fragment. With its headers, it fills an HTTP/2 frame and a tonic buffer.
+/// The maximum payload of a fragment, in bytes. With the 5-byte gRPC header and the 1-byte `Tag`,
+/// it fills one 16 KiB HTTP/2 frame.
 const PIECE: usize = FRAME - 6;
 const FRAME: usize = 16 << 10;
 /// The minimum time between two pongs that acknowledge fragments or pings.
@@ -35,7 +36,8 @@ pub(super) enum Tag {
     /// A fragment of a message that continues in the next one.
     More,
     Ping,
-    /// The answer to `Ping` and to `More`.
+    /// A sign of life, with the reason if its sender is stalled. It acknowledges `Ping` and `More`,
+    /// and a member also sends it unsolicited while its input queue is full.
     Pong(Option<Stall>),
 }
 
@@ -66,7 +68,7 @@ impl Outbox {
         Self(Arc::new(Route { queue, id: IDS.fetch_add(1, Ordering::Relaxed), peer, process }))
     }
 
-    /// Returns a number that no other connection has.
+    /// Returns a number that no other connection of this process has.
     pub(crate) fn id(&self) -> u64 {
         self.0.id
     }
@@ -81,7 +83,7 @@ impl Outbox {
         self.0.process
     }
 
-    /// Returns the size in bytes of the messages in the send queue.
+    /// Returns the bytes that the send queue uses, including a fixed overhead for each message.
     pub(crate) fn queued(&self) -> usize {
         self.0.queue.used()
     }
@@ -148,7 +150,7 @@ pub(crate) enum Arrival {
 pub(crate) struct Inbox {
     stream: Streaming<Bytes>,
     pub(crate) outbox: Outbox,
-    /// The pieces of an unfinished message.
+    /// The fragments received so far of an incomplete message.
     partial: Vec<u8>,
     acknowledged: Instant,
 }

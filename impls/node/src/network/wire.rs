@@ -20,9 +20,10 @@ use crate::machine::digests::Digest;
 use crate::storage::Origin;
 use crate::{Identity, Membership, NodeId, Status};
 
-/// The size of the largest message.
+/// The maximum size of a message, in bytes.
 pub(crate) const MAX_MESSAGE: usize = 4 << 20;
-/// The output size above which a client acknowledges receipt, so that the leader can free it.
+/// The size in bytes above which the leader frees the output that a session stores for retries. It
+/// does so after the client has acknowledged the output, or after the client's timeout.
 pub(crate) const LARGE_OUTPUT: usize = 1 << 10;
 
 /// The first byte of a [`Note`], which distinguishes it from a driver's frame (first byte 0 or 1).
@@ -53,7 +54,8 @@ pub(crate) enum Hello {
     Peer { from: Identity, to: NodeId, origin: Option<u64> },
 }
 
-/// The cluster's numeric identifier, if the member knows it yet, and the addresses of all members.
+/// A member's description of its cluster: the number that identifies the cluster (`origin`), if the
+/// member knows it yet, and the addresses of all members.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Roster {
     pub(crate) origin: Option<u64>,
@@ -146,7 +148,7 @@ impl Ask {
         !matches!(self, Self::Received(..) | Self::Backup | Self::Part { .. })
     }
 
-    /// Returns whether a request changes the cluster.
+    /// Returns whether this request can change the cluster's state, membership or leader.
     pub(crate) fn changes(&self) -> bool {
         matches!(self, Self::Call(_) | Self::Reconfigure { .. } | Self::Transfer(_))
     }
@@ -177,7 +179,8 @@ pub(crate) enum Answer {
     /// This attempt had no effect, because the session has expired or has moved on to a later
     /// command. The client needs a new session, with a client id greater than the one given here.
     Expired(ClientId),
-    /// The membership has changed since the client read it, or the requested backup chunk is gone.
+    /// The membership has changed since the client read it, or the member does not hold the
+    /// requested backup chunk.
     Conflict,
     Refused(String),
     /// An unsolicited notification of the current members' addresses.
@@ -197,7 +200,8 @@ pub(crate) enum Answer {
     },
 }
 
-/// Decodes a message that has gained fields since wire version 1. Missing fields are zero or empty.
+/// Decodes a message to which newer releases have appended fields. If decoding fails, retries with
+/// two zero bytes appended, so the fields that an older sender omits decode as 0 or `None`.
 pub(crate) fn decode_extended<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
     decode(bytes).or_else(|| decode(&[bytes, &[0; 2]].concat()))
 }

@@ -1,4 +1,4 @@
-//! The creation of a folder.
+//! The creation of a member's data folder.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -43,8 +43,8 @@ fn fill(mut folder: Folder, seed: Option<Seed>) -> Result<(), Error> {
         let mut file = File::create_new(folder.path.join(IDENTITY))?;
         writeln!(file, "{}", serde_json::to_string_pretty(&folder.identity)?)?;
         file.sync_all()?;
-        // Sync the folder and its ancestors, which may be new too. An ancestor that this process
-        // cannot open was not created by it, so stop there.
+        // Sync the folder and its ancestors, which may be new too, up to the first that cannot be
+        // opened. Ignore a failed sync above the folder's parent.
         let path = folder.path.canonicalize()?;
         for (level, parent) in path.ancestors().map_while(|it| File::open(it).ok()).enumerate() {
             parent.sync_all().or_else(|why| if level < 2 { Err(why) } else { Ok(()) })?;

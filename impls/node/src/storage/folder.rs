@@ -1,7 +1,7 @@
-//! A member's data folder: its identity, its lock, and the serial number of its last commit.
+//! A member's data folder: its identity, its lock, and the serial of its last durable record.
 //!
-//! redb silently rolls back a damaged last commit. The unsynced file `committed` exposes that
-//! without a second fsync.
+//! redb silently rolls back a damaged last commit. The serial in the file `committed` reveals that
+//! loss, and needs no second fsync.
 
 use std::fmt::Display;
 use std::fs::{self, File, TryLockError};

@@ -1,8 +1,8 @@
 //! The origin of a cluster: a number that distinguishes two clusters with the same name. It is a
 //! hash of the founders, unless the cluster was [restored](crate::backup) from a backup.
 //!
-//! A joiner adopts the origin of the first member that dials it, and stores it before it takes a
-//! message. Otherwise it could carry the state of one cluster into the other.
+//! A joiner adopts the origin of the first peer whose handshake it accepts, and stores it before it
+//! handles a message. Otherwise it could carry the state of one cluster into another.
 
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -15,7 +15,8 @@ use super::folder::{Folder, damaged, failed};
 use crate::Error;
 use crate::encoding::compact;
 
-/// The file in which a joiner or restored founder stores its origin and the origin's complement.
+/// The file in which a joiner or restored founder stores its origin, followed by the origin's
+/// bitwise complement as a check against damage.
 pub(super) const FILE: &str = "origin";
 
 pub(crate) struct Origin {
@@ -24,7 +25,8 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// Loads the origin of `folder`. Fails if it is missing and `has_entries` is true.
+    /// Hashes the identity's founders, or else reads the stored origin. Fails if its file cannot
+    /// be read, or if it is missing or damaged although the member `has_entries`.
     pub(crate) fn load(folder: &Folder, has_entries: bool) -> Result<Self, Error> {
         let path = &folder.path;
         let hash = match (&folder.identity.founders, fs::read(path.join(FILE))) {
@@ -45,7 +47,8 @@ impl Origin {
         self.hash.get().copied()
     }
 
-    /// Adopts a peer's origin if there is none yet, and returns whether the two are equal.
+    /// Adopts and stores a peer's origin if this member has none yet. Returns whether the peer has
+    /// an origin that equals this member's.
     pub(crate) fn meet(&self, theirs: Option<u64>) -> Result<bool, Error> {
         let Some(theirs) = theirs else { return Ok(false) };
         if self.get().is_none() {

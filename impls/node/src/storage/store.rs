@@ -24,7 +24,8 @@ const GROUPS: TableDefinition<'_, (u64, u32), &[u8]> = TableDefinition::new("gro
 const FLOOR: TableDefinition<'_, (), u64> = TableDefinition::new("floor");
 /// The maximum size of a row: just under 64 KiB, because redb rounds pages up to a power of two.
 const PIECE: usize = (64 << 10) - 64;
-/// A commit deletes at most this many obsolete rows, plus one for each row that it adds.
+/// A commit that appends records deletes at most this many obsolete rows, plus one for each row
+/// that it adds.
 const DELETIONS: usize = 64;
 /// The maximum number of obsolete rows that an idle commit, which adds no records, deletes.
 const IDLE_DELETIONS: usize = 4096;
@@ -42,7 +43,7 @@ pub(crate) struct Store {
     database: Database,
     pub(crate) folder: Folder,
     floor: u64,
-    /// The size of all rows, the obsolete ones included.
+    /// The size in bytes of all rows, including the obsolete ones.
     bytes: u64,
     cleaning: Cleaning,
 }
@@ -130,7 +131,8 @@ impl Store {
         Ok(Self::new(folder, database))
     }
 
-    /// Reads the records, and checks that none is lost.
+    /// Reads the journal. Fails if a checksum is wrong, or if the journal ends before the serial in
+    /// the file `committed`.
     pub(crate) fn load<H: Default + DeserializeOwned>(&mut self) -> Result<Journal<H>, Error> {
         let mark = self.folder.mark()?;
         let mut journal = Journal::default();
@@ -181,7 +183,8 @@ impl Store {
         self.commit(0, &[], None).map_err(|why| explain(&self.folder, why))
     }
 
-    /// Returns unused space to the system, if the file is much larger than the next snapshots need.
+    /// Compacts the journal file once the obsolete rows are deleted, if the file is much larger
+    /// than both its remaining rows and `snapshot_bytes`.
     pub(crate) fn shrink(&mut self, snapshot_bytes: u64) -> Result<(), Error> {
         if self.cleaning != Cleaning::Shrink {
             return Ok(());

@@ -276,7 +276,8 @@ fn a_panic_or_a_state_that_is_too_deep_becomes_the_warning_of_a_backup() {
     let warning = backup::read_back::<List<Panicking>>(state).blocking_recv().unwrap();
     assert!(warning.contains("panicked: two\\nlines"), "{warning}");
 
-    // A list of one chain: `Seq`, a `Some` for each link, `None` and `End`.
+    // The bytes encode a list that holds one `Chain`: the token `Seq` (14), a `Some` (2) for each
+    // link, `None` (1) and `End` (16).
     let read_chain = |links| {
         let state = [vec![14], vec![2; links], vec![1, 16]].concat();
         backup::read_back::<List<Chain>>(state.into()).blocking_recv().ok()

@@ -107,7 +107,8 @@ async fn a_backup_passes_through_the_balancer() {
 #[tokio::test]
 async fn a_failover_does_not_wait_for_unresponsive_addresses() {
     for algorithm in Algorithm::ALL {
-        // The firewalls hide three addresses, and waiting for each would cost a second.
+        // The three members' listed addresses do not answer clients. A client that tried them in
+        // turn after the leader stopped would wait about a second for each, and exceed the limit.
         let is_fast = is_ever_faster(Duration::from_secs(2), async || {
             let (mut cluster, ..) = behind_a_balancer(*algorithm).await;
             soon(async || cluster.client.transfer_leadership(NodeId(1)).await.is_ok()).await;
@@ -120,7 +121,8 @@ async fn a_failover_does_not_wait_for_unresponsive_addresses() {
 
 #[tokio::test]
 async fn the_client_dials_the_balancer_again_only_if_its_member_is_silent() {
-    // Without a new dial, the call would wait seven seconds for the keep-alive to time out.
+    // The balancer stops relaying the client's connection. Unless the client dials again, its call
+    // waits about seven seconds for the HTTP/2 keep-alive to time out.
     let is_fast = is_ever_faster(Duration::from_secs(4), async || {
         let (cluster, silence, connections) = behind_a_balancer(Algorithm::Raft).await;
         let before = connections.load(Ordering::Relaxed);

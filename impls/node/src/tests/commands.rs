@@ -83,8 +83,8 @@ async fn an_old_program_refuses_to_back_up_a_log_with_a_new_field() {
     .await;
 }
 
-/// Release 0.1.1 admitted commands with unknown fields, and ignored those fields. Its logs then
-/// look like the one in this test, and need the same remedy.
+/// Release 0.1.1 admitted commands with unknown fields, and ignored those fields. So its logs can
+/// also hold a field that the program lacks, and the program must then declare that field.
 #[tokio::test]
 async fn an_old_program_opens_a_log_with_a_new_field_only_if_it_declares_the_field() {
     for_all(async |algorithm| {
@@ -113,7 +113,8 @@ async fn an_old_follower_runs_until_the_new_field_is_sent() {
         }
         assert_eq!(third.read(()).await, Ok(200));
 
-        // An old leader would refuse the command.
+        // Make the upgraded member 1 the leader, because member 3 still runs the old program and
+        // would refuse a sale with a tip.
         soon(async || {
             client.transfer_leadership(NodeId(1)).await.is_ok()
                 && client.call(New { tip: Some(15) }).await.is_ok()

@@ -34,8 +34,9 @@ async fn images() -> [[(&'static str, Vec<u8>); 3]; 2] {
     [read(), stopped]
 }
 
-/// Damages each file in turn: flips a bit at up to `flips` random used bytes and in page headers,
-/// truncates the file, zeroes it, and removes it.
+/// Damages each file of a data folder in turn: flips a bit in up to `flips` random used bytes and
+/// in page headers, truncates the file, zeroes it, and removes it. Asserts that each load either
+/// fails or returns the intact journal.
 async fn damage(flips: usize) {
     let (folder, mut rng) = (tempfile::tempdir().unwrap(), fastrand::Rng::with_seed(1));
     let (path, mut rollbacks) = (folder.path(), 0);

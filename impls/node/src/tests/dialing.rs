@@ -1,4 +1,4 @@
-//! Names with several addresses, and clients that outlive a runtime.
+//! Tests of host names with several addresses, and of clients that outlive a Tokio runtime.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 use super::probe::*;
 use super::*;
 
-/// The names that tests have defined. Dials look here before they ask the system.
+/// The fake DNS entries of the tests. `resolve` consults them before the system's resolver.
 static NAMES: Mutex<BTreeMap<String, Vec<SocketAddr>>> = Mutex::new(BTreeMap::new());
 
 pub(crate) fn sockets_of(address: &str) -> Option<Vec<SocketAddr>> {
@@ -95,7 +95,8 @@ fn a_request_outlives_the_runtime_that_dialed_its_connection() {
     let cluster = first.block_on(Cluster::new(Algorithm::Raft, 1, &quick()));
     first.block_on(cluster.client.call(ONE)).unwrap();
     let mut call = std::pin::pin!(cluster.client.call(ONE));
-    // The first runtime is idle, so the request waits on its connection.
+    // The client's connection runs on the runtime `first`, which nothing drives now. So the call
+    // stays pending until `first` is dropped and the client reconnects.
     assert!(second.block_on(async { timeout(Duration::ZERO, &mut call).await }).is_err());
     drop(first);
     second.block_on(call).unwrap();

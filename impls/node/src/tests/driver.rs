@@ -1,4 +1,4 @@
-//! Single decisions of the driver.
+//! Tests of the driver's backpressure, and of the FIFO links that it provides for Zab.
 
 use bisim::replica::Reply::{Applied, Busy};
 use bisim::service::{Member, Raft, Reply, Request};
@@ -24,7 +24,8 @@ fn a_member_replies_busy_while_its_disk_hangs_and_then_batches_its_writes() {
         }
         driver.flush(|| Duration::ZERO)
     };
-    // Counts the writes, `Applied` replies and `Busy` replies that the events cause.
+    // Counts the writes, `Applied` replies and `Busy` replies that the events cause. The event
+    // `Some(client)` is a command of that client, and `None` is a completed disk write.
     let mut count = |events: Vec<Option<u64>>| {
         events.into_iter().flat_map(&mut step).fold([0; 3], |[w, a, r], action| match action {
             Action::Write(_) => [w + 1, a, r],
@@ -34,7 +35,8 @@ fn a_member_replies_busy_while_its_disk_hangs_and_then_batches_its_writes() {
         })
     };
     count(vec![None; 10]);
-    // 14 records of 145 bytes wait for the disk, and 12 commands of 81 bytes are held.
+    // 100 commands arrive while the disk hangs. 14 records of 145 bytes fill `backlog_bytes`, and
+    // 12 commands of 81 bytes fill `held_bytes`. The driver replies `Busy` to the other 74.
     assert_eq!(count((0..100).map(Some).collect()), [1, 0, 74]);
     assert_eq!(count(vec![None; 10]), [1, 26, 0]);
 }

@@ -35,15 +35,15 @@ use downloads::Downloads;
 use forwarding::Forwarding;
 use outputs::Outputs;
 
-/// The maximum size in bytes of the queries that have not run yet.
+/// The maximum total size in bytes of the queries that have not run yet.
 const QUERY_BYTES: usize = 8 << 20;
 /// The maximum number of callers that may wait for the same command.
 const CALLERS: usize = 8;
 
 /// The requests that have no answer yet.
 pub(crate) struct Requests {
-    /// The pending command of each session, and its callers. Retries only add a caller, so the
-    /// member receives the command once.
+    /// The sequence number of each session's pending command, and the callers that wait for it. A
+    /// retry of a pending command is not passed to the driver again.
     calls: HashMap<ClientId, (SequenceNumber, Vec<Caller>)>,
     /// The queries and backups that wait for their read index.
     reads: HashMap<RequestId, Job>,
@@ -220,7 +220,7 @@ impl Requests {
     }
 
     /// Completes the waiting queries, backups and responses whose connections have room. Starts no
-    /// further job after one tick.
+    /// further job once it has worked for one tick (heartbeat interval).
     pub(crate) fn serve<C: Core, M: StateMachine>(&mut self, context: &Context<C, M>) {
         let is_in_doubt = || context.standing() == Standing::InDoubt;
         if !self.postponed.is_empty() && !is_in_doubt() {
@@ -251,7 +251,8 @@ impl Requests {
         }
     }
 
-    /// Returns the delay until the next call to [`serve`](Self::serve), or `None` if no job waits.
+    /// Returns the delay until the next call to `serve`, or `None` if no job is queued. The backups
+    /// in `postponed` do not count.
     pub(crate) fn pause(&self) -> Option<Duration> {
         self.answers.pause()
     }
@@ -270,7 +271,7 @@ impl Requests {
         commands
     }
 
-    /// Forgets the requests of a closed connection.
+    /// Forgets the commands, queries, backups and queued responses of a closed connection.
     pub(crate) fn close(&mut self, connection: &Outbox) {
         let is_open = |caller: &Caller| caller.connection.id() != connection.id();
         self.calls.retain(|_, (_, callers)| {
@@ -284,7 +285,7 @@ impl Requests {
     }
 }
 
-/// Checks a request's size, and the addresses in a membership change. This needs no leader.
+/// Checks a request's size and, for a membership change, the new members and their addresses.
 fn check<C: Core, M: StateMachine>(context: &Context<C, M>, ask: &Ask) -> Result<(), Error> {
     match ask {
         _ if ask.size() > NONCE + MAX_COMMAND => Err(too_large()),

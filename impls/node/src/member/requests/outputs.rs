@@ -2,7 +2,7 @@
 //!
 //! A session keeps only its last output. So the leader frees an output by proposing an empty
 //! command with the session's next sequence number. Clients use only odd numbers to leave room for
-//! it. This is always safe: a later retry learns that its output is gone, and is not applied again.
+//! that command. A retry that arrives later gets `Answer::Expired`, and is not applied again.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -11,8 +11,8 @@ use bisim::session::{ClientId, Seen, SequenceNumber, Sessions};
 use bisim::state_machine::Command;
 use bytes::Bytes;
 
-/// The grace period before an output is freed, in which a busy client's next command replaces it
-/// anyway. Also the minimum time between two sweeps.
+/// The delay before the leader frees an output. Meanwhile the client's next command may replace the
+/// output at no extra cost. This is also the minimum time between two sweeps of `Outputs`.
 const GRACE: Duration = Duration::from_millis(50);
 
 #[derive(Default)]
