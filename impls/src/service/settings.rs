@@ -40,13 +40,13 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// Returns the most bytes that an up-to-date follower can lack: all that a leader may have
-    /// proposed and not yet applied.
+    /// Returns the limit in bytes on the commands that a leader has proposed and not yet applied.
+    /// The limit always leaves room for one command of the largest size.
     pub(super) fn step_bytes(&self) -> u64 {
         self.undecided_bytes.max(self.message_bytes).saturating_add(Entry::OVERHEAD) as u64
     }
 
-    /// Returns the most bytes of decided entries that the consensus core keeps for a slow follower.
+    /// Returns the most bytes of applied entries that the consensus core keeps for a slow voter.
     pub(super) fn tail_bytes(&self) -> u64 {
         self.step_bytes().saturating_mul(2)
     }
@@ -55,8 +55,9 @@ impl Settings {
 /// The election timeout, in ticks.
 pub const ELECTION_TICKS: u32 = 10;
 
-/// The longer of two request timeouts, in ticks. It limits a stalled read while the leader is
-/// reachable, a successor's campaign, and a reconfiguration's wait for a silent voter.
+/// The timeout of a slow request, in ticks. It applies to a stalled read while the leader is
+/// reachable, to a leadership transfer while the successor campaigns, and to a reconfiguration that
+/// waits for a silent voter.
 pub(super) const PATIENCE_TICKS: u32 = 5 * ELECTION_TICKS;
 
 /// The timers of a member. The driver chooses the length of a tick, such as 100 ms.

@@ -103,7 +103,8 @@ impl Snapshot {
         self.chunks.len() as u64 >= self.manifest.chunks
     }
 
-    /// Returns whether the snapshot has exactly the chunks that its manifest describes.
+    /// Returns whether the manifest's digest matches the checksums of the chunks.
+    /// `Chunk::is_intact` checks a chunk's content against its checksum.
     pub(super) fn matches_digest(&self) -> bool {
         self.manifest.digest == digest(self.index(), &self.chunks)
     }

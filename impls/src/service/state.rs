@@ -21,7 +21,7 @@ pub(super) struct State<S> {
     /// the service's `base + i`.
     pub(super) base: u64,
     pub(super) sessions: Sessions<Bytes>,
-    /// The total size of the replies since `expire_sessions` last ran.
+    /// The total size in bytes of the machine's replies since `expire_sessions` last ran.
     answered: u64,
     pub(super) machine: S,
 }
@@ -119,7 +119,7 @@ impl<M: Machine> State<BySnapshot<M>> {
     }
 
     /// Encodes the sessions with big-endian numbers: `answered`, a flag and a client id for
-    /// `Sessions::expired`, and then each session's client, sequence number, reply length and
+    /// `Sessions::expired`, and then the client, sequence number, length and bytes of each stored
     /// reply.
     fn encode_sessions(&self) -> Bytes {
         let mut bytes = Vec::new();

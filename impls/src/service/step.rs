@@ -1,4 +1,4 @@
-//! The steps of the models that a member takes, and its reasons to take none.
+//! The model steps that a member reports, and its reasons to ignore an event.
 
 use serde::{Deserialize, Serialize};
 

@@ -53,7 +53,7 @@ pub struct Check<M: Model> {
 /// [`Check::classes`] cannot discard them.
 struct Later<M: Model> {
     /// Builds the instance of a [`Spec`], which knows the origins of its properties and the actions
-    /// that its parameters rule out. `None` for any other model.
+    /// that its parameters rule out. `None` unless `Check::of_spec` created the check.
     instance: Option<fn(M, Classes<M>) -> Instance>,
     symmetry: Option<fn(Classes<M>) -> Classes<M>>,
     only_within: bool,

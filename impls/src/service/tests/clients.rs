@@ -28,7 +28,8 @@ fn every_member_reads_without_a_write<C: Core>() {
 fn a_deposed_leader_answers_no_read<C: Core>() {
     let mut service = Service::<C>::new();
     service.paused.push(0);
-    // Restore this clone later, so that the old leader does not even see its links break.
+    // Save the state of the leader, member 0. Restoring it after the others have elected a new
+    // leader gives a deposed leader that has noticed nothing.
     let leader = service.member(0).clone();
     service.wait(4 * ELECTION_TICKS);
     service.write("a");

@@ -97,7 +97,7 @@ fn a_removed_member_repeats_the_stop_until_the_new_voters_have_it<C: Core>() {
     service.wait_with(5, |letter| letter.to != 3 || letter.message.index <= before);
     assert_eq!([0, 3].map(|id| service.member(id).role()), [Role::Removed, Role::Joining]);
     assert_eq!(service.cluster.told, []);
-    // The restart makes the new voter forget its invitation.
+    // The restart makes member 3, the new voter, forget the `Invite` that it has received.
     service.restart(3);
     service.wait(5);
     assert_eq!((service.leader(), service.cluster.told), (3, vec![Reply::Reconfigured(ID, 2)]));

@@ -1,4 +1,4 @@
-//! Each rule of the layer, for each core. Writes are durable at once, and time passes in ticks.
+//! Tests of the service on each consensus core. Writes are durable at once; time passes in ticks.
 
 /// Runs generic tests on the three cores.
 macro_rules! for_each_core {
@@ -164,7 +164,8 @@ impl<C: Core> Service<C> {
         }
     }
 
-    /// Pauses a node until the others have a leader without it.
+    /// Pauses node `id`, and waits long enough for the others to elect a leader if they need one.
+    /// The node stays paused.
     fn pause(&mut self, id: u32) {
         self.paused.push(id);
         self.wait(4 * ELECTION_TICKS);
@@ -179,7 +180,8 @@ impl<C: Core> Service<C> {
         self.cluster.restart(id);
     }
 
-    /// Sends `request` to node `id`, and returns the replies that arrive within `ticks` ticks.
+    /// Sends `request` to node `id`, and runs `ticks` ticks. Removes and returns all replies so
+    /// far, including those to earlier requests.
     fn ask(&mut self, id: u32, request: Request, ticks: u32) -> Vec<Reply> {
         self.cluster.give(id, Event::Request(request));
         self.deliver();
@@ -194,7 +196,7 @@ impl<C: Core> Service<C> {
         assert!(matches!(replies[..], [Reply::Call(replica::Reply::Applied(_))]), "{replies:?}");
     }
 
-    /// Applies commands of 50 bytes. Twenty lead to the first snapshot.
+    /// Writes `commands` commands of 50 bytes each.
     fn fill(&mut self, commands: u8) {
         (0..commands).for_each(|number| self.write(vec![number; 50]));
     }

@@ -46,7 +46,9 @@ fn a_read_waits_for_entries_that_the_leader_has_not_applied<C: Core>() {
     assert_eq!(service.cluster.told, [Reply::Read(ID, "a".into())]);
 }
 
-/// Members 0 and 2 have not applied the stop entry, so they would still confirm the old term.
+/// Leader 0 must not begin a round of `Confirm` messages for a read while a decided stop entry is
+/// unapplied. Member 2 has not applied that entry either, and would confirm the old term although
+/// member 1 is already in the next configuration.
 fn no_round_begins_behind_a_decided_stop<C: Core>() {
     let mut service = Service::<C>::new();
     limit(&mut service, 0, 0);

@@ -53,7 +53,8 @@ fn a_damaged_journal_stops_the_member<C: Core>() {
     }
 }
 
-/// Lets member 2 fall behind, and then fetch three chunks. Returns the fourth, which is lost.
+/// Lets member 2 fall behind, and then fetch three chunks of a snapshot. Returns the service and
+/// the message with the fourth chunk, which was dropped.
 fn interrupted_transfer<C: Core>() -> (Service<C>, Letter<Message<C::Message>>) {
     interrupt_transfer(Service::new())
 }
@@ -128,7 +129,7 @@ fn a_donor_offers_no_snapshot_that_the_member_has<C: Core>() {
     service.fill(100);
     service.wait(1);
     let pinned = offered(&mut service, 0);
-    // The donor falls behind, and installs a later snapshot between two of its ticks.
+    // Member 1, the donor, falls behind, and installs a later snapshot between two of its ticks.
     service.pause(1);
     service.fill(200);
     service.wait(1);
@@ -154,7 +155,8 @@ fn installs_no_missing_prefix<C: Core>() {
     (0..110).for_each(|_| service.write(""));
     service.reconfigure(1, voters(&[0, 1, 2]).with_learner(NodeId(3), ""), 3);
     assert_eq!((service.leader(), service.member(2).configuration().number), (0, 2));
-    // The others would keep their entries for a learner that is live, and send no snapshot.
+    // Pause learner 3. While it is live, the voters keep old entries for it, and would send member
+    // 2 those entries instead of a snapshot.
     service.paused.push(3);
     let (mut service, _) = interrupt_transfer(service);
     // Make the leader overestimate member 2's index, as if member 2 had crashed before a write.

@@ -19,7 +19,8 @@ use crate::{
 
 impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Later<M> {
     /// Applies the options to `classes` and builds the instance, or returns why the check cannot
-    /// run. Adds a note to `unused` for each option that has no effect.
+    /// run. Adds a note to `unused` if `history_only` names an unknown property, or if `fairness`
+    /// has no property to apply to.
     fn apply(
         self,
         name: &'static str,
@@ -148,8 +149,8 @@ fn run(
     timeout: Option<Duration>,
     unused: Vec<String>,
 ) -> Result<CheckReport, Fault> {
-    // Only temporal properties have a fairness. They cannot be goals, because they are decided
-    // after the search.
+    // A goal of `until_reached` must be a `sometimes` property that is not temporal, because
+    // temporal properties are decided after the search. Only those have a `fairness`.
     let is_goal = |it: &&PropertyInfo| it.kind == "sometimes" && it.fairness.is_none();
     let goals: Vec<_> = instance.properties.iter().filter(is_goal).map(|it| it.name).collect();
     let unknown = unknown_names("until_reached", "`sometimes` property", &strategy.goals, &goals);

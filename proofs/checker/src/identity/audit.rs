@@ -1,9 +1,10 @@
 //! The audit, which tests two assumptions of a search: states with the same fingerprint are equal,
 //! and the successors of a state depend only on that state.
 //!
-//! The audit compares the state after every step until it has spent [`BUDGET`]. After that its
-//! sample thins out, so that the further cost grows with the logarithm of the number of steps. Each
-//! sample is measured in bytes, so that it has fewer states if they are large.
+//! The audit compares the generated states that share a fingerprint until their sizes add up to
+//! [`BUDGET`]. After that it compares a shrinking sample, so that the further cost grows with the
+//! logarithm of the number of steps. Costs are in bytes, so a sample has fewer states if they are
+//! large.
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -23,22 +24,24 @@ use crate::report::{PartialAudit, changes, from_debug, to_value};
 use crate::search::found::End;
 use crate::{Untyped, UntypedAction, UntypedModel, fingerprint};
 
-/// The total size in bytes of the states that the audit compares before it starts to sample.
-/// README.md quotes this number and `SMALLEST`.
+/// The total size in bytes of the states that are checked for hash collisions before the check
+/// starts to sample. README.md quotes this number and `SMALLEST`.
 pub(crate) const BUDGET: u64 = 64 << 20;
-/// The minimum number of bytes that a compared state costs.
+/// The minimum size in bytes that a state counts for in the budget of the hash collision check.
 const SMALLEST: u64 = 128;
-/// The number of formatted states that the audit keeps whole, beside their `Debug` form. For later
-/// ones it keeps only a digest of the properties' values in place of the state.
+/// The number of states, among those compared by their `Debug` form, that are copied whole. For
+/// later states, a digest of the properties' values takes the place of the copy.
 const KEPT: u64 = 256;
-/// The total size in bytes of the states whose steps the audit repeats before it starts to sample.
-/// It covers at most 256 states.
+/// The budget of the determinism check, which computes the successors of a state again: the total
+/// size in bytes of the states that it checks before it starts to sample. A state costs at least
+/// 1/256 of the budget.
 const REPEATED: u64 = 1 << 18;
 
 /// The fingerprint of each next state, with an action that leads to it.
 type Successors = BTreeMap<u64, UntypedAction>;
 
-/// The record of the first state that had a fingerprint.
+/// The record of the first state seen with a fingerprint. Later states with the same fingerprint
+/// are compared with it.
 #[derive(Clone)]
 enum First {
     State(Untyped),
@@ -46,36 +49,36 @@ enum First {
     /// hide a difference that a property sees.
     Form(Arc<(String, Values)>),
     /// Two digests of the `Debug` form and the properties' values: one of the exact text, and one
-    /// that ignores the order within sets. They suffice for a search that only tries out the plain
-    /// hash, because it restarts after a collision and need not name the difference.
+    /// that ignores the order within sets. They suffice if the search restarts with a slower key
+    /// after a collision, because it then need not report how the states differ.
     Digests(u64, u64),
 }
 
 /// The values of the properties in a state.
 enum Values {
-    /// The state itself. The properties run only if another state has its fingerprint.
+    /// The state itself. Its properties are evaluated only if its fingerprint occurs again.
     Of(Untyped),
-    /// A digest of the values, which takes less memory than the state.
+    /// A digest of the properties' values, which is stored in place of the state to save memory.
     Known(u64),
 }
 
-/// The audit of one search.
+/// The checks for hash collisions and for nondeterminism that accompany one search.
 pub(crate) struct Audit {
     model: UntypedModel,
     /// The tables of an actor system, which tell its local states and messages apart by `==`.
     system: Option<Arc<dyn System>>,
-    /// True if the search only [tries out](crate::search::options::Strategy::is_tentative) the
-    /// plain hash, and restarts with a slower key after a collision.
+    /// True if the search identifies states by their plain `Hash`, and will restart with a slower
+    /// key if a collision is found.
     is_tentative: bool,
-    /// Set once `inspect_sets` has formatted a state after the audit's budget was spent.
+    /// Set if `inspect_sets` has formatted a state after `BUDGET` was spent.
     has_formatted: AtomicBool,
     pub(crate) to_compare: Sample<BUDGET, { 1 << 20 }>,
     pub(crate) to_repeat: Sample<REPEATED, { REPEATED / 4 }>,
-    /// The sample of self-loops to audit: steps that leave the fingerprint unchanged.
+    /// The sample of self-loops (steps that keep the fingerprint) to check for a hash collision.
     pub(crate) loops: Sample<{ 1 << 18 }, { 1 << 16 }>,
-    /// The number of states that were compared by their form.
+    /// The number of states that were compared by their `Debug` form.
     formatted: AtomicU64,
-    /// The number of sampled states, and the size of the last one that was measured.
+    /// The number of calls of `size_of`. The field `size` has its latest measurement, in bytes.
     sampled: AtomicU64,
     size: AtomicU64,
     /// The first state seen with each sampled fingerprint, and the value of `to_compare.halvings()`
@@ -112,8 +115,9 @@ impl Audit {
         }
     }
 
-    /// Estimates the size of `state` by measuring about one state in 16. The size is the length of
-    /// the `Debug` form if states are compared by that, and otherwise the bytes hashed or occupied.
+    /// Estimates the size of `state` in bytes. About one call in 16 measures its state, and the
+    /// others return the last measurement. The size is the length of the `Debug` form if states are
+    /// compared by that form, and otherwise the larger of the hashed and the inline size.
     fn size_of(&self, state: &dyn Fn() -> Untyped) -> u64 {
         let sampled = self.sampled.fetch_add(1, Relaxed);
         if sampled < 2 || sampled.is_multiple_of(16) {
@@ -127,18 +131,18 @@ impl Audit {
         self.size.load(Relaxed)
     }
 
-    /// Returns whether the audit still compares the state after every step.
+    /// Returns whether the check for hash collisions is within `BUDGET`, and so does not sample.
     #[inline]
     pub(crate) fn is_complete(&self) -> bool {
         self.to_compare.halvings() == 0
     }
 
-    /// Returns `Sampled` if the audit has skipped some states, and `None` if it is complete.
+    /// Returns `Sampled` if the check for hash collisions has started to sample, and `None` before.
     pub(crate) fn gap(&self) -> Option<PartialAudit> {
         (!self.is_complete()).then_some(PartialAudit::Sampled)
     }
 
-    /// Counts a state against the budget.
+    /// Counts the size of `state` against `BUDGET`, the budget of the check for hash collisions.
     pub(crate) fn charge(&self, state: &dyn Fn() -> Untyped) {
         self.to_compare.charge(self.size_of(state));
     }
@@ -263,8 +267,9 @@ impl Audit {
     /// timestamp, keeps taking new values. Each value makes new states, since `==` compares them.
     pub(crate) fn watch_variants(&self, distinct: u64) {
         let Some(system) = &self.system else { return };
-        // Lower the threshold in a large search: if several actors each have a clock, their
-        // combinations fill the memory before any one clock reaches 1,000 values.
+        // Allow fewer unequal values per hash in a large search. If several actors each have a
+        // clock that `Hash` omits, their combinations can fill the memory before any one clock has
+        // taken 1,000 values.
         let most = if distinct < 1 << 20 { 1000 } else { 16 };
         if system.variants() >= most {
             let found =
@@ -278,9 +283,9 @@ impl Audit {
         }
     }
 
-    /// Returns whether a hash collision should end the search now. After a collision no property
-    /// can be shown to hold, but the search keeps looking for a violation while the audit's budget
-    /// lasts. It ends at once if it can restart with a better key, or may be endless.
+    /// Returns whether a hash collision should end the search now. After a collision the search may
+    /// miss states, but it keeps looking for a violation until `BUDGET` is spent. It ends at once
+    /// if it can restart with a more exact key, or if it may never end otherwise.
     #[inline]
     pub(crate) fn ends_search(&self) -> bool {
         self.collision.get().is_some()
@@ -292,8 +297,8 @@ impl Audit {
         self.collision.get().cloned()
     }
 
-    /// Checks determinism: computes the successors of `state` twice, and compares them with each
-    /// other and with the fingerprints that the search has `reached` from it.
+    /// Checks determinism: computes the successors of `state` twice, and requires that both results
+    /// are equal and include the fingerprints that the search has `reached` from `state`.
     pub(crate) fn repeat(&self, at: End, state: Untyped, reached: &[u64]) -> Result<(), Fault> {
         self.to_repeat.charge(self.size_of(&|| state.clone()).max(REPEATED / 256));
         let successors = self.successors(&state);
@@ -305,7 +310,8 @@ impl Audit {
         Ok(())
     }
 
-    /// Repeats the sampled steps after the search, to detect hidden state that the search changed.
+    /// Checks determinism after the search, to detect hidden state that the search has changed.
+    /// Computes the initial states twice, and the successors of each state that `repeat` recorded.
     pub(crate) fn repeat_all(&self) -> Option<(Option<End>, Fault)> {
         let initial = || self.model.init_states().iter().map(fingerprint).collect::<BTreeSet<_>>();
         if !guarded(|| initial() == initial()).unwrap_or(false) {

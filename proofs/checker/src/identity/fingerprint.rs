@@ -37,9 +37,9 @@ const BUFFER: usize = 192;
 
 /// A hasher that buffers small writes, because SipHash is faster on one large slice.
 ///
-/// `usize` and `isize`, which are lengths and the variants of enums as a rule, take one byte if
-/// they are below [`ESCAPE`], and nine otherwise. Other numbers take their bytes in memory, so all
-/// little-endian machines agree on them.
+/// A `usize` or `isize` is usually a length or an enum's discriminant. It takes one byte if it is
+/// below [`ESCAPE`] and not negative, and nine otherwise. Other numbers take their bytes in memory,
+/// so all little-endian machines agree on them.
 struct Fingerprinter {
     buffer: [u8; BUFFER],
     used: usize,
@@ -142,7 +142,7 @@ impl Hasher for Fingerprinter {
     }
 }
 
-/// Returns the number of bytes that `value` writes to a hasher.
+/// Returns the number of bytes that `value` writes to a hasher, counting a `usize` as one byte.
 pub(crate) fn hashed_bytes(value: &impl Hash) -> usize {
     let mut counter = ByteCounter(0);
     value.hash(&mut counter);
@@ -206,7 +206,7 @@ mod tests {
         }
     }
 
-    /// A hash that folds the halves of a product confuses these states.
+    /// A hash that folds the halves of a product can confuse a word with its bitwise complement.
     #[test]
     fn a_word_and_its_complement_differ() {
         let n = 1_835_524_564u64;
@@ -236,8 +236,8 @@ mod tests {
 
     #[test]
     fn similar_values_differ_in_both_halves_of_the_fingerprint() {
-        // Half of a fingerprint has 32 bits: 40,000 random values share one about 0.2 times. The
-        // bits that pick the shard and those that pick the slot must both be good.
+        // Among 40,000 random 32-bit values, about 0.2 collisions are expected. Test both halves of
+        // the fingerprint, because a table picks its shard and its slot from different bits.
         let values: Vec<u64> =
             (0..200u32).flat_map(|a| (0..200u16).map(move |b| fingerprint(&(a, b)))).collect();
         for half in [0, 32] {

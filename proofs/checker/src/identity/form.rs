@@ -44,16 +44,16 @@ fn sets_of_member(member: &[u8]) -> u64 {
         // to tell where the set ends in the sequence of hashed digests.
         return 1;
     }
-    // If the member has several sets, the hash can confuse them with each other. Digest its whole
-    // text then, because only the text around the sets identifies the member.
+    // If the member contains several sets, its hash does not show which of them holds an element.
+    // Digest the member's whole text then, because only the text around the sets identifies it.
     if enter_set(&mut { rest }) { read(member) } else { fingerprint(&read_set(&mut rest, read)) }
 }
 
 /// Returns whether the text has two sets, not both empty, with no value between them that is
 /// certain to be hashed.
 pub(super) fn has_adjacent_sets(mut rest: &[u8]) -> bool {
-    // Tracks whether a set has just ended: `Some` from its closing brace until the next hashed
-    // value. The flag is true if that set is nonempty.
+    // `ended` is `Some` from the closing brace of a set until the next value that is certain to be
+    // hashed. It holds true if that set is nonempty.
     let mut ended: Option<bool> = None;
     while let Some((plain, token)) = next_token(&mut rest) {
         if ended.is_some() && has_value(plain) {
@@ -84,7 +84,7 @@ fn has_value(plain: &[u8]) -> bool {
 }
 
 pub(super) fn text_of(value: &dyn Debug) -> String {
-    // A search may format the state after each step, and a growing string would double that cost.
+    // Reserve room to avoid reallocations, because a search may format the state after each step.
     let mut text = String::with_capacity(1024);
     write!(text, "{value:?}").expect("a string takes any text, so the value's `Debug` has failed");
     text
@@ -148,8 +148,9 @@ const IS_SYNTAX: [bool; 256] = {
     table
 };
 
-/// Returns the length of the token that begins `text`. A string literal, a character literal and a
-/// struct's opening brace with its space are each one token. Any other token is one byte.
+/// Returns the length of the token that begins `text`. A string literal, a literal of an ASCII
+/// character (also with a simple escape), and a struct's opening brace with its space are each one
+/// token. Any other token is one byte.
 fn token_length(text: &[u8]) -> usize {
     match text {
         [b'"', ..] => {

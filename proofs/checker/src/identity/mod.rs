@@ -44,12 +44,12 @@ pub(crate) fn fingerprint_by<S: Hash>(key: Option<&Key<S>>, state: &S) -> u64 {
 /// The way in which the states of a model are told apart.
 pub(crate) struct Identity<S> {
     keying: Keying<S>,
-    /// Compares two states that have one key, for the [audit]. `None` if equal keys are the
-    /// definition of equal states.
+    /// Compares two states that have the same key, to detect a hash collision. `None` if equal keys
+    /// are the definition of equal states.
     pub(crate) same: Option<fn(&S, &S) -> bool>,
 }
 
-/// The way in which the audit compares two states that have one key.
+/// The way in which two states with the same key are compared, to detect a hash collision.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Comparison {
     Never,
@@ -82,12 +82,14 @@ impl<S> Clone for Identity<S> {
 }
 
 impl<S> Identity<S> {
-    /// Creates an identity that distinguishes states by `Hash`, and audits them with `same`.
+    /// Creates an identity that distinguishes states by `Hash`. If `same` is given, it compares
+    /// states of equal hash to detect collisions.
     pub(crate) fn by_hash(same: Option<fn(&S, &S) -> bool>) -> Self {
         Self { keying: Keying::Hash, same }
     }
 
-    /// Creates an identity for states without `PartialEq`. The audit compares their `Debug` forms.
+    /// Creates an identity for states without `PartialEq`. To detect hash collisions, it compares
+    /// the `Debug` forms of states that have the same key.
     pub(crate) fn by_debug() -> Self
     where
         S: Debug,
@@ -95,8 +97,8 @@ impl<S> Identity<S> {
         Self { keying: Keying::WithSets, same: Some(|a, b| form::same(a, b)) }
     }
 
-    /// Creates an identity for an actor system, whose interning tables compute the key. The audit
-    /// calls `same` to compare the parts that this key only hashes, such as the history.
+    /// Creates an identity for an actor system, whose interning tables compute the key. That key
+    /// only hashes the history, so `same` compares histories to detect hash collisions.
     pub(crate) fn audited_by(same: fn(&S, &S) -> bool) -> Self {
         Self { keying: Keying::WithSets, same: Some(same) }
     }
@@ -139,8 +141,7 @@ impl<S> Identity<S> {
 ///
 /// Stateright's collections hash as the digests of their members, and nothing else. Only the
 /// `Debug` form shows which collection has which member. Formatting is slow, so a value without
-/// digests is not formatted, and a search uses this key only after the audit has rejected the plain
-/// hash.
+/// digests is not formatted, and `Engine::Bisim` tries a search with the plain hash first.
 pub(crate) fn with_sets<T: Debug + Hash>(value: &T) -> u64 {
     with_sets_noting(value, &AtomicBool::new(false))
 }
@@ -155,7 +156,7 @@ pub(crate) fn with_sets_noting<T: Debug + Hash>(value: &T, has_formatted: &Atomi
     fingerprint(&(hash, form::sets(&form::text_of(value))))
 }
 
-/// Sets a flag that workers share. It writes only once, so that they do not contend for it.
+/// Sets a flag that workers share. Writes only if the flag is clear, to avoid contention.
 fn raise(flag: &AtomicBool) {
     if !flag.load(Relaxed) {
         flag.store(true, Relaxed);

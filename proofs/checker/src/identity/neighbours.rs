@@ -2,8 +2,9 @@
 //!
 //! Stateright's sets and maps hash as the digests of their members, without a length. That loses
 //! nothing if other data stands between any two sets. So if two unequal states have one hash for
-//! this reason, each of them has adjacent sets, of which one is not empty. A search inspects every
-//! distinct state for that shape, and relies on the plain hash only while it has found none.
+//! this reason, each of them has adjacent sets, of which one is not empty. A search that tries the
+//! plain hash in place of a slower key inspects each new state for that shape, and restarts with
+//! the slower key if it finds one.
 
 use std::fmt::Debug;
 use std::hash::{Hash, Hasher};

@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::{ByFingerprint, fingerprint};
 
-/// Enough shards that workers seldom wait for one.
+/// The number of separately locked parts of a `Pool`, so that workers seldom wait for a lock.
 const SHARDS: u64 = 61;
 
 /// For each hash, the unequal states that have had it.
@@ -16,7 +16,8 @@ impl<S: Clone> Pool<S> {
         Self((0..SHARDS).map(|_| Mutex::default()).collect())
     }
 
-    /// The key of a state, given its hash.
+    /// Returns the key of `state`, whose hash is `hash`. The first state with a hash gets that hash
+    /// as its key, and unequal later states get keys derived from it.
     pub(super) fn key(&self, hash: u64, state: &S) -> u64
     where
         S: PartialEq,

@@ -1,4 +1,4 @@
-//! The samples of the [audit](super::audit).
+//! The samples of states that the [audit](super::audit) checks for collisions and nondeterminism.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 

@@ -55,8 +55,8 @@ random_collection!(BTreeSet<T>, T, T: Random + Ord);
 random_collection!(Map<K, V>, (K, V), K: Random, V: Random);
 random_collection!(BTreeMap<K, V>, (K, V), K: Random + Ord, V: Random);
 
-/// Checks that `with_sets` gives equal keys exactly to equal states, and that `is_ambiguous` flags
-/// all unequal states that share a plain hash.
+/// Checks, on 3,000 random states, that `with_sets` gives two states the same key exactly if they
+/// are equal, and that `is_ambiguous` flags unequal states that share a plain hash.
 fn assert_exact<T: Random>() {
     let (mut keys, mut by_key, mut by_hash) = (HashMap::new(), HashMap::new(), HashMap::new());
     for seed in 0..3_000 {

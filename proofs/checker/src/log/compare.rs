@@ -7,7 +7,8 @@ use crate::report::{brief, shortened};
 /// A difference between a logged state and the model's state.
 pub(super) struct Differs {
     pub(super) why: String,
-    /// True if the model has no such field or value in any state.
+    /// True if the logged state is malformed: it has a field or a type of value that the model's
+    /// states lack. False if another state of the model might match it.
     pub(super) unknown: bool,
 }
 

@@ -10,10 +10,11 @@ use super::{Followed, LoggedStep};
 use crate::report::{TraceStep, brief, changes, shortened, to_value};
 use crate::{Instance, Untyped, UntypedAction};
 
-/// The approximate limit on the number of JSON values in all states that a result holds.
+/// The approximate limit on the total number of JSON values in the states that `last_steps`
+/// returns.
 const MOST_VALUES: usize = 500_000;
 
-/// The maximum number of differences that a refusal lists.
+/// The maximum number of differences listed between a logged message and the closest one in flight.
 const MOST_DIFFERENCES: usize = 6;
 
 /// Returns up to `kept` last steps of the run that ends at the node `at`. `number` maps the index
@@ -45,7 +46,8 @@ pub(super) fn last_steps(
     Followed { steps, before, inserted, refusal: None }
 }
 
-/// Returns the states before the last `most` steps of the edge into the node `at`, latest first.
+/// Returns the state before each step of the edge into the node `at`, latest first, and at most
+/// `most` of them.
 fn states_before(places: &mut Places<'_>, at: usize, most: usize) -> VecDeque<Untyped> {
     let mut states = VecDeque::new();
     if most > 0 {
@@ -90,7 +92,8 @@ pub(super) fn nearest_message(
         })
         .collect();
     ranked.sort_by_key(|&(is_elsewhere, differences, _)| (is_elsewhere, differences));
-    // A model may offer an action whether or not its message exists.
+    // A model may offer an action whose message is not in flight, so skip the candidates that fail
+    // the same guard as the logged action.
     let steps = model.steps.as_deref()?;
     let exists = |other| steps.step(state, other).err() != Some(Disabled(guard));
     let Some(&(.., nearest)) = ranked.iter().find(|&&(.., other)| exists(other)) else {

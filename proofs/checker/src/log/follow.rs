@@ -1,7 +1,7 @@
 //! The search for steps of a model that explain a log.
 //!
-//! Validation keeps at most 128 states and recomputes the others, so its memory is linear in the
-//! length of the log.
+//! Validation caches at most 128 states besides the initial ones, and recomputes the others, so its
+//! memory is linear in the length of the log.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
@@ -17,10 +17,11 @@ use super::{Followed, Line, Log, Reader, Refusal, Steps};
 use crate::report::{brief, escaped, shortened, to_value};
 use crate::{Instance, Untyped, UntypedAction, fingerprint};
 
-/// The maximum number of steps that the search inserts without matching a new line.
+/// The search gives up once it has inserted more than this many unlogged steps without matching a
+/// new line of the log.
 const MOST_INSERTED: usize = 100_000;
 
-/// The maximum number of search nodes, in addition to four for each line.
+/// The search gives up once it has more nodes than this number plus four for each line of the log.
 const MOST_PLACES: usize = 1_000_000;
 
 /// The maximum number of model steps for one line.
@@ -56,7 +57,7 @@ enum Failure {
     State(Untyped),
     /// The model's parameters rule out the step.
     Parameter(Disabled),
-    /// The model or the search has reached a fixed limit.
+    /// The model or the search has reached a fixed limit, or the search was interrupted.
     Undecided(String),
     /// The line reports a field or a type of value that no state of the model has.
     Malformed(String),
@@ -74,16 +75,16 @@ struct Search<'l> {
     steps: &'l dyn Steps,
     lines: &'l [Logged],
     interrupt: &'l AtomicBool,
-    /// The classes of the actions that may be inserted.
+    /// The classes of the actions that the log omits, and that the search may therefore insert.
     insert: Vec<usize>,
     places: Places<'l>,
     /// The largest number of log lines that any run of the model has matched so far.
     reached: usize,
-    /// The number of steps inserted since `reached` last grew.
+    /// The number of unlogged steps that the search has inserted since `reached` last grew.
     inserted: usize,
     seen: HashSet<(usize, u64)>,
-    /// The pending moves, as (line, inserted steps, move, node). The heap yields the latest line
-    /// first, and within a line the fewest inserted steps.
+    /// The pending moves, as (matched lines, steps inserted since the last match, move, node). The
+    /// heap yields the most matched lines first, and among those the fewest inserted steps.
     queue: BinaryHeap<(usize, Reverse<usize>, Next, Reverse<usize>)>,
 }
 
@@ -138,7 +139,8 @@ impl Instance {
         for line in log {
             match Logged::new(&line?, steps) {
                 Ok(line) => lines.push(line),
-                // An integer is out of range. Validate the earlier lines before reporting that.
+                // The line has an integer that is out of range for the model's type. Validate the
+                // earlier lines before reporting this error.
                 Err(why) if why.contains(": invalid value: integer") => out_of_range = Some(why),
                 Err(why) => return Err(why),
             }
@@ -198,9 +200,9 @@ impl Search<'_> {
                 Ok(()) => {}
                 Err(failure @ Failure::Malformed(_)) => return (at, Some(failure)),
                 Err(failure) => {
-                    // Report the failure at the latest line. Within a line, prefer a limit to a
-                    // mismatch: the run that hit the limit might have matched, so the line is no
-                    // proven violation.
+                    // Report the failure at the latest line. Within a line, prefer a failure due to
+                    // a limit or a parameter to a mismatch: that run might otherwise have matched,
+                    // so the line is not a proven violation.
                     let rank = (line, !matches!(failure, Failure::Guard(..) | Failure::State(_)));
                     if farthest.as_ref().is_none_or(|(farthest, ..)| *farthest < rank) {
                         farthest = Some((rank, at, failure));
@@ -215,10 +217,10 @@ impl Search<'_> {
         (at, Some(failure))
     }
 
-    /// Adds a search node, unless one has the same line and state. Returns whether it was added.
+    /// Adds a search node, unless `seen` has its line and state. Returns whether it was added.
     fn add(&mut self, line: usize, edge: Edge, state: Untyped, row: usize) -> bool {
-        // The first node at a line cannot be a duplicate, so skip its fingerprint. `insert_after`
-        // computes that if the search backtracks to the node.
+        // The first node that reaches a line cannot be a duplicate, so skip its fingerprint.
+        // `insert_after` adds the node to `seen` if the search inserts steps after it.
         if line > self.reached {
             (self.reached, self.inserted) = (line, 0);
         } else if !self.seen.insert((line, fingerprint(&state))) {
@@ -270,7 +272,8 @@ impl Search<'_> {
         })
     }
 
-    /// Adds a child to the node `from` for each enabled action that the log may omit.
+    /// Adds a child to the node `from` for each enabled action that the log may omit, unless the
+    /// action changes nothing or leads to a state already seen at this line.
     fn insert_after(&mut self, from: usize, row: usize) {
         let (line, state) = (self.places.all[from].line, self.places.state(from));
         let mut offered = Vec::new();

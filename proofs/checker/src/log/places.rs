@@ -6,20 +6,20 @@ use std::collections::VecDeque;
 use super::Steps;
 use crate::{Untyped, UntypedAction};
 
-/// The number of states in each cache. Also, each cache holds states whose depths are this many
-/// times farther apart than in the cache before it.
+/// The capacity of each cache of states, and the factor between the caches' spacings: the first
+/// cache takes states at any depth, the second at multiples of 32, the third of 1,024, and so on.
 const WIDTH: usize = 32;
 
 /// A node of the tree.
 pub(super) struct Place {
-    /// The number of lines that the run has matched.
+    /// The number of log lines that the run up to this node has matched.
     pub(super) line: usize,
     /// `None` for an initial state.
     pub(super) edge: Option<Edge>,
     depth: usize,
 }
 
-/// The steps of one line, or an inserted step.
+/// An edge of the search tree: the model steps for one log line, or one step that the log omits.
 pub(super) struct Edge {
     pub(super) from: usize,
     pub(super) action: UntypedAction,

@@ -8,7 +8,8 @@ use serde_json::{Map, Value};
 
 use crate::report::to_value;
 
-/// Returns a value as JSON, with null for the fields and items that `logged` does not name.
+/// Returns `value` as JSON, with null for the struct fields and sequence items that `logged` does
+/// not name. Other values, such as maps and enums, are serialized whole.
 pub(super) fn project<T: Serialize + ?Sized>(value: &T, logged: &Value) -> Value {
     value.serialize(Projection { logged, parts: () }).unwrap_or_else(|Error| to_value(value))
 }

@@ -38,7 +38,8 @@ pub struct Line {
     pub note: Option<String>,
 }
 
-/// A header line, which precedes the first step.
+/// A header line of a log, before the first step. It sets parameters of the model, or names the
+/// actions that validation may insert.
 #[derive(Deserialize)]
 struct Head {
     #[serde(default)]
