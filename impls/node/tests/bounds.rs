@@ -110,7 +110,7 @@ async fn deep_a_member_catches_up_with_100_mb_under_load() {
         );
         assert!(writes > 100, "the cluster has stood still");
         drop(load);
-        // Only the new member is left to answer, from its own folder.
+        // Make the new member the only one and restart it, so that the reads check its own folder.
         let alone = bisim_node::Membership::default().with_voter(new, cluster.address(new));
         cluster.client.change_members(|_| alone).await.unwrap();
         cluster.running.clear();

@@ -74,7 +74,8 @@ impl Process {
         self.output()
     }
 
-    /// Asserts that the process fails, and that its only line besides the log contains `words`.
+    /// Asserts that the process exits with code 1, and that it prints one line besides its `INFO`
+    /// and `WARN` lines. That line must contain `words`.
     pub(crate) async fn fails(self, words: &str) {
         let output = self.exits(1).await;
         let lines = output.lines().filter(|it| !it.contains(" INFO ") && !it.contains(" WARN "));
@@ -187,7 +188,8 @@ impl Cluster {
         Node::create(self.folder(new), &identity).unwrap();
         self.start(new);
         self.running[&new].prints("Joining").await;
-        // Retry, because on a loaded machine a silent member can make the leader refuse the change.
+        // Retry the membership change. The leader refuses it if a voter that it needs stays silent
+        // for too long, which can happen on a loaded machine.
         let client = self.client.clone().with_timeout(PATIENCE / 10);
         let change = || client.change_members(|_| self.members.clone());
         assert!(soon(async || change().await.inspect_err(|why| println!("{why}")).is_ok()).await);

@@ -25,7 +25,7 @@ fn is_fresh(program: &Path) -> bool {
     let Some(((_, sources), built)) = list.split_once(": ").zip(modified(program)) else {
         return false;
     };
-    // The list escapes the spaces within a path.
+    // The dep-info file escapes each space within a path with a backslash.
     sources.replace("\\ ", "\0").split_whitespace().all(|source| {
         modified(source.replace('\0', " ").as_ref()).is_some_and(|changed| changed <= built)
     })

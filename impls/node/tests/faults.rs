@@ -17,8 +17,8 @@ use crate::store::{Command, Query, Store};
 const FAULTS: usize = 8;
 const HISTORIES: [&str; 2] = ["counter.jsonl", "keys.jsonl"];
 
-/// Sends random calls and reads until `stop` is set, and returns the outputs of its adds. Users 0
-/// to 2 only read, so each stays with its member even when that member is partitioned.
+/// Sends random calls and reads until `stop` is set, records them in the history files, and returns
+/// the outputs of its adds. `me` is the user's number. Users 0 to 2 only read.
 async fn user(client: Client<Store>, me: u64, folder: PathBuf, stop: Arc<AtomicBool>) -> Vec<i64> {
     let [mut counter, mut keys] = HISTORIES.map(|it| Recorder::open(&folder.join(it), me).unwrap());
     let (mut rng, mut counts) = (fastrand::Rng::with_seed(me), Vec::new());

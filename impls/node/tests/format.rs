@@ -1,13 +1,13 @@
 //! Every future release must open these stored folders and backups. Never regenerate them: add the
 //! files of a new format beside them.
 //!
-//! Each folder belongs to member 1 of the example `kv`, which was stopped with SIGKILL. For N from
-//! 1 to 20, a client put `key N` and added N, with snapshots in between. Then a second member
-//! joined and left, and `key 1` was deleted. `joiner` is the second member of a similar run, in
-//! which member 1 left instead.
+//! The folders come from the example `kv`, which was stopped with SIGKILL. For N from 1 to 20, a
+//! client put `key N` and added N, with snapshots in between. Then a second member joined and left,
+//! and `key 1` was deleted. The folders named after algorithms belong to member 1. `joiner` is the
+//! second member of a similar run, in which member 1 left instead.
 //!
-//! `kv backup --folder` of release a4f660c wrote `a4f660c.backup` from the folder `raft`. That of
-//! release 06bfe1f9 wrote `format-2/06bfe1f9.backup` from the folder `zab`.
+//! `kv backup --folder` of release 0.1.2 wrote `a4f660c.backup` from the folder `raft`. That of
+//! release 0.1.3 wrote `format-2/06bfe1f9.backup` from the folder `zab`.
 
 use std::fs;
 

@@ -1,5 +1,5 @@
-//! Runs the driver as a node of the simulator. The simulator replaces the engine, and supplies a
-//! disk, sockets and one timer.
+//! Runs the sans-I/O `Driver` as a node of the simulator, which supplies a disk, a network and one
+//! timer in place of real I/O.
 //!
 //! The driver itself delays messages until their writes are durable, so this adapter never asks the
 //! simulator to do so.
@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::driver::{Action, Driver, Frame, Tuning};
 
-/// The time for which a host reads input before it flushes.
+/// The time in microseconds for which a host collects input before it calls `Driver::flush`.
 const BATCH: Micros = 10;
 
 /// A state machine that counts its commands, and keeps the last one for each key. See [`order`].
@@ -29,12 +29,14 @@ pub(crate) struct Store {
     values: BTreeMap<u64, Bytes>,
 }
 
-/// A special key. The `time` of its command becomes the time to encode or restore a snapshot.
+/// The key of a command that makes snapshots slow. After `order(WEIGHT, time, _)`, encoding or
+/// restoring a snapshot takes `time`.
 pub(crate) const WEIGHT: u64 = u64::MAX;
 /// The key of a command that deletes all values.
 pub(crate) const CLEAR: u64 = u64::MAX - 1;
 
-/// Returns a command or query that takes `time` to run. It has `size` bytes, but at least 16.
+/// Returns a command or query for `key` that takes `time` to run (but see `WEIGHT`). It has `size`
+/// bytes, but at least 16.
 pub(crate) fn order(key: u64, time: Micros, size: usize) -> Bytes {
     let mut bytes = [key, time].map(u64::to_be_bytes).concat();
     bytes.resize(size.max(bytes.len()), 0);
@@ -82,7 +84,8 @@ impl Machine for Store {
     }
 }
 
-/// The configuration of a simulated host. The defaults match those of the real engine.
+/// The configuration of a simulated host. `tick`, `held_bytes` and `backlog_bytes` default to the
+/// values that a real member uses.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Options {
     pub(crate) founders: Membership,
@@ -91,7 +94,7 @@ pub(crate) struct Options {
     pub(crate) seed: u64,
     pub(crate) held_bytes: usize,
     pub(crate) backlog_bytes: usize,
-    /// Whether the driver learns of broken connections. If false, frames are lost silently.
+    /// Whether the host tells the driver when a connection breaks.
     pub(crate) notices_breaks: bool,
 }
 
@@ -125,7 +128,8 @@ pub(crate) struct Host<C: Core> {
     alarm: Option<Micros>,
     #[serde(skip)]
     driver: Option<Driver<C, Store>>,
-    /// The slow steps for which the real engine would log a warning.
+    /// The kinds of the state machine steps that the driver has reported for taking more than half
+    /// an election timeout.
     #[serde(skip)]
     pub(crate) long_steps: Vec<Work>,
 }

@@ -1,4 +1,4 @@
-//! Tests that the node has a single manual, and that it states the node's limits and side effects.
+//! Tests that the README links to the manual, and that two statements of the manual hold.
 
 use bisim_node::{Algorithm, Identity, Membership, Node, NodeId};
 

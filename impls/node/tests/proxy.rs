@@ -19,7 +19,7 @@ use crate::ports::free_address;
 #[derive(Default)]
 pub(crate) struct Cuts {
     pub(crate) pairs: Vec<BTreeSet<NodeId>>,
-    /// True if their connections hang until the cut ends, instead of closing at once.
+    /// True if the connections between `pairs` hang until the cut ends, instead of closing at once.
     pub(crate) is_silent: bool,
 }
 
@@ -62,7 +62,8 @@ impl Proxies {
         self.links.carried.load(Ordering::Relaxed)
     }
 
-    /// Starts a proxy at a member's listed `address`. Returns the address for the member to bind.
+    /// Starts a proxy at `address`, which peers and clients dial, unless member `id` already has
+    /// one. Returns the address behind the proxy, on which the member must listen.
     pub(crate) fn behind(&mut self, id: NodeId, address: &str) -> &str {
         self.hidden.entry(id).or_insert_with(|| {
             let (address, hidden) = (address.to_owned(), free_address().unwrap());
@@ -88,8 +89,9 @@ async fn forward(
 ) -> io::Result<()> {
     let mut back = TcpStream::connect(target).await?;
     [&front, &back].iter().try_for_each(|socket| socket.set_nodelay(true))?;
-    // Identify the dialer from its handshake. A peer sends the variant index 1, the format, the
-    // length and name of the cluster, the algorithm and its id.
+    // Identify the dialer from its handshake. A peer sends the variant index 1, its format number,
+    // the length and name of the cluster, the algorithm and its id. A client sends the variant
+    // index 0 directly before the length.
     let mut start = Vec::new();
     while !start.ends_with(NAME.as_bytes()) {
         start.push(front.read_u8().await?);

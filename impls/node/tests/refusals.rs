@@ -1,4 +1,5 @@
-//! Tests of operator mistakes. Each must give a one-line error, and spare the other members.
+//! Tests of operator mistakes. An error or a log line must explain the mistake, and the other
+//! members must keep working.
 
 use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};
@@ -106,7 +107,7 @@ async fn neither_a_joiner_nor_a_client_bridges_two_clusters_of_one_name() {
     let _stranger = serve(&folder);
     let other = Client::<Store>::new(NAME, [&address]).unwrap().with_timeout(PATIENCE);
     assert_eq!(other.call(Command::Add(100)).await, Ok(Some(100)));
-    pause(50).await; // A client shares a failed dial for a moment.
+    pause(50).await; // Wait until the client no longer caches a failed dial of `address`.
     let error = cluster.client.status_of(&address).await.unwrap_err();
     assert!(error.to_string().contains("different founders"), "{error}");
 

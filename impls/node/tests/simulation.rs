@@ -1,5 +1,5 @@
-//! The driver under the simulator's random faults, with small limits. In half of the runs, bytes
-//! and the machine's steps take time.
+//! Tests of the driver under the simulator's random faults, with small size limits. In about half
+//! of the runs, links have limited bandwidth and the state machine's steps take time.
 
 use std::collections::BTreeSet;
 use std::marker::PhantomData;
@@ -100,7 +100,8 @@ where
 #[derive(Default)]
 struct Users {
     is_slow: bool,
-    /// Each user's open operation, and the greatest count that anyone had seen when it began.
+    /// For each user, the number of its pending operation, and the greatest counter value that any
+    /// user had seen when that operation began.
     open: [Option<(u64, u64)>; USERS],
     operations: u64,
     adds: u64,
@@ -110,7 +111,8 @@ struct Users {
 }
 
 impl Users {
-    /// Returns an operation's bytes. A slow step takes up to a tick, and a slow snapshot up to 12.
+    /// Returns the command or query for operation `number`. If `is_slow` is set, it takes up to one
+    /// tick to run, or it makes later snapshots take up to 12 ticks.
     fn order(&self, number: u64) -> Bytes {
         match number % 16 {
             _ if !self.is_slow => order(0, 0, 0),

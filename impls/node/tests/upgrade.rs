@@ -29,7 +29,7 @@ async fn upgrade(algorithm: Algorithm, old: &Path) {
     let mut cluster = Cluster::of(old.to_owned(), algorithm, &flags, None);
     let load = Load::start(&cluster, &format!("{algorithm}-upgrade"));
     for id in (1..=3).map(NodeId) {
-        // Test each mix of versions with every member as the leader, and with an old client.
+        // Before member `id` is upgraded, let each member lead in turn and serve an old client.
         for leader in [1, 3, 2].map(NodeId) {
             advances(&cluster, 20).await;
             assert!(soon(async || cluster.client.transfer_leadership(leader).await.is_ok()).await);

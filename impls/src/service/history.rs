@@ -50,7 +50,8 @@ impl History {
         self.entries.get(self.count_up_to(index)).map_or(0, |(before, _)| self.bytes - before)
     }
 
-    /// Returns the least index such that the kept entries after it total at most `bytes` bytes.
+    /// Returns the least index, not below `discarded`, such that the entries after it total at most
+    /// `bytes` bytes.
     pub(super) fn index_before_last(&self, bytes: u64) -> u64 {
         let older = self.entries.partition_point(|(before, _)| self.bytes - before > bytes);
         self.discarded + older as u64

@@ -23,7 +23,7 @@ pub struct RequestId(pub u64);
 pub enum Request {
     /// Applies a command exactly once. It needs the leader.
     Call(Command<Bytes>),
-    /// Applies several commands, each exactly once. They share one write and one message.
+    /// Applies several commands, each exactly once. The leader proposes them as one batch.
     CallAll(Vec<Command<Bytes>>),
     /// Answers a query linearizably, at any voter or learner.
     Read(RequestId, Bytes),
@@ -50,8 +50,8 @@ pub enum Reply {
     TooLarge(ClientId, SequenceNumber),
     /// The answer to a query.
     Read(RequestId, Bytes),
-    /// The configuration of this number has the members. A majority of its voters has stored its
-    /// starting state, so the removed members may be switched off.
+    /// The configuration with this number has the requested members. A majority of its voters has
+    /// stored its starting state, so the removed members may be switched off.
     Reconfigured(RequestId, u64),
     /// The voter leads.
     Transferred(RequestId),
@@ -65,8 +65,8 @@ pub enum Reply {
 pub enum Refusal {
     /// Another member must be asked: the leader, if it is known. A change may still take effect.
     NotLeader(Option<NodeId>),
-    /// Too many reads wait, or another request took this one's place. A change may still take
-    /// effect.
+    /// The member is overloaded, another transfer of leadership is in progress, or a later request
+    /// has replaced this one. A change of members may still take effect.
     Busy,
     /// The query exceeds [`message_bytes`](super::Settings::message_bytes).
     TooLarge,
@@ -127,7 +127,7 @@ pub enum Role {
     Follower,
     /// It votes and takes commands.
     Leader,
-    /// It has been removed, and only serves its state to members that lack it.
+    /// It has been removed. It still serves its state to members that lack it.
     Removed,
 }
 

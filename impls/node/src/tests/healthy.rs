@@ -1,4 +1,5 @@
-//! Tests that the search for lost fields accepts every value that the same program wrote.
+//! Tests that the detection of lost fields raises no false alarm on sets and on tagged and untagged
+//! enums that the same program wrote.
 
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -101,7 +102,8 @@ macro_rules! elements {
     )*};
 }
 
-// The variants share field names on purpose. Skipping a field can make two set elements equal.
+// These types are meant to provoke false reports of lost fields: their variants share field names,
+// and two set elements can become equal when decoding skips a field.
 elements! {
     #[serde(tag = "kind")]
     enum Tagged {
@@ -135,7 +137,7 @@ elements! {
         Open { host: u8, #[serde(flatten)] rest: BTreeMap<String, Set> },
     }
 
-    /// A set that is written in another order each time.
+    /// A set whose elements are serialized in random order.
     #[serde(from = "HashSet<Tree, Seeded>", into = "HashSet<Tree, Seeded>")]
     struct Set(BTreeSet<Tree>);
 }
@@ -185,7 +187,8 @@ fn untagged(depth: u8) -> Untagged {
 
 fn tree(depth: u8) -> Tree {
     match (fastrand::u8(..4), untagged(depth)) {
-        // A flattened `Recent` would appear to lose its field. The manual states that limit.
+        // Never put `Tagged::Recent` into `Tree::Flat`. Flattening it would cause a false report of
+        // a lost field, as the manual says under "Types that lose their own fields".
         (0, inner) | (_, inner @ Untagged::Tagged(Tagged::Recent { .. })) => {
             Tree::Pair(inner, tagged(depth))
         }

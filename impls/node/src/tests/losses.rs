@@ -39,7 +39,7 @@ fn a_field_of_any_type_can_be_dropped_on_purpose() {
         _old: T,
     }
 
-    /// Both variants write the same bytes.
+    /// An enum whose two variants serialize to the same bytes.
     #[derive(Serialize, Deserialize)]
     #[serde(untagged)]
     enum Twins {
@@ -105,7 +105,8 @@ fn a_default_that_varies_hides_no_loss() {
     assert_eq!(ignored::<Stamped>(json!({"stamp": 2, "tip": 1})).unwrap(), "tip");
 }
 
-/// A type that decodes through a JSON value, so trials cannot prove which fields it knows.
+/// A type that decodes through a JSON value, which accepts any field. A member can therefore
+/// suspect that the type drops a field, but cannot prove it.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(from = "Value")]
 struct Picked {

@@ -45,7 +45,7 @@ const ADD: Order = Order::Add(Bytes::new());
 impl StateMachine for Counter {
     type Command = Order;
     type Output = u64;
-    /// The size of the answer's padding.
+    /// The number of padding bytes to include in the answer.
     type Query = usize;
     type Answer = (u64, Bytes);
 

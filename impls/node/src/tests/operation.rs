@@ -6,7 +6,7 @@ use super::ErrorKind::Refused;
 use super::probe::*;
 use super::*;
 
-/// Returns options with an election timeout so long that it expires only if a test is stuck.
+/// Returns options with a long election timeout of 5 s.
 fn patient() -> Options {
     Options::default().with_tick(Duration::from_millis(500))
 }
@@ -106,7 +106,8 @@ async fn a_copy_of_a_folder_fails_to_open_or_is_ignored_by_peers() {
         cluster.nodes[2] = None;
         let twin = copy(&cluster.folders[2]);
         cluster.open(2, quick()).await;
-        // Retry, because on a loaded machine the original may respond too late to be detected.
+        // Opening the copy of member 3's folder must fail while member 3 runs. Retry, because on a
+        // loaded machine member 3 may respond too late for the copy to detect it.
         soon(async || {
             let opened = Node::open::<Probe>(&twin, elsewhere()).await;
             opened
@@ -115,8 +116,8 @@ async fn a_copy_of_a_folder_fails_to_open_or_is_ignored_by_peers() {
         })
         .await;
 
-        // If the original also listens at an unlisted address, the copy cannot detect it and opens.
-        // The other members must then detect the duplicate.
+        // Restart member 3 at an address that the membership does not list. A copy of its folder
+        // then cannot find it, and opens. The other members must detect the duplicate.
         cluster.nodes[2] = None;
         let twin = copy(&cluster.folders[2]);
         cluster.open(2, elsewhere()).await;
@@ -170,7 +171,7 @@ async fn an_error_and_the_log_name_a_long_step() {
 #[derive(Default, Serialize, Deserialize)]
 struct SlowLookup;
 
-/// The simulated lookup blocks until it acquires this lock.
+/// The query of `SlowLookup` spawns a task that blocks until it acquires this lock.
 static RESOLVER: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
 
 impl StateMachine for SlowLookup {
@@ -192,7 +193,7 @@ impl StateMachine for SlowLookup {
 async fn a_stop_does_not_wait_for_a_name_lookup() {
     let (folders, addresses, _) = found(Algorithm::Raft, 1);
     let client = Client::<SlowLookup>::new("test", &addresses).unwrap().with_timeout(PATIENCE);
-    // The second iteration checks that the first stop has freed the port and the folder.
+    // Open the node twice, to check that the first `stop` has freed the port and the folder.
     for _ in 0..2 {
         let node = Node::open::<SlowLookup>(&folders[0], quick()).await.unwrap();
         let mut stop = std::pin::pin!(node.stop());

@@ -18,7 +18,8 @@ struct Content {
     durable: Vec<u8>,
     is_off: bool,
     hangs: bool,
-    /// Set to inject a bug: each fsync only saves the data here, and the next one makes it durable.
+    /// If `Some`, the disk simulates a bug: an fsync only copies the data here, and the next fsync
+    /// makes that copy durable.
     late: Option<Vec<u8>>,
 }
 
@@ -48,7 +49,8 @@ impl StorageBackend for Disk {
         Ok(())
     }
 
-    /// Takes longer than a reply over loopback, so an early reply arrives before the data is safe.
+    /// Simulates an fsync of at least 10 ms. If a member replies without waiting for the fsync, the
+    /// client then has time to get that reply before the data is durable.
     fn sync_data(&self) -> Result<(), BackendError> {
         thread::sleep(Duration::from_millis(10));
         while self.with(|it| it.hangs) {
@@ -68,7 +70,8 @@ impl StorageBackend for Disk {
 /// Starts a member on a [`Disk`] that holds its folder's journal.
 async fn boot(folder: &TempDir, options: Options, answers_early: bool) -> (Node, Disk) {
     let mut folder = Folder::open(folder.path()).unwrap();
-    // The file `committed` is never synced, so assume that the power cut has reset it.
+    // A member does not sync the file `committed`, which holds the serial number of its last
+    // committed record. So assume that a power cut has reset that number.
     folder.set_mark(0).unwrap();
     let (image, disk) = (fs::read(folder.journal()).unwrap(), Disk::default());
     disk.with(|it| {
@@ -79,7 +82,8 @@ async fn boot(folder: &TempDir, options: Options, answers_early: bool) -> (Node,
     (Node::start::<Counter>(Box::new(|| Ok(store)), options).await.unwrap(), disk)
 }
 
-/// Repeatedly cuts the power of all members just after a reply. Returns whether a write was lost.
+/// Repeatedly cuts the power of all members just after a reply. Returns whether an acknowledged
+/// write was lost.
 async fn loses_a_write(algorithm: Algorithm, size: u32, cuts: u64, answers_early: bool) -> bool {
     let (folders, _, client) = found(algorithm, size);
     let mut acknowledged = 0;
@@ -149,7 +153,8 @@ async fn clients_leave_a_leader_whose_disk_hangs() {
     probe::capture_log();
     let _ends = Unhang(&disk);
     disk.with(|it| it.hangs = true);
-    // Write 70 MB, which exceeds the disk backlog at which the leader drops its peers' messages.
+    // Write 70 MB. That is more than the 64 MiB that may wait for a member's disk before the member
+    // drops its peers' messages.
     for count in 1..=70 {
         assert_eq!(client.call(Order::Add(vec![7; 1_000_000].into())).await, Ok(count));
     }
@@ -192,7 +197,8 @@ async fn a_majority_of_folders_has_the_writes_that_the_leaders_disk_lacks() {
     .await;
 }
 
-/// A guard that makes a hanging disk fail instead. Otherwise dropping the member would hang.
+/// A guard that, when dropped, makes a hanging disk fail instead. Otherwise dropping the member
+/// would hang too.
 struct Unhang<'a>(&'a Disk);
 
 impl Drop for Unhang<'_> {

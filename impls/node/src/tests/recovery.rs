@@ -54,7 +54,8 @@ async fn a_backup_of_a_folder_only_reads_it() {
     let (folders, _, client) = found(Algorithm::Zab, 1);
     let _node = open(&folders[0]).await.unwrap();
     client.call(ADD).await.unwrap();
-    // A copy of a running member's journal needs repair, like the journal of a killed member.
+    // Copy the folder while its member runs, so that the copied journal needs repair, as after a
+    // crash.
     let copy = tempfile::tempdir().unwrap();
     let names = ["member.json", "committed", "journal.redb"];
     for name in names {
@@ -75,7 +76,7 @@ async fn a_backup_of_a_folder_only_reads_it() {
 async fn a_backup_from_folders_uses_the_state_of_the_majority() {
     for_all(async |algorithm| {
         let mut cluster = upgrades::diverged(algorithm).await;
-        // Only the member that has diverged and one other get the last write.
+        // Stop member 2, so that only member 1 and the diverged member 3 get the last write.
         cluster.nodes[1] = None;
         cluster.client.call(ONE).await.unwrap();
         cluster.nodes.fill_with(|| None);
@@ -101,7 +102,8 @@ async fn states_that_cannot_be_compared_warn_unless_a_majority_agrees() {
             if diverges {
                 upgrades::upgrade_wrongly(&cluster).await;
             }
-            // Member 2 stores a state, and then misses the entries that the snapshots replace.
+            // Member 2 applies three commands and stops. The other members apply 100 more, and
+            // their snapshots replace the entries that member 2 lacks.
             for _ in 0..3 {
                 cluster.client.call(ONE).await.unwrap();
                 cluster.settles().await;

@@ -141,7 +141,7 @@ async fn an_idle_client_follows_the_cluster_to_new_members() {
     fails(comeback.await, Refused, "join under a new id");
 }
 
-/// `check` only parses an address, so this test opens no socket.
+/// `Security::check` only parses an address, so this test opens no socket.
 #[test]
 fn plain_text_needs_loopback_or_an_option() {
     for address in ["127.0.0.1:1", "localhost:65535", "[::1]:7001"] {

@@ -69,12 +69,13 @@ struct World<C: Core> {
     hosts: Vec<Host<C>>,
     rng: fastrand::Rng,
     now: Duration,
-    /// The hosts that are partitioned from all others. `hanging` holds those whose disks hang.
+    /// The hosts that are partitioned from all others.
     isolated: BTreeSet<u32>,
+    /// The hosts whose disks complete no write.
     hanging: BTreeSet<u32>,
     /// The number of commands so far. Each command uses its number as both client id and value.
     commands: u64,
-    /// The acknowledged commands, by position.
+    /// The acknowledged commands, by their position in the replicated `List`.
     acknowledged: BTreeMap<usize, u64>,
 }
 
@@ -148,6 +149,7 @@ impl<C: Undecided> World<C> {
 
     /// Builds a backup from the journals of the hosts `ids`. Returns whether it has every
     /// acknowledged command at the right position, and whether it warns that writes may be missing.
+    /// Returns `None` if the journals yield no backup.
     fn back_up(&self, ids: impl Iterator<Item = u32> + Clone) -> Option<(bool, bool)> {
         let has_all = ids.clone().eq(0..NODES);
         let recover = |id| Source::recover(NodeId(id), self.hosts[id as usize].journal.clone());
@@ -239,7 +241,8 @@ fn disk<H>(hard: H, log: &[(u64, char)]) -> Durable<Entry, H> {
     Durable { hard, log: log.iter().map(stored).collect() }
 }
 
-/// In each case, `a` and `b` are decided, and a different rule for choosing entries would lose one.
+/// In each case, the first disk holds the decided commands `a` and `b`. The second disk holds a
+/// conflicting or shorter log, which recovery must not prefer.
 #[test]
 fn each_algorithm_keeps_the_decided_entries_by_its_own_recovery_rule() {
     let (decided, after) = (['a', 'b'].map(entry), LogIndex(0));

@@ -126,7 +126,8 @@ pub(super) async fn diverged(algorithm: Algorithm) -> Cluster {
     for _ in 0..100 {
         cluster.client.call(ONE).await.unwrap();
     }
-    // A restart discards the entries before each snapshot, so a joiner must fetch a snapshot.
+    // Restart all members. They then no longer hold the entries before their snapshots, so a joiner
+    // must fetch a snapshot.
     cluster.settles().await;
     cluster.nodes.fill_with(|| None);
     cluster.open_all(&Options::default()).await;
@@ -155,11 +156,12 @@ async fn a_joiner_does_not_copy_a_member_that_has_diverged() {
         let mut cluster = diverged(algorithm).await;
         assert_eq!(join(&mut cluster, algorithm).await, [3], "{algorithm}");
 
-        // A joiner prefers to fetch from a follower, and member 3 is now the only one.
+        // A joiner prefers to fetch from a member that does not lead. Stop members 2 and 4, so that
+        // the diverged member 3 is the only such member.
         (cluster.nodes[1], cluster.nodes[3]) = (None, None);
         assert_eq!(join(&mut cluster, algorithm).await, [3], "{algorithm}");
 
-        // After a restart, member 3 does not yet know that its state has diverged.
+        // Restart member 3, so that it forgets that it has diverged, and add another joiner.
         (cluster.nodes[2], cluster.nodes[4]) = (None, None);
         cluster.open(1, Options::default()).await;
         cluster.open(2, Options::default()).await;
@@ -183,8 +185,8 @@ async fn a_member_that_has_diverged_gives_no_backup_after_a_restart() {
     .await;
 }
 
-/// Returns the standing of member 1, whose digest is 1, after its initial doubt has expired.
-/// `others` holds the digests of members 2 and 3.
+/// Returns how member 1, whose digest is 1, rates its own state once it has stopped waiting for a
+/// majority to confirm that state. `others` holds the digests of members 2 and 3, if known.
 fn standing(others: [Option<u64>; 2]) -> Standing {
     let (samples, members) = (Samples::default(), Membership::of((1..=3).map(NodeId)));
     let mut comparison = Comparison::start(7, &samples, || Some(1));

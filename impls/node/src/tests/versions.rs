@@ -22,7 +22,7 @@ trait Fields: Default + Serialize + DeserializeOwned + 'static {
 }
 
 impl<F: Fields> StateMachine for Shop<F> {
-    /// Whether the order also updates the further fields.
+    /// Whether the order also updates `Shop::more`.
     type Command = bool;
     type Output = ();
     type Query = ();
@@ -57,7 +57,7 @@ impl Fields for New {
     }
 }
 
-/// A later version, which drops the field on purpose.
+/// A version after `New`, which drops the field `orders` on purpose.
 #[derive(Default, Serialize, Deserialize)]
 struct Retired {
     #[serde(default, skip_serializing, rename = "orders")]
@@ -89,7 +89,8 @@ async fn run<F: Fields>(algorithm: Algorithm, updates: bool) -> (TempDir, Node, 
     for _ in 0..50 {
         client.call(updates).await.unwrap();
     }
-    // A restart discards the entries before the snapshot, so a joiner must fetch the snapshot.
+    // Restart the member. It then no longer holds the entries before its snapshot, so a joiner must
+    // fetch the snapshot.
     drop(node);
     let node = Node::open::<Shop<F>>(&folders[0], quick()).await.unwrap();
     (folders.remove(0), node, client)

@@ -1,4 +1,5 @@
-//! A scripted cluster of drivers, with clients that ask again only when the leader changes.
+//! A scripted cluster of drivers. Its clients have no timeout: they resend a command only after a
+//! change of leader, or a `Busy` or `NotLeader` reply.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::marker::PhantomData;
@@ -24,7 +25,7 @@ pub(super) const MB: u64 = 1_000_000;
 pub(super) const MBIT: u64 = MB / 8;
 pub(super) const SPARE: NodeId = NodeId(3);
 pub(super) const ID: RequestId = RequestId(1);
-/// The clients act at this interval.
+/// The simulated time, in microseconds, between two chances for the clients to send commands.
 const STEP: Micros = 5_000;
 
 pub(super) type Outcome<T = ()> = Result<T, String>;
@@ -85,7 +86,8 @@ pub(super) struct Cluster<C: Subject> {
     pub(super) pause: Micros,
     /// The replies to requests other than commands.
     pub(super) replies: Vec<Reply>,
-    /// The commands in flight, each with whether it was sent to the current leader.
+    /// The commands in flight. Each has a flag, which is false if the command must be sent or
+    /// resent.
     calls: BTreeMap<ClientId, (Bytes, bool)>,
     clients: u64,
     reign: Option<(NodeId, Term)>,
@@ -160,7 +162,8 @@ impl<C: Subject> Cluster<C> {
         self.until("the answers", |it| it.queue.is_empty() && it.calls.is_empty())
     }
 
-    /// Waits for the answers, and until each member that runs has applied each command once.
+    /// Waits for the replies to all commands, and until each running member that has joined has
+    /// applied each command once.
     pub(super) fn settle(&mut self) -> Outcome<Micros> {
         self.finish()?;
         self.until("equal states", |it| {

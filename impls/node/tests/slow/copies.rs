@@ -50,8 +50,8 @@ impl<C: Core> Duplicate<C> {
     }
 }
 
-/// Lets two copies form their own majority and decide far more entries than the real cluster will.
-/// Then restarts them.
+/// Lets the copies of two followers form their own majority and decide over 1,000 entries, which is
+/// far more than the real cluster will. Then restarts the copies.
 fn fork<C: Core>(mut copies: [Duplicate<C>; 2]) -> [Duplicate<C>; 2] {
     for step in 0..2_000 {
         for (from, other) in [(0, 1), (1, 0)] {
@@ -72,8 +72,9 @@ fn fork<C: Core>(mut copies: [Duplicate<C>; 2]) -> [Duplicate<C>; 2] {
     copies.map(|copy| Duplicate::start(copy.id(), copy.disk))
 }
 
-/// The copies send frames to the real members for 2 s. They report less progress than the real
-/// followers have, or much more if they have forked.
+/// Copies of both followers send frames to the real members for 2 s. In the first run, the copies
+/// fall behind the real followers. In the second, they are far ahead, because they have decided
+/// entries on their own. The real cluster must keep committing afterwards.
 pub(super) fn copies_of_the_followers_do_no_lasting_harm<C: Subject>(seed: u64) -> Outcome {
     for has_forked in [false, true] {
         let mut cluster = Cluster::<C>::start(seed)?;

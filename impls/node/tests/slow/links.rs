@@ -29,9 +29,9 @@ pub(super) fn a_follower_catches_up_at_the_speed_of_its_link<C: Subject>(seed: u
         let bound = 2_500_000 * SECOND / rate + SECOND + 6 * round_trip;
         at_most("µs to catch up", cluster.settle()?, bound)?;
         cluster.run(3 * SECOND)?;
-        // If the leader's first fragment takes three ticks to arrive, the follower also fetches the
-        // entries from another member, so allow for duplicate bytes. That happens on a slow link,
-        // or on any link until the leader notices the break.
+        // If no data from the leader arrives for three ticks, the follower also fetches the entries
+        // from another member. That can happen on a slow link, or while the leader has not noticed
+        // the broken connection. So allow for duplicate bytes after an immediate restart.
         let spare = if absence == 0 { 2 * MB } else { 0 };
         at_most("bytes sent", cluster.sent_to(behind) - sent, 2_600_000 + spare)?;
         at_most("elections", cluster.elections, 0)?;
@@ -39,8 +39,8 @@ pub(super) fn a_follower_catches_up_at_the_speed_of_its_link<C: Subject>(seed: u
     Ok(())
 }
 
-/// The state has 2.5 MB, and the log is compacted. The follower's connections break during the
-/// transfer, which wastes one chunk, or two if the follower switches to another donor.
+/// A restarted follower must fetch a snapshot of 2.5 MB, and its connections break during the
+/// transfer. The transfer must resume, so the test allows only about two chunks of extra bytes.
 pub(super) fn a_follower_fetches_a_snapshot_once<C: Subject>(seed: u64) -> Outcome {
     for (rate, round_trip) in LINKS {
         let mut cluster = Cluster::<C>::start(seed)?;
@@ -121,8 +121,8 @@ pub(super) fn reads_and_a_transfer_wait_behind_large_commands<C: Subject>(seed: 
     Ok(())
 }
 
-/// The leader crashes while it sends a large message. Its fragments stop, so the followers must
-/// elect a new leader, which inherits large entries.
+/// The leader crashes while it sends large commands over slow links. The followers must elect a new
+/// leader, which must commit those commands.
 pub(super) fn a_leader_that_dies_within_a_message_is_replaced<C: Subject>(seed: u64) -> Outcome {
     for (rate, round_trip) in LINKS {
         let mut cluster = Cluster::<C>::start(seed)?;

@@ -75,8 +75,8 @@ pub(super) fn a_step_within_the_timeout_causes_no_election<C: Subject>(seed: u64
 /// Each member spends 5 s on one command. None may mistake its own stall for its peers' silence.
 pub(super) fn members_that_stall_together_keep_their_leader<C: Subject>(seed: u64) -> Outcome {
     let mut cluster = Cluster::<C>::start(seed)?;
-    // The first command marks the state machine as slow, so that the leader announces each later
-    // decision before it applies the command.
+    // The first command makes the driver treat the state machine as slow. The leader then tells the
+    // followers of a decision before it applies the command, so all members stall at once.
     for time in [SECOND / 5, 5 * SECOND, 0, 5 * SECOND] {
         cluster.queue.push_back(order(0, time, 0));
         cluster.finish()?;
@@ -101,7 +101,9 @@ pub(super) fn members_take_slow_snapshots_in_turn<C: Subject>(seed: u64) -> Outc
         cluster.settle()?;
         let taken = cluster.founders().map(|id| long_steps(&cluster, id, Work::Snapshot));
         at_most("µs without an answer", cluster.pause, SECOND / 2)?;
-        // Only a leader that is about to pause transfers leadership, to a member that just paused.
+        // A leader transfers leadership before a slow snapshot, which counts as an election. It
+        // prefers a successor that has just taken a snapshot, so there are fewer elections than
+        // snapshots.
         at_most("elections", cluster.elections, taken.iter().sum::<u64>() * 2 / 3)?;
         assert!(taken.iter().all(|count| *count >= 2), "{taken:?} snapshots");
     }

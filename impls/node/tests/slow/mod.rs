@@ -1,5 +1,5 @@
-//! Tests of the driver with its default settings on slow links or with a slow state machine, in
-//! virtual time. `--nocapture` prints the figures.
+//! Tests of the driver in virtual time: on slow links, with a slow state machine, and with copies
+//! of members. `--nocapture` prints the figures.
 
 mod cluster;
 mod copies;
@@ -28,7 +28,8 @@ fn run(seeds: u64, scenarios: [fn(u64) -> Outcome; 3]) {
     assert!(failures.is_empty(), "{failures:#?}");
 }
 
-/// Defines a module of tests for each scenario. Those after the semicolon are long tests.
+/// Defines a module of tests for each scenario. A plain `cargo test` runs the scenarios before the
+/// semicolon with one seed, and ignores those after it.
 macro_rules! scenarios {
     ($file:ident: $($short:ident)*; $($long:ident)*) => {
         $(scenarios!(@ $file $short #[test] fn one_seed() { run(1, CORES); });)*
