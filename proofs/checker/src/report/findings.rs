@@ -66,7 +66,8 @@ impl CheckReport {
         reached.collect()
     }
 
-    /// The other violated properties, unless the first violation has ended the search.
+    /// Returns the violated properties other than the one that `violated` returns. The list is
+    /// empty if a violation ended the search.
     fn also_violated(&self) -> Vec<&PropertyReport> {
         let others = (0..).zip(&self.properties).filter(|(place, property)| {
             property.verdict == PropertyVerdict::Violated && self.violated != Some(*place)
@@ -75,7 +76,7 @@ impl CheckReport {
         others.map(|(_, property)| property).filter(|_| goes_on).collect()
     }
 
-    /// The traces of the violated properties, each once. The shortest is the last.
+    /// Formats each distinct counterexample once, with the shortest one last.
     fn traces(&self) -> Option<String> {
         let mut all = self.also_violated();
         all.push(self.violated()?);
@@ -194,7 +195,6 @@ fn titled(title: &str, property: &PropertyReport) -> Option<String> {
     Some(format!("  {title}: {}\n{}", trace.extent(), render(trace, property.info.mark())))
 }
 
-/// Formats the report's line for one property.
 fn property_line(property: &PropertyReport, report: &CheckReport) -> String {
     if Note::ALL.iter().any(|note| note.name() == property.info.name) {
         return format!("  ! {:<9} {} · {}", "note", property.info.name, property.info.source);

@@ -78,8 +78,8 @@ fn find_lists(path: &str, before: &Value, after: &Value, found: &mut Vec<(String
     }
 }
 
-/// Returns the messages that only `old` has, and then those that only `new` has. Returns `None` if
-/// these are no lists of messages, or if only the order has changed.
+/// Returns the removed messages, which only `old` has, and then the added ones. Returns `None` if
+/// `old` and `new` are not lists of messages, or if they hold the same messages.
 fn changes(path: &str, old: &[Value], new: &[Value]) -> Option<Vec<Change>> {
     let items = || old.iter().chain(new);
     // Positions matter in a list of counters, flags or empty slots, and in a list with one queue
@@ -126,7 +126,7 @@ fn messages(items: &[Value]) -> Vec<Message<'_>> {
     all
 }
 
-/// Reads a link of a cluster: `[[from, to], queue]`.
+/// Parses a network link between two nodes, with its queued messages: `[[from, to], queue]`.
 fn link(item: &Value) -> Option<([u64; 2], &[Value])> {
     let [ends, Value::Array(queue)] = item.as_array()?.as_slice() else { return None };
     let [from, to] = ends.as_array()?.as_slice() else { return None };

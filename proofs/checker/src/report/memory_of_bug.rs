@@ -5,10 +5,10 @@ use serde_json::{Map, Value};
 
 use super::{Change, Trace, TraceStep};
 
-/// The key of the memory in the JSON of a state.
+/// The key under which the JSON of a state holds the extra state of a seeded bug.
 pub(crate) const MEMORY_OF_BUG: &str = "memory_of_bug";
 
-/// The fields into which a bug divides its 64 bits.
+/// The division of a seeded bug's 64 bits of extra state into named fields.
 #[derive(Clone, Copy)]
 pub(crate) enum Layout {
     /// One bit for each name and process, starting at the lowest bit.
@@ -19,7 +19,7 @@ pub(crate) enum Layout {
 }
 
 impl Layout {
-    /// The name and the value of each field.
+    /// Splits `memory`, the bug's extra state, into the name and the value of each field.
     fn fields(self, memory: u64) -> Vec<(String, Value)> {
         match self {
             Self::Flags(names) => {
@@ -40,7 +40,7 @@ impl Layout {
         }
     }
 
-    /// Replaces each change of the number with the changes of its fields.
+    /// Replaces each change of `memory_of_bug` in `trace` with the changes of its named fields.
     pub(crate) fn unpack(self, trace: &mut Trace) {
         for step in trace.stem.iter_mut().chain(&mut trace.cycle) {
             let packed = step.changed.extract_if(.., |it| it.path == MEMORY_OF_BUG).next();
@@ -58,7 +58,8 @@ impl Layout {
     }
 }
 
-/// The state after each step, with the fields that have changed so far in place of the number.
+/// Returns the state after each step. Once a named field of `memory_of_bug` has changed, the fields
+/// that have changed so far replace that packed number.
 pub(super) fn unpacked_states(steps: &[&TraceStep]) -> Vec<Value> {
     let mut fields = Map::new();
     let unpacked = |step: &&TraceStep| {

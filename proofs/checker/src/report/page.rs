@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::memory_of_bug::unpacked_states;
 use super::{Trace, TraceStep, brief, count};
 
-/// The page without its runs.
+/// The HTML template, with placeholders for the scripts and for the data of the runs.
 const PAGE: &str = include_str!("page.html");
 
 /// The scripts that draw logs and time lines.
@@ -15,7 +15,7 @@ const DRAWINGS: &str = concat!(include_str!("logs.js"), include_str!("timeline.j
 /// The size in bytes near which a page starts to omit states and runs.
 const LARGEST: usize = 380_000;
 
-/// The maximum length of a label, in characters.
+/// The maximum length, in characters, of an action that `label` shows in full.
 const LABEL: usize = 30;
 
 /// A diagram of one run for an HTML [`page`], with one column for each thread, node or process.
@@ -106,7 +106,8 @@ impl Picture {
             lane: step.lane,
             changes: step.changed.iter().map(ToString::to_string).collect(),
             state: Some(shown[at].clone()),
-            // A model may handle a message in several equal steps. Only the first one receives it.
+            // If consecutive steps have equal actions, only the first one counts as the receipt of
+            // a message, because a model may take several steps to handle one.
             from: match at.checked_sub(1).map(|last| &steps[last].action) {
                 Some(last) if *last == step.action => None,
                 _ => messages(&step.action).iter().find_map(|message| sent(at, message)),
@@ -131,7 +132,7 @@ impl Picture {
     }
 }
 
-/// The values in an action that may be messages, largest first.
+/// Returns the JSON text of the objects within `action` that may be messages, longest first.
 fn messages(action: &Value) -> Vec<String> {
     let (mut found, mut left) = (Vec::new(), vec![action]);
     while let Some(value) = left.pop() {
@@ -169,7 +170,7 @@ pub fn label(action: &Value) -> String {
         };
         inner = fields.values().find(is_variant);
     }
-    // Keep the two innermost names. The outer ones only say who acts, such as the network.
+    // Keep only the names of the two innermost enum variants, which are the most specific.
     let last = names.len().saturating_sub(2);
     names[last..].join(" ")
 }

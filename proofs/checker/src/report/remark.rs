@@ -1,7 +1,7 @@
-//! Facts about a search for which [`CheckReport`] has no field.
+//! Information about a search for which [`CheckReport`] has no field.
 //!
-//! The released type cannot gain a field, and programs count and index its properties. So these
-//! facts are stored in `outcome.properties`, which a report does not otherwise use.
+//! A new field would break the public API, and programs count and index the report's `properties`.
+//! So each remark is an entry of `outcome.properties`, which a report does not otherwise use.
 
 use bisim_models::common::Expectation;
 use serde::Serialize;
@@ -70,13 +70,14 @@ impl Remark {
 }
 
 impl CheckReport {
-    /// Stores a remark as an unreached `sometimes` property, which does not change the verdict.
+    /// Stores `remark` as a dummy entry of `outcome.properties`. The report's `verdict` is
+    /// unchanged.
     pub(crate) fn remark(&mut self, remark: Remark) {
         let entry = PropertyOutcome::of(remark.name(), &Expectation::Sometimes, false);
         self.outcome.properties.push(entry);
     }
 
-    /// Adds a note on an option that has no effect. Like the message of a fault, it is never freed.
+    /// Adds a note on an option that has no effect. The note's text is leaked.
     pub(crate) fn note_unused_option(&mut self, note: &str) {
         let name = format!("{UNUSED}{note}").leak();
         self.outcome.properties.push(PropertyOutcome::of(name, &Expectation::Sometimes, false));
@@ -101,7 +102,8 @@ impl CheckReport {
         entries.filter_map(|entry| entry.name.strip_prefix(LEAVING)).collect()
     }
 
-    /// Returns the line of a report for a search that had to format its states.
+    /// Returns a hint about speed if the search had to format many states to rule out hash
+    /// collisions in Stateright's sets and maps.
     pub(super) fn formatting_line(&self) -> Option<&'static str> {
         self.has_remark(Remark::Formatted).then_some(
             "speed: the search formatted every state that may have Stateright's sets or maps; to \

@@ -1,5 +1,5 @@
 //! Replays recorded runs on a model. Each recorded step is matched by its JSON against the actions
-//! that the model offers, so that nothing has to be deserialized.
+//! that the model offers, so states and actions need not implement `Deserialize`.
 
 use bisim_models::common::{Expectation, Model, Plain};
 use serde::Serialize;
@@ -12,7 +12,6 @@ use crate::{Path, PlainAction, Verdict};
 /// Steps that were taken: actions, each with the state after it.
 type Taken<M> = Vec<(<M as Model>::Action, <M as Model>::State)>;
 
-/// The path of a model.
 type PathOf<M> = Path<<M as Model>::State, <M as Model>::Action>;
 
 /// Creates a [`TraceError::NoLongerApplies`] with the reason `why`.
@@ -69,8 +68,8 @@ pub fn replay_path<M: Model<State: Plain + Serialize, Action: PlainAction + Seri
 /// Returns the first candidate whose JSON is `recorded`.
 ///
 /// # Errors
-/// If several match because a part of them cannot be serialized. The wrong one could give a wrong
-/// verdict.
+/// If several candidates match because a part of them cannot be serialized. Replaying the wrong
+/// candidate could give a wrong verdict.
 fn find<T: Serialize>(
     candidates: impl Iterator<Item = T>,
     recorded: &Value,
@@ -105,7 +104,7 @@ fn follow<M: Model<State: Plain + Serialize, Action: PlainAction + Serialize>>(
     Ok(taken)
 }
 
-/// Takes the cycle of a trace, which must come back to the state where it begins.
+/// Replays the cycle of `file` from the state `from`. Fails unless the cycle returns to that state.
 pub(crate) fn replay_cycle<
     M: Model<State: Plain + PartialEq + Serialize, Action: PlainAction + Serialize>,
 >(

@@ -1,11 +1,12 @@
-//! The migration of trace files of schema 1. Its names are those of the suite at that time.
+//! The migration of trace files of schema 1. It hard-codes the names of the targets, fields and
+//! properties that those files use.
 
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
 use super::TraceFile;
 
-/// Schema 1 names the kind of a run, where schema 2 names its system.
+/// The kind of run that a file of schema 1 records. Schema 2 has the field `system` instead.
 #[derive(Deserialize, PartialEq)]
 #[serde(rename_all = "kebab-case")]
 enum Subject {
@@ -17,10 +18,12 @@ enum Subject {
 /// Migrates the fields of one object.
 type Change = fn(&mut Map<String, Value>);
 
-/// The `crashes` parameter that marks a trace of a sampled cluster. Explored clusters had fewer.
+/// The value of the parameter `crashes` that marks a trace of a cluster run on sampled schedules.
+/// Exhaustively explored clusters allowed fewer crashes.
 const SAMPLED_CRASHES: u32 = 20;
 
-/// Migrates a trace. It gets the current schema, unless it holds the internals of nodes or threads.
+/// Migrates a trace file to the current schema. A trace that stores node states or thread events
+/// keeps the schema number 1, because those stay in the old format.
 pub(super) fn migrate(mut fields: Map<String, Value>) -> serde_json::Result<TraceFile> {
     // A trace without a `subject` was already migrated, and then saved again.
     let Some(subject) = fields.remove("subject") else { return TraceFile::deserialize(fields) };
@@ -35,7 +38,8 @@ pub(super) fn migrate(mut fields: Map<String, Value>) -> serde_json::Result<Trac
     } else if file.params.is_empty() && file.initial.get("calls").is_some() {
         threads(&mut file);
     } else {
-        // A model that refines another, or a sequential implementation: both have a model's states.
+        // The trace is of a model that refines another, or of a sequential implementation. Both
+        // record the states of a model, so both migrate like a model's trace.
         let refinement = file.property.split_once(": ").map(|(name, _)| name);
         file.system = refinement.unwrap_or("implementation").to_owned();
         model(&mut file);
@@ -112,7 +116,8 @@ fn threads(file: &mut TraceFile) {
     file.initial = json!({ "scenario": { "setup": setup, "calls": calls }, "schedule": schedule });
 }
 
-/// A call of the actor lock now names its client, and each client leaves by a call.
+/// Converts the calls in a trace of the actor lock. In the current format, each call names its
+/// client, and each client ends with a `Leave` call.
 fn actor_calls(run: &Value) -> Value {
     let call = |client: u64, request: &Value| json!({ "client": client, "request": request });
     let (calls, leave) = (run["calls"].as_array().into_iter().flatten(), json!("Leave"));
@@ -123,7 +128,7 @@ fn actor_calls(run: &Value) -> Value {
         };
         return (0..).zip(calls).map(thread).collect();
     };
-    // In this format, a single thread makes the calls of all clients.
+    // If the trace has a positive `clients` count, a single thread makes the calls of all clients.
     let calls = calls.map(|pair| (pair[0].as_u64().unwrap_or_default() % clients, &pair[1]));
     let (mut thread, mut gone) = (Vec::new(), Vec::new());
     for (client, request) in calls.chain((0..clients).map(|client| (client, &leave))) {

@@ -5,13 +5,14 @@ use std::sync::LazyLock;
 
 use super::{Trace, TraceStep, in_flight, shortened};
 
-/// The maximum line width if stdout is not a terminal.
+/// The width, in characters, at which traces are wrapped if stdout is not a terminal.
 const WIDTH: usize = 100;
-/// The narrowest terminal that lines are folded for.
+/// The minimum width, in characters, at which lines are wrapped, even in a narrower terminal.
 const NARROWEST: usize = 60;
-/// The narrowest column for changes; a trace with less room puts them on lines of their own.
+/// The minimum width, in characters, of the column that shows each step's changes. With less room,
+/// the changes go on lines of their own.
 const CHANGES: usize = 32;
-/// The most bytes of an initial state that is shown whole.
+/// The length, in bytes, above which the text of an initial state is shortened.
 const LONGEST_STATE: usize = 10_000;
 
 /// The line between the path and the cycle of an infinite trace.
@@ -19,7 +20,7 @@ const AGAIN: &str = "      … then these steps repeat for ever:\n";
 /// The line that ends an infinite trace whose last state repeats for ever.
 const STAYS: &str = "      … then the last state stays for ever\n";
 
-/// The width of the terminal that shows stdout, if one does.
+/// Returns the terminal's width, but at least `NARROWEST`, or `None` if stdout is not a terminal.
 fn terminal() -> Option<usize> {
     static WIDTH: LazyLock<Option<usize>> = LazyLock::new(|| {
         let (width, _) = terminal_size::terminal_size_of(std::io::stdout())?;
@@ -28,7 +29,7 @@ fn terminal() -> Option<usize> {
     *WIDTH
 }
 
-/// The width of a trace.
+/// Returns the width, in characters, at which traces are wrapped.
 fn width() -> usize {
     terminal().unwrap_or(WIDTH)
 }

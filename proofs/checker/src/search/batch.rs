@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// A message for one worker.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Batch {
-    /// The number of the worker.
+    /// The index of the receiving worker, among the workers of all processes.
     pub(crate) to: usize,
     pub(crate) contents: Contents,
 }

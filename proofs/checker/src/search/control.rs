@@ -29,7 +29,8 @@ pub(crate) struct Control {
     /// The number of bytes that workers have reserved but not yet allocated.
     promised: AtomicU64,
     gauge: memory::Gauge,
-    /// Set by the worker that ends the search; the flags below say why.
+    /// True once the search must end early. The next three flags record a limit or an interrupt as
+    /// the cause; a fault of the model or another process sets none of them.
     ended: AtomicBool,
     too_many: AtomicBool,
     memory_is_full: AtomicBool,
@@ -38,10 +39,11 @@ pub(crate) struct Control {
     deeper: AtomicBool,
     /// The smallest depth of a known violation, or `u32::MAX` if there is none.
     violation: AtomicU32,
-    /// The smallest depth of a violation that the other processes know of, or `u32::MAX`.
+    /// The smallest depth of a violation that this process has reported to the others or heard of
+    /// from them, or `u32::MAX` if there is none.
     told: AtomicU32,
-    /// For each property, the depth at which it was decided, or `u32::MAX` if it is still open.
-    /// `None` if the search does not wait for that property.
+    /// For each property, the smallest depth at which it was decided, or `u32::MAX` if it is
+    /// undecided. `None` if the search does not wait for that property.
     decisions: Mutex<Vec<Option<u32>>>,
     /// The largest depth in `decisions`, by which all awaited properties are decided. It is
     /// `u32::MAX` while one is open, or if the search awaits none.
@@ -118,7 +120,7 @@ impl Control {
         Self::new(Options { max_depth, symmetry, interrupt, ..options }, None, None)
     }
 
-    /// Returns whether a worker, and the shard of its number, belong to another process.
+    /// Returns whether `worker`, and so its shard of the visited set, belongs to another process.
     pub(crate) fn is_elsewhere(&self, worker: usize) -> bool {
         self.options.hosts.as_ref().is_some_and(|hosts| hosts.is_elsewhere(worker))
     }
@@ -157,7 +159,8 @@ impl Control {
     }
 
     /// Counts `new` distinct states. Returns `false`, and ends the search, if they exceed
-    /// `max_states` or the memory is full. With `max_states`, callers pass one state at a time.
+    /// `max_states` or if the memory, which it checks once in 65,536 states, is full. With
+    /// `max_states`, callers pass one state at a time.
     pub(crate) fn admit(&self, new: u64) -> bool {
         let before = self.distinct.fetch_add(new, Relaxed);
         let elsewhere = self.elsewhere.load(Relaxed);
@@ -211,8 +214,8 @@ impl Control {
         self.deeper.load(Relaxed)
     }
 
-    /// Notes that a property is reached or violated. The properties of states have the first
-    /// indices, then come those of steps, and then the absence of deadlocks.
+    /// Records that a property was reached or violated at `depth`. The index `property` counts the
+    /// state properties first, then the step properties, and then the absence of deadlocks.
     pub(crate) fn decided(&self, property: usize, is_violated: bool, depth: u32) {
         if is_violated {
             self.violation.fetch_min(depth, Relaxed);
@@ -230,15 +233,16 @@ impl Control {
         self.violation.fetch_min(depth, Relaxed);
     }
 
-    /// Returns the depth of a violation that the other processes have not been told about yet.
+    /// Returns the depth of the shallowest known violation if the other processes have not been
+    /// told of it yet, and marks it as told.
     pub(crate) fn untold_violation(&self) -> Option<u32> {
         self.options.hosts.as_ref()?;
         let depth = self.violation.load(Relaxed);
         (self.told.fetch_min(depth, Relaxed) > depth).then_some(depth)
     }
 
-    /// Returns whether the search stops before exploring `depth`, because it has found a violation
-    /// or decided all awaited properties.
+    /// Returns whether the search stops before exploring `depth`: at that depth or a smaller one,
+    /// it has found a violation (unless `keep_going` is set) or decided all awaited properties.
     pub(crate) fn stops_at(&self, depth: u32) -> bool {
         self.violated_by(depth) || self.all_decided.load(Relaxed) <= depth
     }

@@ -160,8 +160,8 @@ fn receive(part: &mut dyn Work, control: &Control, depth: u32, batch: Batch) {
         Contents::States(_) if control.ended() => {}
         Contents::States(states) => part.arrive(depth, &states),
         Contents::Violation(depth) => control.heard_of_violation(depth),
-        // This message only makes the caller retain a capability for the level, as it does for
-        // every message.
+        // `Queued` carries no data. It only makes the caller retain a timely capability for the
+        // level, as the caller does for every message.
         Contents::Queued => {}
     }
 }
@@ -175,12 +175,12 @@ fn waits(control: &Control) -> bool {
     congested
 }
 
-/// The time at which states of a depth are explored.
+/// Returns the dataflow timestamp at which the states of `depth` are explored.
 fn explored_at(depth: u32) -> u32 {
     2 * depth + 1
 }
 
-/// Returns the messages that report a new violation to the other processes, if there are any.
+/// Returns a message for each other process if this one has a violation that it has yet to report.
 fn news(control: &Control) -> impl Iterator<Item = Batch> + '_ {
     control.options.hosts.iter().flat_map(|hosts| {
         let told = |depth| {

@@ -1,4 +1,4 @@
-//! The depth-first search. It keeps no level of states, and no parent of an explored state.
+//! The depth-first search. It stores neither whole levels nor the parent of every visited state.
 //!
 //! Each worker has a stack of small blocks. It explores the top block as if that were a level, and
 //! pushes the new states. A block keeps the fingerprints of its ancestors, which are freed with
@@ -16,19 +16,20 @@ use super::store::queues::{Block, Queues};
 use super::store::visited::{Dense, Visited};
 use super::work::{NewWork, Setup, Work};
 
-/// The maximum number of states in a block. Larger blocks are faster, but make the stack larger.
+/// The maximum number of states in a block, which is one entry of a worker's stack.
 const BLOCK: usize = 8;
 
 /// The states that the exploration of one block has found.
 struct Generation {
     depth: u32,
-    /// Each state with its parent, which is in the generation before.
+    /// The fingerprint of each state, with that of its parent in the generation `before`.
     parents: Vec<(u64, u64)>,
     before: Option<Arc<Generation>>,
 }
 
 impl Generation {
-    /// The fingerprints from an initial state to one of this generation or an earlier one.
+    /// Returns the fingerprints on the path from an initial state to `end`, which must be in this
+    /// generation or an earlier one.
     fn path_to(&self, end: End) -> Vec<u64> {
         let generations = std::iter::successors(Some(self), |it| it.before.as_deref());
         let mut path = vec![end.fingerprint];
@@ -41,7 +42,7 @@ impl Generation {
     }
 }
 
-/// Drops the chain iteratively, because recursion would overflow the stack on a long path.
+/// Drops the earlier generations in a loop, because recursion could overflow the stack.
 impl Drop for Generation {
     fn drop(&mut self) {
         let mut before = self.before.take();
@@ -51,13 +52,13 @@ impl Drop for Generation {
     }
 }
 
-/// Some states of a generation that are not explored yet.
+/// A block of unexplored states, with the generation that links them to their ancestors.
 type Job = (Block, Arc<Generation>);
 
 /// The jobs that pass from one worker to another.
 #[derive(Default)]
 struct Exchange {
-    /// The jobs, and the number of workers without one.
+    /// The jobs on offer, and the number of idle workers.
     offers: Mutex<(Vec<Job>, usize)>,
     changed: Condvar,
     is_wanted: AtomicBool,

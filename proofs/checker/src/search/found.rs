@@ -8,18 +8,19 @@ use crate::model::fault::Fault;
 use crate::search::store::parents::Parents;
 use crate::search::store::tree::Generation;
 
-/// The last state of a path that decides a property. A breadth-first search finds a shortest path.
+/// A state, given by its depth and fingerprint, such as the last state of a counterexample.
 ///
-/// Among states of equal depth, a single or depth-first worker keeps the first that it finds.
-/// Several breadth-first workers keep the smallest fingerprint, which no schedule affects.
+/// If several states of equal depth decide a property, a single or depth-first worker keeps the
+/// first that it finds. Several breadth-first workers keep the smallest fingerprint, so that the
+/// choice does not depend on thread timing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct End {
     pub(crate) depth: u32,
     pub(crate) fingerprint: u64,
 }
 
-/// The last step of a path that decides a step property. A worker keeps the smallest one that it
-/// finds, so the choice within a level does not depend on the schedule.
+/// The last step of a path that decides a step property. Within a level, a worker keeps the
+/// smallest such step, so that the choice does not depend on the order of exploration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct StepEnd {
     /// The state before the step.
@@ -39,24 +40,29 @@ pub(crate) struct Found {
     pub(crate) depth: u32,
     /// For each class of actions, the number of steps that this worker has taken.
     pub(crate) taken: Vec<u64>,
-    /// The number of those steps that are known to lead outside the boundary, for each class.
+    /// For each class of actions, the number of steps in `taken` that are known to leave the
+    /// boundary.
     pub(crate) left_boundary: Vec<u64>,
-    /// The states in the shard that has the worker's number, each with its parent.
+    /// The parents of the states in this worker's shard of the visited set.
     #[serde(skip)]
     pub(crate) parents: Parents,
-    /// The worker's part of the tree, which has the parents of the states that were not stored.
+    /// This worker's part of the search tree, which has the parents of the states that the search
+    /// recomputes instead of storing.
     #[serde(skip)]
     pub(crate) generations: Vec<Arc<Generation>>,
-    /// In a depth-first search, which keeps no parents, the fingerprints on the way to each end.
+    /// In a depth-first search, the fingerprints on the path to each state of `all_ends`.
     #[serde(skip)]
     pub(crate) paths: Vec<(End, Vec<u64>)>,
     /// For each state property, the shallowest state in which this worker has decided it, if any.
     pub(crate) ends: Vec<Option<End>>,
     /// For each step property, the shallowest step by which this worker has decided it, if any.
     pub(crate) step_ends: Vec<Option<StepEnd>>,
-    /// The shallowest deadlock that this worker has recorded, if any.
+    /// A deadlock that this worker has found, if any. In a breadth-first search, it is a shallowest
+    /// one among the worker's states.
     pub(crate) deadlock: Option<End>,
-    /// The fault that stopped the worker, and the state in which it occurred, if that is known.
+    /// The worker's first fault, with the state in which it occurred, if that is known. The first
+    /// worker's entry also takes a hash collision or nondeterminism that is reported after the
+    /// search.
     pub(crate) fault: Option<(Option<End>, Fault)>,
 }
 

@@ -34,7 +34,7 @@ impl Congestion {
     }
 }
 
-/// Measures a queue after something was put into it.
+/// The hook that records the size of a queue, in bytes, after timely has added to it.
 struct Filled(Arc<AtomicUsize>);
 
 impl SpillPolicy for Filled {
@@ -47,7 +47,7 @@ impl SpillPolicy for Filled {
     }
 }
 
-/// Notes that a queue is about to be emptied.
+/// The hook that resets the recorded size of a queue when timely is about to drain it.
 struct Emptied(Arc<AtomicUsize>);
 
 impl SpillPolicy for Emptied {

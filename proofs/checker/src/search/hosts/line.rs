@@ -55,7 +55,7 @@ pub(super) struct Line {
     name: String,
     reader: Mutex<Option<BufReader<TcpStream>>>,
     writer: Mutex<TcpStream>,
-    /// The channel for received messages other than heartbeats.
+    /// The channel that passes received messages to `hear`, except for `Alive` and `Lost`.
     heard: (Sender<Word>, Mutex<Receiver<Word>>),
     /// True once the search is over, so that a closed connection is no error.
     over: AtomicBool,
@@ -171,7 +171,8 @@ impl Line {
 
 /// Exits this process because another one is lost, after notifying the peers in `to_notify`.
 fn lost(to_notify: &[Arc<Line>], why: &str) -> ! {
-    // Several connections may break at once. Hold the lock until exit, so that only one reports.
+    // Several connections may break at once. Hold stderr's lock until the process exits, so that
+    // only one thread prints an error.
     let mut stderr = std::io::stderr().lock();
     to_notify.iter().for_each(|line| line.say(&Word::Lost(why.to_owned())));
     let _ = writeln!(stderr, "error: {why}");
