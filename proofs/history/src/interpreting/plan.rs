@@ -28,7 +28,7 @@ pub(crate) struct Subhistory {
     /// The initial value in two forms: as the user would write it, and converted for the search.
     pub(crate) initial: (Datum, Option<Value>),
     pub(crate) requests: Vec<Request>,
-    /// `requests`, converted for the search. A drain becomes several dequeues that begin together.
+    /// `requests`, converted for the search. A drain may become several concurrent dequeues.
     pub(crate) operations: Vec<Operation<Call>>,
     /// The failed updates that `requests` leaves out. Only an explanation reads them.
     pub(crate) failed: Vec<Request>,
@@ -73,8 +73,8 @@ impl Subhistory {
         Ok(Self { key, object: self.object, initial, requests, operations, failed, shapes })
     }
 
-    /// Converts indices into `operations` to indices into `requests`. A drain appears once, at the
-    /// position of its last dequeue.
+    /// Converts `ids` from indices into `operations` to indices into `requests`. The dequeues of
+    /// one drain merge into one index, at the position of the last of them in `ids`.
     pub(crate) fn requests_of(&self, ids: Vec<usize>) -> Vec<usize> {
         let mut is_new = vec![true; self.requests.len()];
         let begins = ids.into_iter().rev().map(|id| self.operations[id].begin);

@@ -19,8 +19,8 @@ use crate::value::Value;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Conventions {
     pub(crate) strict_nil: bool,
-    /// Like `strict_nil`, for a transaction step `[:r key nil]`. It defaults to true, because this
-    /// is Elle's notation, in which `nil` is the initial value.
+    /// True if the check verifies transaction steps `[:r key nil]` rather than ignoring them. It
+    /// defaults to true, because this is Elle's notation, in which `nil` is the initial value.
     strict_r: bool,
     pub(crate) strict_cas: bool,
 }
@@ -69,7 +69,8 @@ pub(crate) struct Request {
     /// The result, if the operation completed with `ok`. `fail_try_locks` resets it to `None` for
     /// an `acquire` that did not get the lock.
     pub(crate) answer: Option<Datum>,
-    /// True if the operation succeeded but the file omits its result. `answer` then holds `nil`.
+    /// True if an operation that returns a value, such as a read, succeeded but the file omits the
+    /// value. `answer` then holds `nil`.
     pub(crate) omits_answer: bool,
     /// True for a `cas` that failed without an error.
     pub(crate) is_mismatch: bool,
@@ -165,8 +166,9 @@ pub fn operations(
     Ok(objects)
 }
 
-/// Marks each `acquire` that returned `false` as failed, and returns whether it marked any. Does
-/// nothing if no `acquire` returned anything else, because `false` may then not mean a failure.
+/// Marks each `acquire` that returned `false` as failed, unless `false` is also its argument, and
+/// returns whether it marked any. Does nothing if that would mark every `acquire` that has a
+/// result, because `false` may then not mean a failure.
 pub(crate) fn fail_try_locks(requests: &mut [Request]) -> bool {
     let acquires = requests.iter_mut().filter(|it| it.function() == Function::Acquire);
     let (refused, granted): (Vec<_>, Vec<_>) = acquires
@@ -184,7 +186,8 @@ impl Request {
         self.verb.function()
     }
 
-    /// Returns whether the operation may have changed or observed its object.
+    /// Returns whether the search needs the operation. It needs neither a read without a response
+    /// nor a failed operation, except a `cas` mismatch if `strict_cas` is set.
     pub(crate) fn counts(&self, conventions: Conventions) -> bool {
         match self.end {
             None => !self.function().reads(),

@@ -29,7 +29,8 @@ pub(crate) struct Shapes {
     object: Object,
     pub(crate) conventions: Conventions,
     deleted: Datum,
-    /// True if the object's value must be an integer, because it is a counter or has adds.
+    /// True if the value must be an integer: the object is a counter, or it is a register or a key
+    /// of a key-value store that has adds.
     adds: bool,
     /// True if the object's value must be a string or `nil`, because the key has appends.
     appends: bool,
@@ -77,7 +78,7 @@ impl Shapes {
         })
     }
 
-    /// Fails if some subset of the adds would overflow a 64-bit counter.
+    /// Fails if `initial` plus some subset of the adds would overflow a 64-bit counter.
     pub(crate) fn check_range(&self, initial: &Datum, all: &[Request]) -> Result<(), ReadError> {
         let mut bounds = [if let Datum::Int(first) = initial { *first } else { 0 }; 2];
         for request in all.iter().filter(|_| self.adds) {
@@ -114,8 +115,9 @@ impl Shapes {
                         Operation { call, ..operation }
                     }));
                 }
-                // An unfinished drain may have removed every element, so the first one becomes one
-                // unfinished dequeue per element. These dequeues also cover any later one.
+                // An unfinished drain may have removed every element. The first such drain becomes
+                // one unfinished dequeue per element. Later ones add no dequeues, because those of
+                // the first can already empty the queue at any later time.
                 (Verb::Drain, None) => all.extend(repeat_n(operation, take(&mut elements))),
                 _ => all.push(operation),
             }

@@ -35,7 +35,7 @@ pub(crate) fn detect(requests: &[Request]) -> Result<bool, ReadError> {
     refuse_other_keys(requests).map(|()| false)
 }
 
-/// Refuses a read whose argument seems to name a key in some other way.
+/// Fails if the argument of a read seems to name a key, although not as a `[key value]` pair.
 fn refuse_other_keys(requests: &[Request]) -> Result<(), ReadError> {
     let writes = requests.iter().filter(|request| request.function().overwrites());
     let mut keys = BTreeSet::new();
@@ -63,6 +63,7 @@ fn refuse_other_keys(requests: &[Request]) -> Result<(), ReadError> {
 }
 
 /// Splits the `[key value]` argument and result of `request`, and moves the key to `request.key`.
+/// If the request already has a key, the two keys form a pair.
 pub(crate) fn split(request: &mut Request) -> Result<(), ReadError> {
     let answered = request.answer.as_ref().and_then(Datum::pair).cloned();
     let [key, input] = match (request.input.pair(), &answered) {

@@ -11,7 +11,7 @@ use crate::interpreting::written::{Written, steps};
 use crate::object::{Function, Object};
 use crate::reading::entry::Verb;
 
-/// Returns the values in a state of an object: the elements of a collection, or else the state.
+/// Returns the elements of `state` if the object is a set or a queue, and otherwise `state` itself.
 pub(crate) fn contents(object: Object, state: &Datum) -> &[Datum] {
     match object {
         Object::Set | Object::Queue => state.members(),
@@ -35,14 +35,15 @@ pub(crate) fn seen(object: Object, request: &Request) -> Vec<&Datum> {
 }
 
 /// Fails if a violation may depend on an observed value whose structure matches no written value.
-/// `conflict` holds indices into `key.requests`.
+/// `conflict` holds the operations that show the violation, as indices into `key.requests`.
 pub(crate) fn refuse_other_shapes(
     plan: &Plan,
     key: &Subhistory,
     conflict: &[usize],
 ) -> Result<(), ReadError> {
     let initial = contents(key.object, &key.initial.0);
-    // If the history has no writes, compare with the structure of the initial value instead.
+    // If the history writes no value other than `nil`, a result may be any scalar or have the
+    // structure of the initial value.
     let (has_writes, mut unwritten) = (!plan.written.is_empty(), Written::default());
     initial.iter().chain([&Datum::Int(0)]).for_each(|value| unwritten.add(value));
     let shapes = if has_writes { &plan.written } else { &unwritten };
@@ -50,8 +51,9 @@ pub(crate) fn refuse_other_shapes(
     let is_odd =
         |value| !(is_missing(value) || shapes.has_shape_of(value) || initial.contains(value));
 
-    // Also check the updates outside the conflict. A `cas` or a dequeue that observed a wrapped
-    // value can never take effect in the search, which may cause a conflict elsewhere.
+    // Also check the updates that are not in `conflict`. A `cas` or a dequeue that observed a value
+    // in a wrapper, such as `{:value 1}` for 1, cannot take effect in the search. The violation may
+    // then show in other operations.
     let updates = key.requests.iter().filter(|request| !request.function().reads());
     let mut suspects = conflict.iter().map(|id| &key.requests[*id]).chain(updates);
     let Some((request, value)) = suspects

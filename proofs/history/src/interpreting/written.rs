@@ -1,4 +1,4 @@
-//! The shapes of the values that a history writes.
+//! The structure of the values that a history writes: collection kinds, depths and field names.
 
 use std::mem::{Discriminant, discriminant};
 
@@ -11,7 +11,7 @@ use crate::object::Function;
 /// A summary of the structure of the written values, against which results are compared.
 #[derive(Debug, Default)]
 pub(crate) struct Written {
-    /// The [outline] of each value.
+    /// The collection kinds and nesting depths of the written values, with `None` for scalars.
     outlines: FxHashSet<Outline>,
     /// The [field names](fields) of the values that are maps.
     fields: FxHashSet<Datum>,

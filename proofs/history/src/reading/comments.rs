@@ -41,7 +41,7 @@ pub(crate) fn title(text: &str) -> Option<usize> {
     Some(start)
 }
 
-/// Returns the assumption that the first `lines` lines are a title.
+/// Returns the note in which the report says that the first `lines` lines were skipped as a title.
 pub(crate) fn title_note(lines: usize) -> String {
     format!("the text above line {} is a title and contains no events", lines + 1)
 }

@@ -29,8 +29,8 @@ pub(crate) struct Context {
     affirmed: FxHashSet<(String, Option<Function>)>,
     /// The update functions for which some record reports a success or a response.
     confirmed: Vec<Verb>,
-    /// True if some update reports its success in a general field, such as `status`. Any other
-    /// update that lacks such a field, except a `cas`, may then have failed.
+    /// True if some update other than a `cas` reports its success in a general field, such as
+    /// `status`. An update that reports no outcome may then have failed.
     confirms_all_updates: bool,
     /// The status fields that hold HTTP codes. The value is true if one of the codes is 2xx.
     http_fields: BTreeMap<String, bool>,
@@ -40,13 +40,13 @@ pub(crate) struct Context {
     has_numeric_results: bool,
     /// True if some record lacks a `timeout` field that holds a duration.
     pub(crate) lacks_time_limit: bool,
-    /// True if some read has a `value` field in addition to its result. That field is then only a
-    /// placeholder for the argument that writes have.
+    /// True if some read has a `value` field in addition to its result. A zero or empty `value` in
+    /// a read is then taken for an unused argument field, not for the result.
     pub(crate) has_unused_values: bool,
 }
 
 impl Context {
-    /// Notes a value that the object may hold: an argument or the initial value.
+    /// Records a value that the object may hold: an argument or the initial value.
     pub(crate) fn store(&mut self, value: &Datum) {
         value.members().iter().for_each(|member| self.store(member));
         let may_be_status = matches!(value, Datum::Text(_) | Datum::Bool(_) | Datum::Int(_));
@@ -87,22 +87,23 @@ impl Context {
     }
 
     /// Returns whether an update with this `verb` should report its success, because other records
-    /// do. `has_result` is true if the update returned a value, which may take the place of `ok`.
+    /// do. `has_result` is true if the update returned a value. That value is confirmation enough,
+    /// unless `confirms_all_updates` is set.
     pub(crate) fn expects_confirmation(&self, verb: Verb, has_result: bool) -> bool {
         let answers_codes = self.results_are_codes() && self.has_successful_code();
         self.confirms_all_updates
             || (!has_result && (self.confirmed.contains(&verb) || answers_codes))
     }
 
-    /// Notes the value of a field that holds a status code.
+    /// Records in `http_fields` that `field` holds HTTP codes, if its value is from 100 to 599.
     pub(crate) fn observe_code(&mut self, field: &Field) {
         if let Some(code @ 100..=599) = code(&field.value) {
             *self.http_fields.entry(field.name.clone()).or_default() |= code / 100 == 2;
         }
     }
 
-    /// Returns the meaning of the code 0 in `field`, or `None` if it means success as usual. HTTP
-    /// clients report 0 when no response arrived.
+    /// Returns the meaning of the code 0 in `field`, or `None` if the field does not seem to hold
+    /// HTTP codes. HTTP clients report 0 when no response arrived.
     pub(crate) fn status_of_zero(&self, field: &Field) -> Option<Status> {
         match self.http_fields.get(&field.name) {
             _ if field.name.starts_with("http") => Some(Status::Unknown),
@@ -112,7 +113,7 @@ impl Context {
         }
     }
 
-    /// Notes the result of an update.
+    /// Records the result of an update if it is an integer, to detect HTTP status codes later.
     pub(crate) fn observe_result(&mut self, result: &Datum) {
         match code(result) {
             Some(code) if is_http_code(code) => *self.result_codes.entry(code).or_default() += 1,
@@ -147,8 +148,9 @@ impl Context {
         (field.name.clone(), is_own.then_some(function))
     }
 
-    /// Returns whether the history stores status words (if `result` is one) or texts that look like
-    /// errors (if it is not). If so, `result` may be a wrong value rather than a status.
+    /// Returns whether the history stores strings that resemble `result`, which may then be a value
+    /// rather than a status. If `result` is a status word, only status words resemble it. Otherwise
+    /// error messages do too.
     fn stores_the_like_of(&self, result: &Datum) -> bool {
         match result.text().and_then(Status::of_word) {
             Some(_) => self.stores_words,

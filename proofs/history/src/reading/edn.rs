@@ -23,7 +23,7 @@ pub(crate) struct Edn<'t> {
     /// True once the parser has read a symbol: a bare word that it treats as a string.
     has_symbols: bool,
     budget: &'t Budget<'t>,
-    /// The memory spent on the current event or value.
+    /// The bytes charged to `budget` for the event or value that is being parsed.
     spent: usize,
 }
 
@@ -33,7 +33,7 @@ impl<'t> Edn<'t> {
     }
 
     /// Parses `text` as a single JSON value, or else as EDN. Malformed JSON is often valid EDN with
-    /// another meaning, so this rejects EDN that has a symbol or a colon right after a string.
+    /// another meaning, so the function rejects EDN that contains a symbol or the characters `":`.
     pub(crate) fn argument(text: &str) -> Result<Datum, String> {
         let budget = Budget::unlimited();
         let is_json = serde_json::from_str::<IgnoredAny>(text).is_ok();
@@ -71,7 +71,6 @@ impl<'t> Edn<'t> {
         self.text = &self.text[next.len_utf8()..];
     }
 
-    /// Reads a value.
     pub(crate) fn value(&mut self) -> Result<Datum, String> {
         let value = self.nested(0);
         self.budget.refund(std::mem::take(&mut self.spent));
@@ -155,7 +154,8 @@ impl<'t> Edn<'t> {
             Some(("#", _)) => Ok(Datum::Number(format!("#{tag}").into())),
             Some(("'", name)) => Ok(name.into()),
             Some((":", space)) if self.peek(depth)? == Some('{') => self.map(Some(space), depth),
-            // Any other tag only names a type in the writing program, so use the tagged value.
+            // Drop any other tag, such as `#inst`, and use the tagged value. UUIDs are converted to
+            // lower case.
             _ => Ok(match self.nested(depth + 1)? {
                 Datum::Text(text) if tag == "uuid" => (&*text.to_lowercase()).into(),
                 value => value,
@@ -219,7 +219,7 @@ impl<'t> Edn<'t> {
         Err("a string has no closing quote".to_owned())
     }
 
-    /// Reads the digits after `\u`, and the second half of a surrogate pair.
+    /// Reads the four hex digits after `\u`, and a second escape if they begin a surrogate pair.
     fn unicode(&mut self) -> Option<char> {
         let mut unit = |prefix| {
             let (digits, rest) = self.text.strip_prefix(prefix)?.split_at_checked(4)?;

@@ -89,9 +89,9 @@ pub(crate) fn kind(name: &str) -> Option<Kind> {
     }
 }
 
-/// Parses an event type that is not spelled as in Jepsen, such as `failed` or `timeout`. If the
-/// event has an error, `failed` and its synonyms give `Info`, because only Jepsen's `fail`
-/// guarantees that the operation took no effect.
+/// Parses an event type that is not spelled as in Jepsen, such as `OK`, `failed` or `timeout`. If
+/// the event has an error, a synonym such as `failed` or `success` gives `Info`. Only Jepsen's own
+/// `fail` guarantees that such an operation took no effect.
 fn other_kind(name: &str, has_error: bool) -> Option<Kind> {
     kind(&name.to_ascii_lowercase()).or_else(|| match Status::of_word(name)? {
         Status::Ok | Status::Fail if has_error => Some(Kind::Info),
@@ -102,8 +102,9 @@ fn other_kind(name: &str, has_error: bool) -> Option<Kind> {
     })
 }
 
-/// Returns whether an event comes from the nemesis, Jepsen's fault injector. A process with another
-/// name counts as one only for an `info` event with an unknown function.
+/// Returns whether an event comes from the nemesis, Jepsen's fault injector. The events of the
+/// process `nemesis` do, except an `ok` of a known function. Of any other named process, only an
+/// `info` event with an unknown function does.
 pub(crate) fn is_nemesis(process: &Datum, kind_of: &Datum, function: &Datum) -> bool {
     let kind = kind_of.text().and_then(kind);
     let is_known = || function.text().and_then(Verb::parse).is_some();

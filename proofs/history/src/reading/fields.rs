@@ -54,7 +54,7 @@ impl Fields {
         Some(Self(pairs.iter().filter_map(Datum::pair).map(Field::new).collect()))
     }
 
-    /// Removes the field with the first of these names that occurs.
+    /// Removes and returns the field that has one of `names`. Earlier names take precedence.
     pub(crate) fn take_field(&mut self, names: Names) -> Result<Option<Field>, String> {
         let place = |name: &&str| self.0.iter().position(|field| field.name == *name);
         names.iter().find_map(place).map(|at| self.remove(at)).transpose()

@@ -60,7 +60,7 @@ const HARMLESS: Names =
 /// Field names that may denote the key of an operation, but also have other uses.
 const KEYS: Names = &["k", "keyname", "keyid", "register", "reg", "object", "obj", "objectid"];
 
-/// The condition under which a field may state an outcome.
+/// The condition under which the reader rejects an unknown field, because it may state an outcome.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Condition {
     Always,
@@ -103,7 +103,7 @@ impl Hint {
     }
 }
 
-/// Returns the words of a text in lower case.
+/// Returns the words in the first 200 bytes of `text`, in lower case.
 fn lower_words(text: &str) -> Vec<String> {
     let text = &text[..text.floor_char_boundary(200)];
     words(text).into_iter().map(str::to_ascii_lowercase).collect()
@@ -160,11 +160,12 @@ fn condition(field: &Field, is_update: bool) -> Option<Condition> {
     }
 }
 
-/// The key under which suspicious fields are counted: function, field name and field value. The
-/// function is `None` if the field is compared across the whole file.
+/// The key under which `Hints` counts an unknown field that may state an outcome: function, field
+/// name and field value. The function is `None` if the field is compared across the whole file.
 type Sighting = (Option<String>, String, Datum);
 
-/// The suspicious unknown fields of all records that have no explicit `ok`, `fail` or `info`.
+/// Counts the unknown fields that may state an outcome, to find those that differ between
+/// successful records.
 #[derive(Default)]
 pub(crate) struct Hints {
     /// The number of successful records of each function, and under `None` of all functions.
@@ -175,8 +176,8 @@ pub(crate) struct Hints {
 }
 
 impl Hints {
-    /// Counts the suspicious unknown fields of a record, for `finish` to compare. Fails at once if
-    /// such a field makes the outcome ambiguous regardless of the other records.
+    /// Counts the `hints` of a successful record, for `finish` to compare. Fails at once if a hint
+    /// alone makes the outcome of a successful or failed record ambiguous.
     pub(crate) fn add(
         &mut self,
         hints: Vec<Hint>,
@@ -227,8 +228,9 @@ impl Hints {
         Ok(())
     }
 
-    /// Fails if a suspicious field has some value in only part of the successful records, because
-    /// it may then mark the records that failed. Reports the error with the lowest line.
+    /// Fails if only some of the successful records have a suspicious field and value, which may
+    /// then mark the records that failed. Records of reads that returned a non-zero value cause no
+    /// error. Reports the error with the lowest line.
     pub(crate) fn finish(self) -> Result<(), ReadError> {
         let varying = self.seen.into_iter().filter_map(|((scope, ..), (count, error))| {
             error.filter(|_| self.successes.get(&scope).is_some_and(|all| count < *all))
