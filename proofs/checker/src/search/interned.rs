@@ -15,7 +15,8 @@ use crate::search::found::Found;
 use crate::search::worker::{self, Eraser, Explore, Search};
 use crate::{Classes, Untyped, UntypedModel};
 
-/// The search on packed states. It falls back to `plain`, which uses the user's own states.
+/// The search of an actor system on packed states. With symmetry reduction or step properties, it
+/// runs `plain` instead, which searches on the user's own state type.
 pub(crate) struct InternedSearch {
     pub(crate) system: Arc<dyn System>,
     pub(crate) model: UntypedModel,
@@ -25,7 +26,7 @@ pub(crate) struct InternedSearch {
 
 impl Explore for InternedSearch {
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found> {
-        // A representative and a property of steps need the real state after every step.
+        // Symmetry reduction and step properties need the unpacked state after every step.
         if control.options.symmetry && self.classes.symmetry.is_some()
             || !self.classes.steps.is_empty()
         {
@@ -70,7 +71,7 @@ impl InternedSearch {
     }
 }
 
-/// The model of one worker.
+/// One worker's model of the actor system, whose states are packed.
 struct Interned {
     system: Arc<dyn System>,
     /// The user's own model.

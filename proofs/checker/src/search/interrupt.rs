@@ -12,8 +12,8 @@ use signal_hook::flag;
 
 /// The exit code of a process that a second signal has ended.
 const ENDED: i32 = 130;
-/// The time within which a second signal counts as a duplicate. `timeout` and terminals send a
-/// signal both to a process and to its group, so it arrives twice.
+/// The time after the first signal during which further signals count as duplicates of it. For
+/// example, `timeout` signals both a process and its group, so one signal can arrive twice.
 const TWICE: Duration = Duration::from_millis(500);
 /// The signal that a closed terminal sends. Windows has none.
 #[cfg(not(windows))]
@@ -51,7 +51,7 @@ pub fn on_signals() -> Arc<AtomicBool> {
     interrupt
 }
 
-/// Returns whether the process was started with this signal ignored.
+/// Returns whether the process ignores `signal`. Returns `false` on a system without `/proc`.
 fn is_ignored(signal: i32) -> bool {
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));

@@ -6,8 +6,8 @@ use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Instant;
 
-/// Measures the peak memory of the process since `start`. The high-water mark is process-wide, so
-/// two concurrent searches both report the whole process's peak since the later one began.
+/// Measures the peak growth of the process's resident memory since `start`. The high-water mark is
+/// process-wide, so concurrent searches count each other's memory, and reset each other's peak.
 pub(crate) struct Watch {
     start: Option<u64>,
 }
@@ -35,14 +35,15 @@ fn reserve() -> u64 {
     *RESERVE.get_or_init(|| free().map_or(0, |free| (free / 8).min(256 << 20)))
 }
 
-/// Returns whether the process can allocate `bytes` more, or `true` if the free memory is unknown.
+/// Returns whether the process can allocate `bytes` more and still leave `reserve()` bytes free.
+/// Returns `true` if the free memory is unknown.
 pub(crate) fn has_room(bytes: u64) -> bool {
     let reserve = reserve();
     free().is_none_or(|free| free > bytes.saturating_add(reserve))
 }
 
-/// Detects that the memory is full, whatever the size of a state. It polls the system again when
-/// the threads could have filled the free memory, but waits between 1 ms and 1 s.
+/// Detects that the memory is full, by polling the operating system. The next poll is due when the
+/// threads could have filled the free memory, but after at least 1 ms and at most 1 s.
 pub(crate) struct Gauge {
     threads: u64,
     started: Instant,
@@ -91,8 +92,8 @@ fn free() -> Option<u64> {
 /// The address space that the allocator of glibc reserves at once for a thread, in bytes.
 const ARENA: u64 = 64 << 20;
 
-/// Returns the address space that remains if each thread reserves one more arena, or `None` if the
-/// address space has no limit.
+/// Returns the bytes of address space that remain if each thread but the main one reserves another
+/// allocator arena. Returns `None` if the limit is unknown or there is none.
 fn free_address_space() -> Option<u64> {
     let limits = fs::read_to_string("/proc/self/limits").ok()?;
     let limit = limits.lines().find_map(|line| line.strip_prefix("Max address space"))?;
@@ -102,8 +103,8 @@ fn free_address_space() -> Option<u64> {
     Some(most.saturating_sub(status("VmSize:")? + threads * ARENA))
 }
 
-/// Returns how many workers can start and still leave half of the address space for states. The
-/// result is at least 1.
+/// Returns the number of workers that the free address space allows, at four allocator arenas for
+/// each. The result is at least 1, and `usize::MAX` if no limit is known.
 pub(crate) fn room_for_workers() -> usize {
     free_address_space().map_or(usize::MAX, |free| (free / (4 * ARENA)).max(1) as usize)
 }
@@ -123,7 +124,7 @@ fn free_in_group(group: &Path) -> Option<u64> {
     Some(most.saturating_sub(now.saturating_sub(files.sum())))
 }
 
-/// A line of `/proc/self/status`, in bytes.
+/// Returns the value of the field `name` of `/proc/self/status`, in bytes.
 fn status(name: &str) -> Option<u64> {
     field("/proc/self/status", name)
 }
@@ -135,7 +136,8 @@ fn field(file: &str, name: &str) -> Option<u64> {
     Some(kibibytes * 1024)
 }
 
-/// Estimates how many more states fit into memory, from the memory that `distinct` states take.
+/// Estimates how many more states fit into memory. Assumes that the `distinct` states found so far
+/// take all the resident memory of the process.
 pub(crate) fn room_for_states(distinct: u64) -> Option<u64> {
     let free = free()?.saturating_sub(reserve());
     let each = status("VmRSS:")?.checked_div(distinct)?.max(LEAST);
@@ -153,7 +155,7 @@ mod tests {
     fn the_peak_includes_a_live_allocation() {
         let watch = Watch::start();
         if watch.start.is_none() {
-            return; // The system does not tell.
+            return; // This system cannot measure the peak.
         }
         // Keep the block alive until it is measured: parallel tests may reset the mark at any time.
         let block = std::hint::black_box(vec![1u8; 256 << 20]);

@@ -76,11 +76,11 @@ pub(crate) struct Strategy {
     pub(crate) depth_first: bool,
     /// Stop when each property is reached or violated.
     pub(crate) until_decided: bool,
-    /// Stop when all `sometimes` properties of these names are reached, if there are any.
+    /// Stop when the `sometimes` properties with these names are all reached. Ignored if empty.
     pub(crate) goals: Vec<&'static str>,
     /// True if the search tries to identify states by their plain `Hash`, instead of the model's
-    /// slower key. It then ends as soon as the audit finds that the hash may confuse two states.
+    /// slower key. The search then ends as soon as it finds that two states may share a hash.
     pub(crate) is_tentative: bool,
-    /// Replaces the width from which a level is [computed again](super::policy), for tests.
+    /// For tests: overrides the number of states above which a level is recomputed, not stored.
     pub(crate) wide: Option<u64>,
 }

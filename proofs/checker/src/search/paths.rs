@@ -13,7 +13,7 @@ use crate::{Path, Untyped, UntypedAction, UntypedModel};
 /// A path without the types of its model.
 pub(crate) type UntypedPath = Path<Untyped, UntypedAction>;
 
-/// Rebuilds the path whose states have these `fingerprints` under `key`.
+/// Rebuilds the path whose states have these `fingerprints`, as the function `key` computes them.
 pub(crate) fn along(
     model: &UntypedModel,
     fingerprints: Vec<u64>,

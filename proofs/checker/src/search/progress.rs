@@ -39,7 +39,7 @@ impl Line {
     fn next(&mut self, text: &str) -> String {
         (self.last, self.is_shown) = (Instant::now(), true);
         if self.is_terminal {
-            // Wrapping is turned off meanwhile, because `\r` returns only within the last row.
+            // Turn line wrapping off for this text, because `\r` returns only within one row.
             return format!("\x1b[?7l\r{text}\x1b[K\x1b[?7h");
         }
         self.pause = Duration::from_secs(60).min(2 * self.pause);
@@ -59,7 +59,7 @@ impl Drop for Line {
 /// The progress of a search.
 pub(crate) struct Progress {
     line: Line,
-    /// The number of states in the last line.
+    /// The number of distinct states that the previous progress line showed.
     distinct: u64,
     expected: Option<u64>,
     /// The label for the depth: "depth", or "longest path" in a depth-first search.

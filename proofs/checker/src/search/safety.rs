@@ -28,12 +28,13 @@ pub(crate) struct Decided {
     pub(crate) outcome: UntypedOutcome,
     /// The fault of the model, if the search has met one.
     pub(crate) failure: Option<Failure>,
-    /// The way in which the check for hash collisions was incomplete. `None` if it compared the
-    /// state after every step.
+    /// The way in which the check for hash collisions was incomplete. `None` if the check was
+    /// complete, or if the model does not ask for it.
     pub(crate) audit: Option<PartialAudit>,
-    /// The index in the outcome of each `leads_to` whose cause has not occurred.
+    /// The index in the outcome of each `leads_to` property whose premise never held.
     pub(crate) without_cause: Vec<usize>,
-    /// True if the search has formatted every state that may have Stateright's sets.
+    /// True if the search has used the slow `Debug` form of states, because `Hash` may confuse
+    /// states that contain Stateright's sets. The report then has a remark about it.
     pub(crate) has_formatted: bool,
     /// The classes of actions that were taken, and whose every step led outside the boundary.
     pub(crate) leaving: Vec<&'static str>,
@@ -63,7 +64,7 @@ impl Decided {
             }
         }
         if self.is_behind(&earlier) {
-            // The counts are those of the search that got further.
+            // Keep the counts of the earlier search, because it visited more states.
             let Outcome { cut, properties, elapsed, peak_bytes, .. } = self.outcome;
             let peak_bytes = peak_bytes.max(earlier.outcome.peak_bytes);
             self.outcome = Outcome { cut, properties, elapsed, peak_bytes, ..earlier.outcome };
@@ -73,7 +74,7 @@ impl Decided {
     }
 }
 
-/// Searches, together with the other processes if there are any.
+/// Runs the search, together with the other processes if there are any, and builds its outcome.
 pub(crate) fn decide(
     model: &UntypedModel,
     classes: &Classes<UntypedModel>,
@@ -81,8 +82,8 @@ pub(crate) fn decide(
     (options, strategy): (&Options, &Strategy),
     recording: Option<Arc<Recording>>,
 ) -> Decided {
-    /// The maximum number of states in a search that one worker repeats to make its paths
-    /// reproducible. The repetition then takes about a second.
+    /// The most distinct states for which a parallel search is repeated by one worker, to make its
+    /// paths reproducible.
     const SOON: u64 = 1_000_000;
     let started = Instant::now();
     let memory = memory::Watch::start();
@@ -133,7 +134,7 @@ pub(crate) fn decide(
     let is_audited = !options.symmetry || classes.symmetry.is_none() || model.has_representative;
     let audit = match &control.audit {
         Some(_) if !is_audited => Some(PartialAudit::Skipped),
-        // Each process compares only the states that it has generated itself.
+        // A process checks only the states that it has generated itself for hash collisions.
         Some(_) if options.hosts.is_some() => Some(PartialAudit::Sampled),
         audit => audit.as_ref().and_then(Audit::gap),
     };
@@ -188,7 +189,8 @@ struct Findings<'f> {
 }
 
 impl Findings<'_> {
-    /// Returns the fault to report, with its path: the shallowest one of the first `FaultKind`.
+    /// Returns the fault to report, with its path if that is known. If several workers have met a
+    /// fault, prefers the kind that `FaultKind` lists first, and then the smallest depth.
     fn failure(&self, control: &Control) -> Option<Failure> {
         let faults = self.first.iter().filter_map(|part| part.fault.clone());
         let (end, fault) = faults.min_by_key(|(end, fault)| (fault.kind, *end))?;
@@ -198,9 +200,9 @@ impl Findings<'_> {
         })
     }
 
-    /// Repeats the search with one worker, to make the paths reproducible: with several workers,
-    /// the parent of a state depends on their race. Covers the paths of violations, and with
-    /// [`Options::examples`] also those of reached properties.
+    /// Repeats the search with one worker to make the paths reproducible, since several workers
+    /// race to record the parent of a state. The repetition goes as deep as the paths of
+    /// violations, and with `Options::examples` also as deep as those of reached properties.
     fn search_again(&mut self, search: Arc<dyn Explore>, options: &Options) {
         let (properties, steps) = (state_properties(self.model), &self.classes.steps);
         let matters = |kind: &Expectation| options.examples || *kind == Expectation::Always;
@@ -220,7 +222,8 @@ impl Findings<'_> {
     }
 
     /// Returns the outcomes of the state properties, "no deadlock" and the step properties. If the
-    /// model cannot reproduce a path, keeps the verdict without it and sets `failure`.
+    /// model cannot reproduce a path, the outcome has a verdict but no path, and the error goes
+    /// into `failure` unless that is already set.
     fn outcomes(
         &self,
         failure: &mut Option<Failure>,
@@ -270,26 +273,26 @@ impl Findings<'_> {
         paths::along(self.model, paths::ancestors(end, found).ok_or_else(unknown)?, self.key)
     }
 
-    /// Returns the end of a path that `end` selects, and the workers' results that hold its
-    /// ancestors. Prefers the repeated search, but only if the first search found an end too: the
-    /// repeated search does not stop at a violation, so it may find more.
+    /// Applies `end` to the workers' results, and returns the last state or step of a path with the
+    /// results that hold its ancestors. Prefers the single-worker repetition, but returns `None` if
+    /// the first search found no path: the repetition goes on after a violation, and may find more.
     fn end<E>(&self, end: impl Fn(&[Found]) -> Option<E>) -> Option<(E, &[Found])> {
         let first = end(self.first)?;
         Some(end(&self.again).map_or((first, self.first), |again| (again, &self.again)))
     }
 }
 
-/// The end of the shortest path of a property, if it has one.
+/// Returns the shallowest state in which a worker has decided the state property `property`.
 fn end(found: &[Found], property: usize) -> Option<End> {
     found.iter().filter_map(|part| part.ends[property]).min()
 }
 
-/// The end of the shortest path to a deadlock, if there is one.
+/// Returns the shallowest deadlock that a worker has found.
 fn deadlock(found: &[Found]) -> Option<End> {
     found.iter().filter_map(|part| part.deadlock).min()
 }
 
-/// The last step of the shortest path that decides a step property, if there is one.
+/// Returns the shallowest step by which a worker has decided the step property `property`.
 fn step_end(found: &[Found], property: usize) -> Option<StepEnd> {
     found.iter().filter_map(|part| part.step_ends[property]).min()
 }

@@ -1,11 +1,12 @@
 //! Runs Stateright's own searches, as a cross-check.
 //!
 //! Stateright stops once every property has a discovery, and at once if there is no property. So
-//! the model gets one more property, which always holds.
+//! the model gets an extra property that always holds.
 //!
-//! The counts are Stateright's. It neither counts nor checks states outside the boundary, and its
-//! depth bound also counts the states one level deeper. The depth of its depth-first search is the
-//! longest path that it took. A supervisor polls `max_states` about 100 times a second.
+//! The counts are Stateright's. It neither counts nor checks states outside the boundary. With
+//! `max_depth`, its counts include the states one level deeper. The depth of its depth-first search
+//! is the longest path that it took. The calling thread checks `max_states` every 1 to 10 ms, so
+//! the search can exceed that limit.
 
 use std::collections::HashMap;
 use std::panic::resume_unwind;
@@ -134,8 +135,8 @@ where
     let distinct = checker.unique_state_count() as u64;
     let interrupted = stop.load(Relaxed) && options.interrupt.load(Relaxed);
     let depth = checker.max_depth() as u32;
-    // `discoveries` reruns the model to build paths: enable its actions, but stop counting steps.
     let generated = checker.state_count() as u64;
+    // `discoveries` reruns the model to build paths: enable its actions, but stop counting steps.
     stop.store(false, Relaxed);
     checker.model().counting.store(false, Relaxed);
     Found {
@@ -208,8 +209,8 @@ impl<M: Model<Action: Clone>> Model for Whole<M> {
     type Action = M::Action;
 
     fn init_states(&self) -> Vec<M::State> {
-        // Stateright skips initial states outside the boundary, but counts them when it rebuilds a
-        // path. Filter them out here, so that both agree.
+        // Stateright records the index of an initial state among those within the boundary, but
+        // looks that index up among all initial states. Filter them here, so that both lists agree.
         let states = self.model.init_states().into_iter();
         states.filter(|state| self.model.within_boundary(state)).collect()
     }

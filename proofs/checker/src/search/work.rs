@@ -24,13 +24,13 @@ pub(crate) trait Work {
     /// there may be more.
     fn explore(&mut self, send: &mut dyn FnMut(Batch)) -> bool;
 
-    /// Records a panic of the previous call as a fault, with its state and action if known.
+    /// Records a panic of another method as a fault, with the model's state and action if known.
     fn panicked(&mut self, payload: &Payload);
 
     /// Returns the worker's counts and decided properties so far.
     fn found(&self) -> &Found;
 
-    /// Returns the worker's final results, with the parents of its states.
+    /// Returns the worker's final results, with the parents of the states in its shard.
     fn finish(self: Box<Self>) -> Found;
 }
 
@@ -46,5 +46,5 @@ pub(crate) struct Setup {
     pub(crate) block: usize,
 }
 
-/// Makes the work of a worker, on its thread.
+/// A function that creates a worker. A driver calls it on the worker's own thread.
 pub(crate) type NewWork = dyn Fn(Setup) -> Box<dyn Work> + Send + Sync;

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::{Congestion, Hosts, Line};
 use crate::identity::fingerprint::fingerprint;
 
-/// The time that the processes have to find each other.
+/// The time that the processes have to connect to each other.
 const PATIENCE: Duration = Duration::from_secs(25);
 const PAUSE: Duration = Duration::from_millis(10);
 /// The time within which a new connection must identify itself.
@@ -104,7 +104,7 @@ impl Meeting<'_> {
         while let Some(missing) = (1..own.processes).find(|process| lines[*process].is_none()) {
             let stream = self.accept(missing)?;
             let line = Line::new(String::new(), stream).map_err(|why| why.to_string())?;
-            // Ignore a connection that sends no valid `Hello`: it is not a process of a search.
+            // Ignore a connection that sends no valid `Hello` in time, and wait for another.
             let Some(hello) = line.first::<Hello>() else { continue };
             let expected = Hello { process: hello.process, workers: hello.workers, ..own.clone() };
             let has_place = lines.get(hello.process).is_some_and(Option::is_none);
@@ -122,7 +122,7 @@ impl Meeting<'_> {
     /// Runs the handshake of any other process: sends `Hello` to process 0, and waits for `Begin`.
     fn join(&self, own: &Hello) -> Result<(Lines, usize), String> {
         let stream = self.connect(0)?;
-        // Process 0 replies only when all others have connected, which may take `PATIENCE`.
+        // Process 0 may wait up to `PATIENCE` for the other processes before it replies.
         let set = stream.set_read_timeout(Some(PATIENCE * 2));
         set.map_err(|why| why.to_string())?;
         let line = Line::new(self.name(0), stream).map_err(|why| why.to_string())?;
@@ -133,8 +133,8 @@ impl Meeting<'_> {
         Ok((vec![Arc::new(line)], workers))
     }
 
-    /// Opens a data socket to each other process. The one with the higher number connects, and
-    /// sends its number.
+    /// Opens a socket for states to each other process. In each pair, the process with the higher
+    /// number connects, and sends its own number.
     fn sockets(&self, own: usize) -> Result<Vec<Option<TcpStream>>, String> {
         let mut sockets: Vec<Option<TcpStream>> = self.addresses.iter().map(|_| None).collect();
         for (lesser, socket) in sockets.iter_mut().enumerate().take(own) {
@@ -158,7 +158,7 @@ impl Meeting<'_> {
         Ok(sockets)
     }
 
-    /// Waits for a connection.
+    /// Waits for a connection from any process. A timeout error names the process `missing`.
     fn accept(&self, missing: usize) -> Result<TcpStream, String> {
         loop {
             if let Ok((stream, _)) = self.listener.accept() {
@@ -200,7 +200,7 @@ fn ready(stream: TcpStream) -> std::io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// Returns the error message for a `Hello` that conflicts with that of process 0.
+/// Returns the error message for the rejected `Hello` `other`. `first` is that of process 0.
 fn difference(first: &Hello, other: &Hello) -> String {
     let number = other.process;
     if other.processes != first.processes {

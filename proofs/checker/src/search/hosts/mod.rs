@@ -1,7 +1,7 @@
 //! A search by several processes, on one machine or on several.
 //!
 //! The processes send states to each other on the sockets of the dataflow. Process 0 also has a
-//! control connection (a `Line`) to each other process, which carries heartbeats and findings. If a
+//! control connection (a `Line`) to each other process, which carries heartbeats and results. If a
 //! process exits or falls silent before the search is over, all others exit too, because the states
 //! that it owned are lost.
 
@@ -60,13 +60,13 @@ impl Hosts {
         worker / self.workers != self.process
     }
 
-    /// The first worker of each other process.
+    /// Returns the index of the first worker of each other process.
     pub(crate) fn others(&self) -> impl Iterator<Item = usize> + '_ {
         let others = (0..self.processes).filter(|process| *process != self.process);
         others.map(|process| process * self.workers)
     }
 
-    /// The channels between all workers, for the workers of this process.
+    /// Creates timely's channels from this process's workers to all workers. Consumes the sockets.
     pub(crate) fn allocators(&self) -> (Vec<AllocatorBuilder>, Box<dyn Any + Send>) {
         let mut sockets = self.sockets.lock().unwrap_or_else(PoisonError::into_inner);
         let sockets = std::mem::take(&mut *sockets);
@@ -89,8 +89,8 @@ impl Hosts {
         self.lines.iter().for_each(|line| line.keep_in_touch(&status, to_notify.to_vec()));
     }
 
-    /// Waits for the results of all remote workers, in worker order, and for the reason why each
-    /// process ended early. Only process 0 calls this method.
+    /// Waits for the results of all remote workers, and returns them in worker order. Also returns,
+    /// for each other process, why it ended early, if it did. Only process 0 calls this method.
     pub(crate) fn gather(&self) -> (Vec<Found>, Vec<Option<Cut>>) {
         let (mut all, mut cuts) = (Vec::new(), Vec::new());
         for line in &self.lines {
@@ -105,15 +105,15 @@ impl Hosts {
         (all, cuts)
     }
 
-    /// Sends the results of this process's workers to process 0, and serves its requests for the
-    /// parents of states until it has the verdict. Every process but 0 calls this method.
+    /// Sends the results of this process's workers to process 0. Then replies to requests for the
+    /// parents of states, until process 0 has the verdict. Process 0 never calls this method.
     pub(crate) fn report(&self, found: Vec<Found>, cut: Option<Cut>) {
         let Some(line) = self.lines.first() else { return };
         line.say(&Word::Found(found.iter().map(Found::without_parents).collect(), cut));
         let mut finders: Vec<_> = found.iter().map(|found| found.parents.finder()).collect();
         while let Word::Parent { worker, of } = line.hear() {
-            // A finder scans only once, from the newest state to the oldest. A miss may mean that
-            // process 0 has begun another path, so retry with a new finder.
+            // A finder scans a worker's parent records only once, from the newest to the oldest. A
+            // miss may mean that process 0 has begun to rebuild another path, so scan again.
             let parent = finders[worker](of).or_else(|| {
                 finders[worker] = found[worker].parents.finder();
                 finders[worker](of)
@@ -128,8 +128,8 @@ impl Hosts {
     }
 }
 
-/// Waits for a listener thread to report the lost peer and exit, after timely has lost a
-/// connection. Exits by itself if none does.
+/// Exits the process after timely has lost a connection. Sleeps first, so that the thread that
+/// reads a control connection can report which process was lost, and exit instead.
 pub(crate) fn wait_for_the_end() -> ! {
     std::thread::sleep(line::SILENCE * 2);
     std::process::exit(LOST)

@@ -29,7 +29,7 @@ impl Representative for Places {
 }
 
 impl Tokens {
-    /// Returns true for about one of `odds` states, and alike for symmetric ones.
+    /// Returns `true` for about one in `odds` states. Swapping the tokens keeps the result.
     fn marks(&self, purpose: &str, Places([a, b]): &Places, odds: u64) -> bool {
         fingerprint(&(self.seed, purpose, a.min(b), a.max(b))).is_multiple_of(odds)
     }

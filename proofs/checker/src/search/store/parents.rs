@@ -3,7 +3,8 @@
 /// Asks another process for the parent of a state.
 type Remote = dyn Fn(u64) -> Option<u64> + Send;
 
-/// Fingerprints with those of their parents, in blocks of one size, so that growth copies nothing.
+/// Pairs of a state's fingerprint and its parent's fingerprint. They are kept in blocks of a fixed
+/// size, so that growing the list copies no pair.
 #[derive(Default)]
 pub(crate) struct Parents {
     blocks: Vec<Vec<(u64, u64)>>,
@@ -35,8 +36,8 @@ impl Parents {
         self.elsewhere = Some(remote);
     }
 
-    /// Returns a function that looks up the parent of a state. It scans the entries only once, from
-    /// the newest to the oldest, so each query must be an ancestor of the previous one.
+    /// Returns a function that looks up the parent of a state. The function scans local entries
+    /// only once, newest first, so each queried state must be an ancestor of the previous one.
     pub(crate) fn finder(&self) -> Box<dyn FnMut(u64) -> Option<u64> + '_> {
         if let Some(remote) = &self.elsewhere {
             return Box::new(remote);

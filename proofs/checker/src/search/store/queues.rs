@@ -4,11 +4,11 @@ use std::any::Any;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard};
 
-/// Some states of one depth. Only the search knows their type, so that nothing here is compiled for
-/// each model.
+/// A batch of states of one depth. Its type is erased, so that the queues are not compiled for each
+/// model.
 pub(crate) type Block = Box<dyn Any + Send>;
 
-/// The blocks of one worker, by their depth. No queue is empty.
+/// The blocks of one worker, by their depth. A queue is removed when it becomes empty.
 type ByDepth = BTreeMap<u32, VecDeque<Block>>;
 
 /// A queue of blocks for each worker and depth. A worker explores the states that it has found

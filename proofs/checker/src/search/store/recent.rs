@@ -1,7 +1,7 @@
 //! A cache of the states that a worker has reached lately.
 
-/// Recent fingerprints, one for each slot. They fit into the processor's cache, and stop most
-/// duplicates before they are looked up or sent.
+/// A direct-mapped cache of recent fingerprints. It fits into the processor's cache, and filters
+/// out duplicate states before they are looked up in the visited set or sent.
 pub(crate) struct Recent {
     /// The low bits of a fingerprint are the index of its slot. So the slot holds the other bits,
     /// and in place of the low ones the epoch in which it was written. An unused slot is 0.

@@ -1,4 +1,4 @@
-//! The set of fingerprints that a worker has seen.
+//! The hash tables that hold the fingerprints of visited states.
 
 use std::hint::black_box;
 
@@ -20,7 +20,6 @@ pub(crate) struct Table {
 impl Table {
     const FIRST_CAPACITY: usize = 1 << 10;
 
-    /// An empty set.
     pub(crate) fn new() -> Self {
         Self::with_capacity(Self::FIRST_CAPACITY, 5)
     }
@@ -111,7 +110,7 @@ impl Table {
     }
 }
 
-/// A set of non-zero words in one or several tables. Their number is a power of two.
+/// A set of non-zero words, split over one or several tables. The table count is a power of two.
 pub(crate) struct Tables(Vec<Table>);
 
 impl Tables {
@@ -121,7 +120,8 @@ impl Tables {
         Self(if is_dense { (0..8).map(|_| Table::dense()).collect() } else { vec![Table::new()] })
     }
 
-    /// The index of a word's table. The low bits choose a shard, and the high ones a slot.
+    /// Returns the index of the table for `word`. Uses middle bits, because the low bits already
+    /// choose a worker's shard, and the high bits choose a slot in the table.
     #[inline]
     fn index(&self, word: u64) -> usize {
         (word >> 16) as usize & (self.0.len() - 1)
@@ -147,7 +147,7 @@ impl Tables {
         }));
     }
 
-    /// Returns the sum of [`Table::growth`] over all tables.
+    /// Returns the bytes that the tables would allocate if each of them got `new` more words.
     pub(crate) fn growth(&self, new: usize) -> u64 {
         self.0.iter().map(|table| table.growth(new)).sum()
     }

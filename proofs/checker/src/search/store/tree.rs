@@ -8,14 +8,15 @@
 use std::any::Any;
 use std::sync::Arc;
 
-/// The maximum number of links in a generation: as many as the byte [`Link::parent`] can index.
+/// The maximum number of links in a `Generation`: as many as the `u8` in `Link::parent` can index.
 pub(crate) const GENERATION: usize = 1 << u8::BITS;
 
-/// A state that is not stored, but recomputed from its parent and the action that led to it.
+/// A node of the search tree. Unless it is a root, its state is not stored, but recomputed from its
+/// parent and the action that led to it.
 #[derive(Clone, Copy, Default)]
 #[repr(C, packed)]
 pub(crate) struct Link {
-    /// The fingerprint of the state itself. Under symmetry, it is not that of its representative.
+    /// The fingerprint of the state itself, not of its representative under symmetry reduction.
     pub(crate) fingerprint: u64,
     /// The index of the parent in the generation before. For a root, its own index.
     pub(crate) parent: u8,
@@ -44,7 +45,7 @@ impl Generation {
     }
 }
 
-/// Drops the chain iteratively, because recursion would overflow the stack in a deep tree.
+/// Drops the ancestor generations in a loop, because recursion could overflow the stack.
 impl Drop for Generation {
     fn drop(&mut self) {
         let mut before = self.before.take();
@@ -54,8 +55,8 @@ impl Drop for Generation {
     }
 }
 
-/// A generation with the stored states from which it descends. These are freed with the last branch
-/// that has them, while the generations stay for the paths of counterexamples.
+/// A generation with the stored states (`roots`) from which it descends. The roots are freed with
+/// the last branch that has them, while the generations stay for the paths of counterexamples.
 #[derive(Clone)]
 pub(crate) struct Branch {
     pub(crate) roots: Arc<dyn Any + Send + Sync>,
@@ -120,7 +121,7 @@ impl NextLevel {
     /// Passes all links to `queue` as new branches, in the order of the tree.
     pub(crate) fn close(&mut self, queue: &mut dyn FnMut(Branch)) {
         for (Branch { roots, generation: before }, mut links) in self.0.drain(..) {
-            // With several workers, the links have arrived shard by shard.
+            // Several workers insert states shard by shard, so the links are not in parent order.
             links.sort_by_key(|link| link.parent);
             let (height, depth) = (before.height + 1, before.depth + 1);
             for links in links.chunks(GENERATION) {

@@ -10,7 +10,7 @@ use crate::search::store::parents::Parents;
 use crate::search::store::table::{Table, Tables};
 
 /// The visited states, in one shard for each worker, so that workers seldom need the same lock.
-/// Shards are numbered like workers, through all processes.
+/// A shard has the index of its worker among the workers of all processes.
 pub(crate) struct Visited {
     shards: Vec<Mutex<Shard>>,
     /// The tables that depth-first workers share, in place of the shards' tables. Each worker then
@@ -55,8 +55,8 @@ fn with_room<T>(growth: u64, control: &Control, insert: impl FnOnce() -> T) -> O
 pub(crate) struct Shard {
     table: Tables,
     pub(crate) parents: Parents,
-    /// The depth of the newest level, and its states. Only the
-    /// [shortcut](crate::temporal::Shortcut) for temporal properties needs them.
+    /// The depth of the newest level, and the fingerprints of its states. Only a search that checks
+    /// `eventually` properties without a graph fills this field.
     newest: (u32, FxHashSet<u64>),
 }
 
@@ -70,11 +70,12 @@ pub(crate) enum Lookup {
     Earlier,
 }
 
-/// The parent value for a state whose parent the [tree](super::tree) records. No fingerprint is 0.
+/// Stands in for a parent's fingerprint if the search tree already records the parent, so that the
+/// shard need not. No real fingerprint is 0.
 pub(crate) const IN_TREE: u64 = 0;
 
 impl Visited {
-    /// Creates an empty set with `workers` shards. `is_dense` is as for [`Tables::new`].
+    /// Creates an empty set with `workers` shards. If `is_dense`, it is smaller but slower.
     pub(crate) fn new(workers: usize, is_dense: bool) -> Self {
         let shard = |_| {
             let (parents, newest) = Default::default();
@@ -98,7 +99,7 @@ impl Visited {
 
     /// Locks a shard of this process.
     pub(crate) fn lock(&self, shard: usize) -> MutexGuard<'_, Shard> {
-        // Ignore poisoning: a worker's panic ends the search, and is reported to its caller.
+        // Ignore poisoning: a worker's panic ends the search, and is reported as a fault.
         self.shards[shard % self.shards.len()].lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -107,7 +108,7 @@ impl Visited {
         self.shards[shard % self.shards.len()].try_lock().is_err()
     }
 
-    /// Returns the frames whose states are not yet in `shard`.
+    /// Returns those `frames` (states that another process has sent) that are not yet in `shard`.
     pub(crate) fn unvisited<'b>(&self, shard: usize, mut frames: Vec<Frame<'b>>) -> Vec<Frame<'b>> {
         let table = &self.lock(shard).table;
         table.touch(frames.iter().map(|frame| frame.fingerprint));
