@@ -13,8 +13,8 @@ use crate::reading::timed::{Records, is_call, is_record};
 use crate::reading::{comments, rows};
 
 impl Parsed {
-    /// Adds the event that a map describes. The first map that is not from the nemesis determines
-    /// whether the file holds events or records with times.
+    /// Adds the event that a map describes. The first map that is not from the nemesis (fault
+    /// injector) determines whether each map is one event, or a record of a whole operation.
     fn add(
         &mut self,
         line: usize,
@@ -43,8 +43,8 @@ impl Parsed {
     }
 }
 
-/// Parses the events of a file. `initial` is the object's initial value, which the parser needs so
-/// that it does not mistake that value for a status.
+/// Parses the events of a file. `initial` is the object's initial value. The parser of records with
+/// call and return times needs it, so as not to mistake a read of that value for a status.
 pub(crate) fn parse(
     input: impl Read,
     initial: Option<&Datum>,
@@ -63,14 +63,14 @@ pub(crate) fn parse(
         let layout = layout_of_maps(rest)?;
         Some(damage.clone().map_or_else(|| maps(edn, layout, initial, budget), Err))
     };
-    // Every line of a log may start with a comment marker such as `#`. The map parser then finds no
-    // events, so fall back to the row parser.
+    // Every line of a log may start with a comment marker such as `#`. The JSON and EDN parser then
+    // finds no events, so discard an empty result and try `rows::parse`.
     let parsed = read_maps(0).filter(|parsed| !parsed.as_ref().is_ok_and(Parsed::is_empty));
     // Java writes logs in the platform's encoding, so the row parser tolerates invalid UTF-8
     // outside the events.
     let mut parsed = parsed.unwrap_or_else(|| rows::parse(&text, damage.is_some(), budget))?;
-    // Look for a title above the maps only if there are no rows, because a log can also have maps
-    // below lines of other text.
+    // If the file has no events so far, try to skip a title and parse JSON or EDN below it. This
+    // comes after `rows::parse`, because a log can also have maps below lines of other text.
     if parsed.is_empty()
         && let Some(start) = comments::title(&text)
         && let Some(below) = read_maps(start)
@@ -104,7 +104,7 @@ fn layout_of_maps(text: &str) -> Option<Layout> {
     }
 }
 
-/// Reads maps, or sequences of maps.
+/// Parses the JSON or EDN maps of a file, which may be enclosed in `[...]` or `(...)`.
 fn maps(
     mut edn: Edn<'_>,
     layout: Layout,

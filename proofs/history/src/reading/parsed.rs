@@ -52,9 +52,9 @@ pub(crate) struct Parsed {
     pub(crate) nemesis: usize,
     /// The assumptions that the reader has made.
     pub(crate) notes: Vec<String>,
-    /// True if two records with times begin in the same line.
+    /// True if two records of `Layout::Records` begin on the same line of the file.
     pub(crate) shares_lines: bool,
-    /// True if a note already names a field that contradicts the type of its event.
+    /// True if `notes` already reports a field that contradicts the type of its event.
     pub(crate) has_contradiction: bool,
 }
 

@@ -25,7 +25,7 @@ pub(crate) struct Reply {
     /// precedence over fields that report an error.
     kind: Option<(Kind, Field)>,
     claims: Vec<Claim>,
-    /// The output, if it is not a map.
+    /// The record's field `output` or `result`, unless it holds a map.
     result: Option<Field>,
     /// The field `value` of the output.
     value: Option<Datum>,
@@ -35,7 +35,7 @@ pub(crate) struct Reply {
     unread: Option<Vec<String>>,
     found: Option<bool>,
     swapped: Option<bool>,
-    /// The unknown fields that may state the outcome. Empty if `kind` states it.
+    /// The unrecognized fields that may state the outcome. Empty if `kind` is `Some`.
     hints: Vec<Hint>,
 }
 
@@ -81,7 +81,7 @@ impl Reply {
         Ok(Self { verb, kind, claims, result, value, flat_value, unread, found, swapped, hints })
     }
 
-    /// Adds what this record shows about the file's conventions to the context.
+    /// Updates `context` with this record's use of status fields, codes and results.
     pub(crate) fn add_to(&self, context: &mut Context) {
         let (function, result) = (self.verb.function(), self.result.as_ref());
         let status = result.and_then(|result| Status::of_word(result.value.text()?));
@@ -173,7 +173,8 @@ impl Reply {
                 let has_answer = self.flat_value.as_ref().is_some_and(is_set);
                 match context.status_of_read(&field.value, has_answer) {
                     _ if self.found == Some(true) && !has_answer => None,
-                    // A lone result such as `ok` may be a status, or a wrong value that was read.
+                    // Without a field `value` or `found`, a result such as `ok` is ambiguous. It
+                    // may be a status, or a wrong value that the read returned.
                     Some(Status::Ok | Status::Returned)
                         if self.flat_value.is_none() && self.found.is_none() =>
                     {
@@ -205,7 +206,8 @@ impl Reply {
         });
     }
 
-    /// Corrects the status of two ambiguous values: a duration in `timeout`, and the status code 0.
+    /// Reinterprets a duration in `timeout`, and the status code 0, unless the record has one of
+    /// Jepsen's event types (`kind`).
     fn reconsider_numbers(&mut self, context: &Context) {
         for Claim { status, field } in &mut self.claims {
             if is_time_limit(field) && self.kind.is_none() {
@@ -218,8 +220,8 @@ impl Reply {
         }
     }
 
-    /// Returns whether this update reports no outcome, although other records report their success.
-    /// Go's `omitempty` writes a failure in this way, by dropping a false flag.
+    /// Returns whether this is an update other than `cas` that reports no outcome, although other
+    /// records report their success. It may have failed: Go's `omitempty` drops a false flag.
     fn omits_success(&self, context: &Context) -> bool {
         let function = self.verb.function();
         let has_result = self.value.as_ref().is_some_and(|value| !is_none(value));
@@ -236,8 +238,8 @@ impl Reply {
         successes.map(|claim| &claim.field).find(|field| field.is(STATUS))
     }
 
-    /// Returns whether the reply has no status and no value, and has null in a field that other
-    /// records use to report success.
+    /// Returns whether the reply has no status and no value, and has a null or empty field that
+    /// other records use to report success.
     fn withholds_success(&self, context: &Context) -> bool {
         let is_affirmed = |claim: &Claim| context.is_affirmed(&claim.field, self.verb.function());
         self.claims.iter().all(|claim| claim.status == Status::Blank)
@@ -253,8 +255,8 @@ impl Reply {
 
     fn refuse_ambiguity(&self) -> Result<(), String> {
         let is_stated = match self.verb.function() {
-            // A `cas` request can succeed and still report a mismatch in an unrecognized word, so
-            // only the `swapped` flag settles its outcome.
+            // A `cas` request can succeed and still report a mismatch in an unrecognized word. So a
+            // success status does not settle its outcome, and `self.swapped` must be known.
             Function::Cas => self.swapped.is_some(),
             _ => self.says(Status::Ok).is_some() || self.found.is_some(),
         };
@@ -267,7 +269,8 @@ impl Reply {
         Err(format!("{} with {field} is ambiguous: instead, {CURE}{other}", self.verb))
     }
 
-    /// Returns the outcome of a `cas`, whose success flags mean that it swapped.
+    /// Returns the outcome of a `cas`. If the record has no flag `swapped`, a success flag such as
+    /// `ok`, or a boolean result, says whether it swapped.
     fn comparison(mut self) -> Result<Ending, String> {
         let is_flag = |Claim { field, .. }: &mut Claim| {
             (field.is(SUCCESS) || field.is(APPLIED) || field.is(RESULTS))
@@ -297,8 +300,8 @@ impl Reply {
         }
     }
 
-    /// Returns the outcome of a successful update. It keeps the result, which may be a fencing
-    /// token, or a `false` that a later phase interprets or rejects.
+    /// Returns the outcome of a successful update, with its result, which may be a fencing token. A
+    /// result of 0 or an empty string becomes nil, but `false` is kept.
     fn acknowledgement(self) -> Ending {
         let answer = self.value.or(self.flat_value);
         Ending::Answered(

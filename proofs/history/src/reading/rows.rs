@@ -53,7 +53,8 @@ pub(crate) fn parse(
     Ok(parsed)
 }
 
-/// Returns the row in a line of a table; `None` if the line continues an error.
+/// Returns the event row in a line of `history.txt`, or `None` if the line continues the error
+/// message of the previous row, which it may do only if `may_continue`.
 fn in_table(text: &str, may_continue: bool) -> Result<Option<&str>, String> {
     match resembles_row(text) {
         true => Ok(Some(text)),
@@ -119,7 +120,7 @@ fn resembles_row(text: &str) -> bool {
         || holds_event(text)
 }
 
-/// Returns whether a type and a function follow each other anywhere in a text.
+/// Returns whether `text` has an event type followed by a function, such as `:ok :read`.
 fn holds_event(text: &str) -> bool {
     let mut pairs = text.split_whitespace().zip(text.split_whitespace().skip(1));
     pairs.any(|(kind, f)| is_type(kind) && f.strip_prefix(':').and_then(Verb::parse).is_some())

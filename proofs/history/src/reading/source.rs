@@ -39,7 +39,7 @@ pub(crate) fn text_within(mut input: impl Read, budget: &Budget<'_>) -> Result<D
             Err(why) if why.kind() == ErrorKind::Interrupted => continue,
             Err(why) => return Err(after(&bytes, &why.to_string())),
         };
-        // Charge twice the length: growing the buffer and decoding it each briefly need a copy.
+        // Charge twice the length, because growing or decoding the buffer may need a copy of it.
         budget.spend(2 * length).map_err(ReadError::at(1))?;
         if bytes.len() + length >= LONGEST {
             let why = format!("the input is longer than the limit of {LONGEST} bytes: split it");
@@ -92,8 +92,8 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<Decoded, ReadError> {
     if rest.is_empty() { Ok((text, None)) } else { Err(wrong(&text)) }
 }
 
-/// A pipe or device that a background thread opens and reads. While no data arrives, `read` returns
-/// `Interrupted` every 20 ms, so that the caller can check its limits.
+/// A pipe or device that a background thread opens and reads in chunks. `read` returns
+/// `Interrupted` after waiting 20 ms for the next chunk, so that the caller can check its limits.
 pub(crate) struct Pipe {
     chunks: Receiver<io::Result<Vec<u8>>>,
     chunk: Cursor<Vec<u8>>,

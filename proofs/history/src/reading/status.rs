@@ -124,11 +124,11 @@ pub(crate) enum Status {
     Fail,
     /// The operation may take effect at any later time, or never.
     Unknown,
-    /// The field does not report a success, but could mean either `Fail` or `Unknown`.
+    /// The field is ambiguous and may mean a failure, as `ok: false` and `aborted` do.
     Unclear,
     /// The value has no known meaning. It is harmless if another field states the outcome.
     Unrecognized,
-    /// The field is null or empty.
+    /// The field is null or empty, or is an error field that reports no error.
     Blank,
 }
 
@@ -184,7 +184,7 @@ impl Status {
         })
     }
 
-    /// Returns whether the status contradicts a success.
+    /// Returns whether the status rules out a success or puts it in doubt.
     pub(crate) fn is_trouble(self) -> bool {
         matches!(self, Self::Fail | Self::Unknown | Self::Unclear)
     }

@@ -66,7 +66,8 @@ pub(crate) fn is_record(fields: &[Datum]) -> bool {
         && !matches!(take_kind(&mut fields), Ok(Some((Kind::Invoke, _))))
 }
 
-/// Returns whether a map is the record of a client, even if it resembles an event of a nemesis.
+/// Returns whether a map is the record of a client's operation: it satisfies `is_record`, and has
+/// an `input` or a known function. Such a map may otherwise look like a nemesis event.
 pub(crate) fn is_call(all: &[Datum]) -> bool {
     let mut fields = Fields::new(all);
     let function = fields.take(FUNCTION).unwrap_or_default();
@@ -82,7 +83,7 @@ struct Record {
     has_ignored_fields: bool,
 }
 
-/// The records with times that have been read from a file so far.
+/// The records with call and return times that have been read from a file so far.
 #[derive(Default)]
 pub(crate) struct Records {
     /// One element for each invocation that [`add`](Self::add) has returned.
@@ -165,7 +166,7 @@ impl Records {
         parsed.shares_lines = parsed.entries.windows(2).any(|two| two[0].line == two[1].line);
         let (mut times, mut ends, mut notes) = (Vec::new(), Vec::new(), BTreeSet::new());
         // `suspect` is the error for the first operation whose result may be in an ignored field.
-        // It is reported only if no read in the file has a result.
+        // It is reported only if no read, dequeue or `add-and-get` ends as `Ending::Answered`.
         let (mut suspect, mut has_answers) = (None, false);
         let mut all_hints = Hints::default();
         for (at, Record { call, end, has_ignored_fields }) in self.records.into_iter().enumerate() {
@@ -199,7 +200,7 @@ impl Records {
         }
         let mut timed: Vec<_> =
             times.into_iter().chain(ends).zip(parsed.entries.drain(..)).collect();
-        // The sort is stable, and all invocations precede the completions.
+        // `timed` lists the invocations first, so the stable sort keeps them first at equal times.
         timed.sort_by(|(one, _), (other, _)| one.cmp(other));
         parsed.entries.extend(timed.into_iter().map(|(_, entry)| entry));
         let ignored = (!ignored.is_empty()).then(|| format!("ignored fields: {ignored}"));

@@ -4,9 +4,9 @@
 //! and explains any violation. It rejects an operation that the object cannot apply before the
 //! search, which would report it as a violation.
 //!
-//! Counters with timeouts and queues of distinct elements first try a quicker method that may give
-//! up. That method can only find an order, which a debug build replays. A violation always comes
-//! from a search.
+//! For counters with unfinished adds and queues of distinct elements, the check first tries a
+//! faster method that may give up. A violation always comes from a search, although for a counter
+//! that search may use a relaxed specification. A debug build replays each order found.
 
 use std::collections::BTreeSet;
 use std::fs::File;
@@ -119,8 +119,8 @@ impl Options {
     }
 }
 
-/// Looks for an initial value with which a violated history is linearizable: 0, or a number that
-/// the conflict has read. Each key gets only a short search.
+/// Looks for an initial value with which a violated history is linearizable. Tries 0 and a few
+/// numbers that the conflicting operations read. Each key gets only a short search.
 fn passing_initial(report: &Report, effort: Effort<'_>) -> Option<i64> {
     let (violated, conflict) = report.keys().find_map(|key| match key.decision {
         Decision::Conflict(conflict) => Some((key.of, conflict)),

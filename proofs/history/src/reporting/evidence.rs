@@ -1,4 +1,4 @@
-//! Finds the operations that help a reader to understand a conflict. They never change the verdict.
+//! Finds operations that help to explain a conflict, a set of operations with no linearization.
 
 use std::collections::BTreeSet;
 
@@ -11,8 +11,8 @@ use crate::object::{Function, Object};
 /// The maximum number of reads per conflict, and of values per read, that are traced to writes.
 const TRACED: usize = 3;
 
-/// Extends `conflict` with the completed writes that its last reads saw or, for a mutex, with the
-/// acquires and releases in between. A superset of a conflict is still a conflict.
+/// Extends `conflict` with completed writes that its last reads may have seen or, for a mutex, with
+/// the acquires and releases between its responses. A superset of a conflict is still a conflict.
 pub(super) fn complete(key: &Subhistory, conflict: &mut Vec<usize>) {
     let added = match key.object {
         Object::Mutex => hand_overs(key, conflict),
@@ -36,7 +36,7 @@ pub(super) fn failed_write<'k>(key: &'k Subhistory, conflict: &[usize]) -> Optio
         let all = key.requests.iter().chain(&key.failed);
         let mut earlier: Vec<_> = all.filter(|write| may_precede(write, read)).collect();
         // A failed `cas` or add to a set is common, so report it only if no other operation wrote
-        // the value. It sorts first, and the scan below runs backwards.
+        // the value. Such failures sort first, and so the backward scan below reaches them last.
         let is_routine = |write: &Request| {
             (write.function() == Function::Cas || key.object == Object::Set) && write.has_failed()
         };
@@ -88,7 +88,8 @@ pub(super) fn numbers_read(key: &Subhistory, conflict: &[usize]) -> Vec<i64> {
     values.filter_map(number).take(TRACED).collect()
 }
 
-/// Returns the latest write of each value that a conflict reads, unless the conflict has one.
+/// Returns, for a few values that the last reads of `conflict` saw, the latest write that may have
+/// stored each. Skips a value if `conflict` already contains such a write.
 fn sources(key: &Subhistory, conflict: &[usize]) -> Vec<usize> {
     let mut sources = BTreeSet::new();
     // Skip sets: a read of a set returns many elements that are unrelated to the conflict.
@@ -125,7 +126,7 @@ fn last_reads<'k>(key: &'k Subhistory, conflict: &[usize]) -> impl Iterator<Item
     requests.filter(|request| !seen(key.object, request).is_empty()).take(TRACED)
 }
 
-/// Returns the event at which an operation ends, or `usize::MAX` if it has no response.
+/// Returns the index of an operation's completion event, or `usize::MAX` if it has no response.
 fn end(request: &Request) -> usize {
     request.end.map_or(usize::MAX, |end| end.event)
 }

@@ -15,8 +15,8 @@ use crate::specification::Operation;
 use crate::value::Value;
 
 /// Returns whether another initial value may explain a conflict: the conflict is one operation that
-/// no write precedes, or its last read is the first access to some register. Returns false if a
-/// failed write of the value is the likelier cause.
+/// no write precedes, or its last read is of a register that no earlier completed operation
+/// accessed. Returns false if a failed write of the value is the likelier cause.
 pub(super) fn may_show_initial_value(key: KeyReport<'_>) -> bool {
     if matches!(key.decision, Decision::Conflict(ids) if blames_failed_write(key.of, ids)) {
         return false;
@@ -80,8 +80,8 @@ pub(super) fn lost_element(key: KeyReport<'_>) -> Option<String> {
     Some(format!("no dequeue or drain returns the enqueued element {}", lost.0.input))
 }
 
-/// Returns a hint that names a missing or never added element in the last read of a set, because
-/// the whole result may be too long to print.
+/// Returns a hint that names an element that the last read of a set wrongly lacks or contains. The
+/// whole result of that read may be too long to print.
 pub(super) fn odd_element(key: KeyReport<'_>) -> Option<String> {
     let read = key.excerpt(1).pop().filter(|_| key.object() == Object::Set)?;
     let seen: BTreeSet<_> = read.0.answer.as_ref()?.members().iter().collect();

@@ -16,7 +16,7 @@ use crate::searching::decide::Decision;
 
 /// The maximum number of operations per conflict, and of keys, that the text report lists.
 const LISTED: usize = 12;
-/// The maximum number of operations listed for a mutex. Earlier acquires and releases add little.
+/// The maximum number of operations that the text report lists for a conflict on a mutex.
 const LISTED_FOR_MUTEX: usize = 6;
 
 impl Report {
@@ -154,7 +154,8 @@ impl Report {
             true => String::new(),
             false => format!("process {:<4} ", span.process()),
         };
-        // A JSON array is often on a single line, so add the number of the record or the events.
+        // A JSON array is often on a single line, where the line number does not identify an
+        // operation. In that case, also print the number of its record or of its two events.
         let place = match (span.0.record, span.0.end) {
             (Some(record), _) if self.plan.shares_lines => format!(" (record {})", record + 1),
             (None, Some(end)) if end.line == span.0.begin.line => {

@@ -27,7 +27,7 @@ pub enum Outcome {
 pub struct Report {
     pub(crate) plan: Plan,
     pub(crate) decisions: Vec<Decision>,
-    /// The message that names the limit. It is printed only if the outcome is unknown.
+    /// The reason to print if the outcome is unknown: an interrupt, or the time or memory limit.
     pub(crate) limit: &'static str,
     /// The outcome with `--strict-nil true`, if it differs and the option was left to its default.
     pub(crate) with_strict_nil: Option<Outcome>,

@@ -1,10 +1,10 @@
-//! A beam search for a linearization of a counter. The *pool* holds the unfinished adds that have
-//! begun, and the search uses as few of them as it can.
+//! A beam search for a linearization of a counter. The *pool* holds the unfinished adds (those with
+//! no response) that have begun, and the search tries to use few of them.
 //!
-//! A depth-first search would use up unfinished adds to explain each misplaced result, and would
-//! notice only much later that it needs them. This search processes the events in time order. At
-//! each response it extends the candidate orders that lack the operation (Lowe 2017, just-in-time
-//! linearization), and keeps those that have used the fewest adds.
+//! A depth-first search would use up unfinished adds to explain a result that it placed wrongly,
+//! and would notice only much later that it needs them. This search processes the events in time
+//! order. At each response it extends the candidate orders that lack the operation (Lowe 2017,
+//! just-in-time linearization), and prefers those that have used the fewest adds from the pool.
 
 use std::cmp::Reverse;
 use std::collections::btree_map::Entry;
@@ -32,7 +32,8 @@ pub(super) struct Beam {
     slack: u32,
     /// The maximum number of orders that are kept after each response.
     width: usize,
-    /// The maximum number of orders that differ only in which unfinished adds they use.
+    /// At each response, the maximum number of orders to explore among those that have the same
+    /// count and the same in-flight operations, but use different unfinished adds.
     ways: usize,
 }
 
@@ -54,7 +55,7 @@ struct Running {
     adds: i64,
 }
 
-/// The latest segment of a candidate order, linked to the earlier segments that orders share.
+/// The latest segment of a candidate order. It links to earlier segments, which orders may share.
 struct Trail {
     earlier: Option<Rc<Trail>>,
     /// For each of `Search::amounts`, the number of unfinished adds that the order has used so far.
@@ -84,7 +85,7 @@ struct Order {
 }
 
 impl Order {
-    /// Returns this order, extended by adds from the pool (`taken` holds the new totals), then by
+    /// Returns this order, extended by unfinished adds (`taken` is the new `Trail::taken`), then by
     /// the in-flight adds in the bit mask `adds`, and then by `last`.
     fn then(&self, taken: Rc<[u32]>, adds: u128, last: &Running, all: &[Running]) -> Self {
         let adds = all.iter().filter(|add| adds & add.bit != 0);
@@ -109,7 +110,7 @@ impl Order {
 struct Search<'s> {
     beam: Beam,
     /// The distinct nonzero amounts of the unfinished adds, by descending magnitude. The search
-    /// uses large amounts first, because small ones can fill more of the later gaps.
+    /// tries large amounts first, and so saves the small ones to explain later results.
     amounts: Vec<i64>,
     /// For each amount, the unfinished adds that have begun so far, oldest first.
     offers: Vec<VecDeque<usize>>,
@@ -199,9 +200,9 @@ impl<'s> Search<'s> {
     /// few unfinished adds, or `None` if it finds no such order or reaches a limit.
     fn complete(&mut self, orders: Vec<Order>) -> Option<Vec<Order>> {
         let (ended, mut kept, mut most) = (self.running[0], Vec::new(), u32::MAX);
-        // A priority queue of orders by cost, the number of adds taken from the pool. Each order is
-        // first extended without the pool. It is then queued again at `cost + 1` with the flag
-        // `pays`, to be extended with adds from the pool.
+        // A priority queue of orders by cost, the number of unfinished adds that they use. An order
+        // that lacks `ended` is first extended without further unfinished adds. It is then queued
+        // again at `cost + 1` with the flag `pays`, to be extended with such adds.
         let mut queue = BTreeMap::<_, VecDeque<_>>::new();
         for order in orders {
             queue.entry(order.cost()).or_default().push_back((order, false));
@@ -245,7 +246,7 @@ impl<'s> Search<'s> {
             }
         }
         // Among orders of equal cost, prefer those with fewer in-flight results left to explain,
-        // because each of these may need more adds from the pool.
+        // because each of these results may need more unfinished adds.
         let answers = self.running.iter().filter(|one| one.sees.is_some());
         let answers = answers.fold(0, |all, one| all | one.bit);
         kept.sort_by_cached_key(|order| (order.cost(), (answers & !order.done).count_ones()));
@@ -266,17 +267,17 @@ impl<'s> Search<'s> {
         (order.count * self.direction <= self.ceiling(&order)).then_some(order)
     }
 
-    /// Returns the extensions of `order` by some in-flight adds and one operation that observes the
-    /// count. If `pays`, these are the extensions that need adds from the pool, and otherwise those
-    /// that need none. Returns `None` at a limit.
+    /// Returns extensions of `order` by some in-flight adds and one operation that observes the
+    /// count. If `pays`, each extension also uses further unfinished adds, and otherwise none does.
+    /// Returns `None` if the search reaches a limit.
     fn answers(&mut self, order: &Order, pays: bool) -> Option<Vec<Order>> {
         let left = || self.running.iter().filter(|one| order.done & one.bit == 0);
         let ceiling = self.ceiling(order);
         let is_next = |seen: &i128| seen * self.direction == ceiling;
         let answers = || left().filter_map(|one| Some((one, one.sees.filter(is_next)?)));
         let mut sums = vec![(0_u128, order.count)];
-        // Leave out the add whose response is being processed. `complete` appends it last, and an
-        // in-flight operation that observes it can still follow it later.
+        // Leave out `running[0]`, whose response is being processed. If it is a plain add, then
+        // `complete` appends it last, and a later response can still place a read after it.
         let adds = || left().filter(|one| one.sees.is_none() && one.id != self.running[0].id);
         for add in adds().take_while(|_| answers().next().is_some()) {
             // Adds of equal amounts are interchangeable. To avoid equivalent subsets, a subset may
@@ -306,8 +307,8 @@ impl<'s> Search<'s> {
         (bytes <= self.effort.bytes && !(self.effort.stop)()).then_some(orders)
     }
 
-    /// Returns up to `beam.ways` sets of unused unfinished adds whose sum is `gap`, smallest first.
-    /// Each set is returned as the new value of `Trail::taken`.
+    /// Returns up to `beam.ways` sets of unused unfinished adds whose sum is `gap`, those with the
+    /// fewest adds first. Each set is returned as the new value of `Trail::taken`.
     fn pay(&self, order: &Order, gap: i128) -> Vec<Rc<[u32]>> {
         if gap == 0 {
             return vec![order.taken()];
@@ -316,8 +317,8 @@ impl<'s> Search<'s> {
         let left = self.offers.iter().zip(&**before).map(|(all, taken)| all.len() as u32 - taken);
         let pool: Vec<_> = left.collect();
         let mut found = match self.amounts.iter().position(|amount| i128::from(*amount) == gap) {
-            // If a single add in the pool equals the gap, use it, since no subset is smaller. With
-            // amounts of both signs, the subset search might return only larger subsets.
+            // If one unused unfinished add equals `gap`, use it, since no subset is smaller. With
+            // amounts of both signs, `subsets` might return only larger subsets.
             Some(at) if pool[at] > 0 => {
                 vec![(0..pool.len()).map(|it| u32::from(it == at)).collect()]
             }
@@ -328,8 +329,9 @@ impl<'s> Search<'s> {
         found.iter().take(self.beam.ways).map(after).collect()
     }
 
-    /// Returns some subsets of `pool` whose sum is `gap`. This is expensive with many amounts, so
-    /// it first tries the latest ones: most adds that time out take effect soon, or never.
+    /// Returns some subsets of `pool`, the number of unused adds of each amount, whose sum is
+    /// `gap`. Many amounts make this expensive, so it first tries the `RECENT` latest amounts
+    /// alone.
     fn subsets(&self, pool: &[u32], gap: i128) -> Vec<Vec<u32>> {
         let within = |pool: &[u32]| subsets(&self.amounts, pool, gap, 3 + self.beam.ways);
         let mut places: Vec<_> = (0..pool.len()).filter(|at| pool[*at] > 0).collect();
@@ -342,8 +344,8 @@ impl<'s> Search<'s> {
         Some(within(&recent)).filter(|found| !found.is_empty()).unwrap_or_else(|| within(pool))
     }
 
-    /// Returns the linearization that ends with the segment `last`. Where a segment took adds from
-    /// the pool, it uses the oldest unused adds of each amount.
+    /// Returns the linearization that ends with the segment `last`. Where a segment uses unfinished
+    /// adds, this picks the oldest unused ones of each amount.
     fn linearization(mut self, last: &Trail) -> Vec<usize> {
         let trails: Vec<_> =
             std::iter::successors(Some(last), |it| it.earlier.as_deref()).collect();

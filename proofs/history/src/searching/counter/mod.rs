@@ -27,7 +27,7 @@ pub(crate) struct Counter {
 
 impl Counter {
     /// Converts a history. Returns `None` if it has anything but adds and reads with integer or
-    /// unknown results. An `optional` add counts as unfinished.
+    /// unknown results. The operation at index `id` counts as unfinished if `optional[id]` is true.
     pub(crate) fn new(history: &[Operation<Call>], optional: &[bool]) -> Option<Self> {
         let step = |(id, Operation { call, begin, end }): (usize, &Operation<Call>)| {
             let adds = match (call.function, &call.input) {
@@ -76,7 +76,7 @@ struct Bounds(Option<i64>);
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 struct Range {
     count: Option<i128>,
-    /// The total that unfinished adds have contributed so far. It is between `least` and `most`.
+    /// The net amount attributed to unfinished adds so far. It is between `least` and `most`.
     paid: i128,
     /// The sums of the negative and of the positive unfinished adds that have begun.
     least: i128,
