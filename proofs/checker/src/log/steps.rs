@@ -31,7 +31,8 @@ pub(crate) trait Steps: Send + Sync {
     /// Translates a logged action into the model's own. See [`Spec::logged_action`].
     fn translated(&self, state: &Untyped, action: &UntypedAction) -> UntypedAction;
 
-    /// The state as JSON, with null for the parts that `logged` does not name.
+    /// Returns `state` as JSON, with null for the struct fields and sequence items that the logged
+    /// state `logged` does not name.
     fn projected(&self, state: &Untyped, logged: &Value) -> Value;
 }
 

@@ -42,14 +42,15 @@ pub struct Classes<M: Model> {
     pub(crate) identity: Identity<M::State>,
     /// Set for an actor system. It creates the interning tables, which compute the keys of states.
     pub(crate) intern: Option<Arc<InternOf<M>>>,
-    /// The properties of an actor system that read only its history.
+    /// The names of the properties that are declared to read only an actor system's history.
     pub(crate) of_history: Vec<&'static str>,
     /// Computes a fingerprint that is equal for states that differ only by a permutation of
     /// interchangeable processes. `None` if the model declares no symmetry.
     pub(crate) symmetry: Option<Arc<OrbitKey<M::State>>>,
-    /// Computes a state's representative under symmetry, so that the audit can compare it.
+    /// Computes a state's representative under symmetry. The search compares the representatives of
+    /// states with the same fingerprint to detect a hash collision.
     pub(crate) representative: Option<Represent<M::State>>,
-    /// Encodes states for another process. `None` if the model cannot be searched by several.
+    /// Serializes states for a distributed search. `None` if the model must run in one process.
     pub(crate) codec: Option<Codec<M::State>>,
     pub(crate) steps: Vec<StepProperty<M>>,
     pub(crate) temporal: Vec<TemporalProperty<M>>,
@@ -60,22 +61,22 @@ pub struct Classes<M: Model> {
     pub(crate) lane_of: LaneOf<M>,
     /// Recognizes the final states. `None` if the checker adds no deadlock check of its own.
     pub(crate) is_final: Option<Arc<IsFinal<M>>>,
-    /// True until the final states are chosen. `is_final` is then `None`, and a "no deadlock" that
-    /// `spec_model!` has added to the model's properties applies.
+    /// True if `Check` has created these settings, and no final states have been chosen since.
+    /// `is_final` is then `None`, and a "no deadlock" property from `spec_model!` still applies.
     pub(crate) defers_deadlock: bool,
     /// True if steps that leave the boundary are disabled, as in Stateright.
     pub(crate) only_within: bool,
 }
 
-/// The fingerprint of a state under symmetry, given the key that tells states apart without it.
+/// Computes the fingerprint of a state under symmetry. The second argument is the key function that
+/// identifies states without symmetry, if the model has one.
 pub(crate) type OrbitKey<S> = dyn Fn(&S, Option<&Key<S>>) -> u64 + Send + Sync;
 
-/// Returns whether two values are equal.
 pub(crate) type Same<T> = fn(&T, &T) -> bool;
 
 type Keys<S> = (Option<Arc<Key<S>>>, Option<Arc<dyn System>>);
 
-/// Finds the representative of a state.
+/// Returns the representative of a state under symmetry.
 pub(crate) type Represent<S> = fn(&S) -> S;
 
 /// Returns whether a model may stop in a state.
@@ -84,7 +85,8 @@ pub(crate) type IsFinal<M> = dyn Fn(&M, &<M as Model>::State) -> bool + Send + S
 /// The name of the built-in property that every state without an enabled action is a final state.
 pub const NO_DEADLOCK: &str = "no deadlock";
 
-/// Returns whether no action is enabled in a state that is not final.
+/// Returns whether `state` has no enabled action and is not final. Returns `false` if `is_final` is
+/// `None`, which turns deadlock detection off.
 pub(crate) fn is_deadlock<M: Model>(
     model: &M,
     state: &M::State,
@@ -97,7 +99,7 @@ pub(crate) fn is_deadlock<M: Model>(
     !next.any(|next| next.is_some()) && !is_final(model, state)
 }
 
-/// Finds the lane of an action.
+/// Returns the index of the thread or node that takes an action, which is its column in a trace.
 pub(crate) type LaneOf<M> = fn(&M, &<M as Model>::Action) -> Option<usize>;
 
 /// Applies an action to a state, and writes the next state into the draft. The pair is the state
@@ -307,7 +309,8 @@ impl<M: Model> Classes<M> {
         Self { lanes, lane_of, ..self }
     }
 
-    /// The function whose result is hashed in place of a state, and the tables of an actor system.
+    /// Returns the function whose result is hashed in place of a state, if there is one. For an
+    /// actor system, also returns the new interning tables that this function uses.
     pub(crate) fn keys(&self, model: &Arc<M>) -> Keys<M::State>
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
@@ -317,7 +320,8 @@ impl<M: Model> Classes<M> {
         (Some(key), Some(system))
     }
 
-    /// Returns the model's properties, without the derived ones that these settings replace.
+    /// Returns the model's properties, except those that `spec_model!` has generated and that the
+    /// deadlock check or a step property of these settings replaces.
     pub(crate) fn properties(&self, model: &M) -> Vec<Property<M>> {
         let is_replaced = |name| match name {
             NO_DEADLOCK => !self.defers_deadlock,
@@ -328,7 +332,8 @@ impl<M: Model> Classes<M> {
         properties
     }
 
-    /// The temporal properties, and after them each `eventually` of the model that none replaces.
+    /// Returns the temporal properties of these settings, followed by each `eventually` property of
+    /// `model` whose name is not among them.
     pub(crate) fn temporal(&self, model: &M) -> Vec<TemporalProperty<M>>
     where
         M: Model<State: 'static, Action: 'static> + 'static,

@@ -88,7 +88,7 @@ impl Fault {
     }
 }
 
-/// A fault, with the path to the state in which it occurred.
+/// A fault, with the path to the state in which it occurred, if that path is known.
 pub(crate) struct Failure {
     pub(crate) fault: Fault,
     pub(crate) path: Option<Path<Untyped, UntypedAction>>,
@@ -97,7 +97,7 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    /// Lists the fault as the last property of an outcome, which is then not complete.
+    /// Appends the fault to the properties of `outcome`, and marks the outcome as incomplete.
     pub(crate) fn enter(&self, outcome: &mut Outcome<Untyped, UntypedAction>) {
         let kind = self.fault.kind;
         let violated = matches!(kind, FaultKind::Panic | FaultKind::Nondeterminism);

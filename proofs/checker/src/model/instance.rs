@@ -21,22 +21,22 @@ use crate::{
     replay_path, stale, verdict_of,
 };
 
-/// Finds the lane of an action.
+/// Returns the index of the thread or node that takes an action, which is its column in a trace.
 type UntypedLaneOf = dyn Fn(&UntypedAction) -> Option<usize> + Send + Sync;
 
 /// A type-erased model with fixed parameter values, ready to be checked, walked or replayed.
 pub struct Instance {
     pub(crate) target: &'static str,
     prepared: Prepared,
-    /// The properties that are claimed, in the order of an outcome.
+    /// The descriptions of the properties to check, in the order in which an outcome lists them.
     pub(crate) properties: Vec<PropertyInfo>,
     /// For each class of actions, whether the parameter values rule it out.
     pub(crate) absent: Vec<bool>,
     lanes: Vec<String>,
     lane_of: Box<UntypedLaneOf>,
-    /// The model's interface for trace validation. `None` if the model is not a `Spec`.
+    /// The model's interface for trace validation. `None` if `of_model` has created the instance.
     pub(crate) steps: Option<Arc<dyn Steps>>,
-    /// The named fields of a seeded bug's extra state, if it has any.
+    /// How traces split a seeded bug's extra state into named fields, if the bug specifies that.
     layout: Option<Layout>,
 }
 
@@ -92,7 +92,8 @@ impl Instance {
         Self { absent, steps, ..Self::of(S::NAME, spec, classes, prepared, &sources) }
     }
 
-    /// Creates an instance whose first properties of states have these `sources`.
+    /// Creates an instance. `sources` holds the origins, such as sections of a paper, of the
+    /// model's first state properties.
     fn of<M>(
         target: &'static str,
         model: Arc<M>,
@@ -143,7 +144,7 @@ impl Instance {
         &self.lanes
     }
 
-    /// The lane of an action.
+    /// Returns the index in `lanes` of the thread or node that takes `action`, if there is one.
     pub(crate) fn lane_of(&self, action: &UntypedAction) -> Option<usize> {
         (self.lane_of)(action)
     }

@@ -29,11 +29,13 @@ pub struct Prepared {
     /// The model's classes of actions, step properties, temporal properties and other settings.
     pub classes: Classes<UntypedModel>,
     /// The search compiled for the model's own types, which is faster than the type-erased one.
+    /// `None` for a mutant, and after `judged_by`.
     typed: Option<Arc<dyn Explore>>,
-    /// A variant of this model that identifies states by their plain hash. It exists only if the
-    /// model's own key may format states, which is slow. `Engine::Bisim` tries it first.
+    /// A variant of this model that identifies states by `Hash` alone. It exists only if this
+    /// model's key function may format states with `Debug`, which is slow. `Engine::Bisim` tries
+    /// the variant first.
     unformatted: Option<Box<Prepared>>,
-    /// Set when the model's own key formats a state. Only the report depends on it.
+    /// Set when the key function formats a state with `Debug`. It only adds a remark to the report.
     has_formatted: Arc<AtomicBool>,
     pub(crate) strategy: Strategy,
 }

@@ -16,7 +16,7 @@ use crate::model::indexed::{Conditions, conditions_by_index, within_limit};
 use crate::model::value::{HashInto, ToJson};
 use crate::{Classes, Mutation, PlainAction, Untyped, UntypedAction};
 
-/// A model whose types are not known.
+/// The object-safe interface of a model, behind which `UntypedModel` hides its types.
 trait AnyModel: Send + Sync {
     fn as_any(&self) -> &dyn Any;
     fn copy_state(&self, state: &dyn Any) -> Option<Untyped>;
@@ -123,14 +123,15 @@ where
 #[derive(Clone)]
 pub struct UntypedModel {
     model: Arc<dyn AnyModel>,
-    /// The number of its properties.
+    /// The number of properties of `model`, including those that `only` excludes.
     properties: usize,
     /// The name of the only property to check, or `None` to check all.
     only: Option<&'static str>,
-    /// As [`Classes::within_boundary_only`].
+    /// True if the states outside the boundary are excluded. See [`Classes::within_boundary_only`].
     only_within: bool,
     pub(crate) comparison: Comparison,
-    /// True if the audit can compare representatives, in a search with symmetry.
+    /// True if the model can compute a state's representative under symmetry. A search with
+    /// symmetry needs representatives to check for hash collisions.
     pub(crate) has_representative: bool,
 }
 
@@ -165,8 +166,8 @@ impl UntypedModel {
     {
         let (mut properties, class_of, to_json) =
             (classes.properties(&model), classes.of, classes.to_json);
-        // A mutant drops the properties that `spec_model!` derives. They take the unmutated model's
-        // steps, so they would hold whatever the bug does.
+        // Drop the properties that `spec_model!` generates if the model has a seeded bug. They
+        // evaluate the steps of the unmutated model, so they would not see the mutated steps.
         properties.retain(|it| mutation.is_none() || !is_derived(it.name));
         within_limit(properties.len()).unwrap_or_else(|fault| panic!("{fault}"));
         let steps = classes.steps.iter().map(untyped_step).collect();
@@ -232,7 +233,8 @@ impl UntypedModel {
         self.model.copy_action(action).expect("a model is given its own actions")
     }
 
-    /// Returns whether two states with one fingerprint are equal.
+    /// Compares two states that have the same fingerprint, and returns `false` on a hash collision.
+    /// Returns `true` if the model's settings provide no comparison.
     pub(crate) fn same(&self, a: &Untyped, b: &Untyped) -> bool {
         self.model.same(a, b)
     }
@@ -241,13 +243,14 @@ impl UntypedModel {
     pub(crate) fn values(&self, state: &dyn Any) -> u64 {
         let state = state.downcast_ref().map_or(state, Untyped::as_any);
         let values = (0..self.properties).map(|property| self.model.holds(property, state));
-        // Each round is a bijection, so a change of any one value changes the digest.
+        // Each round of the fold is a bijection, so flipping any one property changes the digest.
         values.fold(1, |digest: u64, holds| {
             (digest ^ u64::from(holds)).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29)
         })
     }
 
-    /// Returns a step from `state` that violates an `always`, or reaches a `sometimes`.
+    /// Returns a step from `state` that violates `property` if it is an `always`, or satisfies it
+    /// if it is a `sometimes`.
     pub(crate) fn deciding_step(
         &self,
         property: &StepProperty<Self>,

@@ -25,7 +25,7 @@ pub(crate) type HashInto<T> = fn(&T, &mut dyn Hasher);
 /// Writes a value as JSON.
 pub(crate) type ToJson<T> = fn(&T) -> Value;
 
-/// A value whose type is not known.
+/// The object-safe interface of a state or action, behind which `Untyped` hides its type.
 trait Object: Send + Sync {
     fn as_any(&self) -> &dyn Any;
     fn as_debug(&self) -> &dyn Debug;
@@ -33,7 +33,7 @@ trait Object: Send + Sync {
     fn to_json(&self) -> Value;
 }
 
-/// A value with its type.
+/// A state or action, with the functions that serialize and hash it.
 struct Typed<T> {
     value: T,
     to_json: ToJson<T>,

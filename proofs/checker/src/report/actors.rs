@@ -6,7 +6,7 @@ use serde_json::{Map, Value};
 use super::change::member;
 use super::{Change, brief, changes};
 
-/// The fields of an `ActorModelState` that have an item for each actor, beside its state.
+/// The fields of an `ActorModelState`, other than `actor_states`, with one item for each actor.
 const OF_ACTORS: [&str; 4] = ["timers_set", "random_choices", "crashed", "storages"];
 
 /// Returns the nonempty fields of an initial state, or `None` if it is no `ActorModelState`.
@@ -22,8 +22,8 @@ pub(super) fn beginning(state: &Value) -> Option<Map<String, Value>> {
     Some(fields)
 }
 
-/// Returns the changes of a step, or `None` if the states are no `ActorModelState`s. The message
-/// that the step consumes is left out, because its action already names it.
+/// Returns the changes of a step, or `None` if the states are not `ActorModelState`s. Messages that
+/// leave the network are omitted, because the action already names the one that it consumes.
 pub(super) fn step(before: &Value, after: &Value) -> Option<Vec<Change>> {
     let (mut old, mut new) = (readable(before)?, readable(after)?);
     let mut lists = vec!["network"];
@@ -58,17 +58,18 @@ fn readable(state: &Value) -> Option<Map<String, Value>> {
     Some(fields)
 }
 
-/// Each copy of each message of a network.
+/// Returns a description of each message in `network`, repeated for each copy in flight.
 fn in_flight(network: &Value) -> Option<Vec<String>> {
     let (kind, content) = network.as_object()?.iter().next()?;
     let mut messages = Vec::new();
     if kind == "UnorderedDuplicating" {
-        // The second field is the message that was delivered last.
+        // The first field holds the messages. Skip the second, which is the last one delivered.
         for envelope in content.get(0)?.as_array()? {
             messages.push(opened(&brief(envelope))?);
         }
     }
-    // An empty map is parsed as an empty array, so `as_object` may fail.
+    // The other two kinds of network are maps. `from_debug` parses an empty map as an array, so a
+    // value that is not an object has no entries.
     let mut entries: Vec<_> = content.as_object().into_iter().flatten().collect();
     entries.sort_by_key(|(key, _)| *key);
     for (key, value) in entries {
@@ -90,8 +91,8 @@ fn opened(envelope: &str) -> Option<String> {
     Some(format!("{message} from {from} to {to}"))
 }
 
-/// The operations that have returned, if a history is one of Stateright's testers and is well
-/// formed. The calls are messages, which the trace shows already.
+/// Describes the completed operations in `history`. Returns `None` unless it is one of Stateright's
+/// consistency testers and is well formed.
 fn returned(history: &Value) -> Option<Vec<String>> {
     let names = ["LinearizabilityTester", "SequentialConsistencyTester"];
     let tester = names.into_iter().find_map(|name| history.get(name))?;

@@ -27,7 +27,8 @@ pub fn changes(before: &Value, after: &Value) -> Vec<Change> {
     found
 }
 
-/// The maximum length of a list of numbers that is shown whole when some items change.
+/// The maximum length of a list of numbers that is shown whole when its items change but its length
+/// does not. A longer list is compared index by index.
 const SHORT: usize = 32;
 
 fn walk(path: &str, before: &Value, after: &Value, found: &mut Vec<Change>) {
@@ -56,7 +57,8 @@ fn walk(path: &str, before: &Value, after: &Value, found: &mut Vec<Change>) {
                 }
             }
         }
-        // Arrays of one length are indexed (nodes, threads); others are sets or queues.
+        // Compare lists of equal length index by index, as they usually have an item for each node
+        // or thread. A short list of numbers is shown whole instead.
         (Value::Array(old), Value::Array(new))
             if old.len() == new.len()
                 && (old.len() > SHORT || !old.iter().all(Value::is_number)) =>
@@ -151,7 +153,7 @@ fn is_variant(fields: &Map<String, Value>) -> bool {
 const EXTENSIONS: [(&str, &str); 4] =
     [("ghost", "messages"), ("mlog", "mterm"), ("snapshot", "voted_for"), ("synced", "voted_for")];
 
-/// The fields of an object, without those of extensions that are not in use.
+/// Returns the fields of an object, except those listed in `EXTENSIONS` that are null or 0.
 pub(super) fn shown(fields: &Map<String, Value>) -> impl Iterator<Item = (&String, &Value)> {
     fields.iter().filter(|&(name, value)| {
         let is_it = |&(added, beside): &(&str, &str)| added == name && fields.contains_key(beside);

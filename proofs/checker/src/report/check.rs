@@ -140,7 +140,7 @@ pub struct CheckReport {
 }
 
 impl CheckReport {
-    /// The report on a check that was refused before its search.
+    /// Creates the report for a check that `fault` has prevented from starting.
     pub(crate) fn refused(target: &'static str, engine: Engine, fault: Fault) -> Self {
         let (info, verdict) = (PropertyInfo::of_fault(fault), PropertyVerdict::Unreached);
         Self {

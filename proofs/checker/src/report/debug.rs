@@ -31,10 +31,10 @@ pub(crate) fn state_from_debug<S: Debug>(state: &S) -> Value {
     }
 }
 
-/// The length from which a list is stored as an object with one string for each run of items. A
+/// The length from which a list is stored as an object with one string for each chunk of items. A
 /// `Value` takes many times the memory of its text, and a trace copies the state for each step.
 const LONG: usize = 1 << 14;
-/// The number of items in each run of a list of at least `LONG` items.
+/// The number of items in each chunk of a very long list, which is stored as one string per chunk.
 const RUN: usize = 64;
 
 /// Converts `Some(value)` to just `value`, unless that would be confused with a `None`.
@@ -129,7 +129,8 @@ impl<'a> Reader<'a> {
         items
     }
 
-    /// Consumes a bracketed list, and returns an array, or an object of runs if it is very long.
+    /// Consumes a bracketed list, and returns it as an array. A list of at least `LONG` items
+    /// becomes an object instead, with one string for each chunk of `RUN` items.
     fn list(&mut self) -> Value {
         let (mut items, mut runs) = (Vec::new(), Map::new());
         let flush = |items: &mut Vec<Value>, runs: &mut Map<_, _>| {
@@ -151,8 +152,8 @@ impl<'a> Reader<'a> {
         Value::Object(runs)
     }
 
-    /// The fields of a struct, the entries of a map, or the members of a set, which are sorted
-    /// because a hash set shows them in any order.
+    /// Consumes the contents of braces. Returns a struct or map as an object, and a set as an
+    /// array. The array is sorted, because a hash set prints its members in any order.
     fn fields(&mut self) -> Value {
         let (mut fields, mut members) = (Map::new(), Vec::new());
         while !self.closes() {

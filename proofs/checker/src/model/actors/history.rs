@@ -1,8 +1,9 @@
 //! The histories of an actor system.
 //!
-//! A model may have nearly as many histories as states, and large ones. So a history is kept only
-//! while an unexplored state has it. Stateright does not require `==` of a history, so the search
-//! identifies it by its digest, and the audit checks for collisions.
+//! A model may have nearly as many histories as states, and large ones. So the table holds weak
+//! references, and a history is freed once no state uses it. Stateright does not require `==` of a
+//! history, so the search identifies it by its digest. A sample of the histories stays alive, so
+//! that the search can check them for hash collisions.
 
 use std::any::Any;
 use std::collections::HashMap;
@@ -26,16 +27,17 @@ pub(crate) struct Histories {
 #[derive(Default)]
 struct Known {
     by_digest: HashMap<u64, Weak<History>, ByFingerprint>,
-    /// The number of entries that were alive at the last sweep.
+    /// The number of entries left in `by_digest` when those of freed histories were last removed.
     alive: usize,
-    /// The audited histories, kept alive for comparison with later ones of the same digest. Unless
-    /// the audit is complete, a sweep drops those that have left the shrinking sample.
+    /// The histories that are kept alive, to detect a hash collision with a later one. Unless
+    /// `must_audit` is set, `intern` occasionally drops those that have left the shrinking sample.
     kept: Vec<Arc<History>>,
 }
 
 impl Histories {
-    /// Returns the shared history with the digest of `new`. If one already existed and the caller
-    /// should check the two for a hash collision, also returns `new`.
+    /// Returns the shared history with the digest of `new`. If one already existed, and the digest
+    /// is in the sample or `must_audit` is set, also returns `new`. The caller can then compare the
+    /// two to detect a hash collision.
     pub(super) fn intern(&self, new: History, must_audit: bool) -> (Arc<History>, Option<History>) {
         let is_audited = self.sample.takes(new.digest) || must_audit;
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);

@@ -29,14 +29,14 @@ type Fields<'l, A> = (
     bool,
 );
 
-/// The fields of the local state at an index.
+/// Returns references to the fields of the local state at `index` in `all`.
 pub(super) fn fields_at<A: Actor, H>(all: &ActorModelState<A, H>, index: usize) -> Fields<'_, A> {
     let own = (&*all.actor_states[index], &all.actor_storages[index]);
     (own, &all.timers_set[index], &all.random_choices[index], all.crashed[index])
 }
 
 impl<A: Actor<Timer: Ord>> Local<A> {
-    /// Copies the local state at an index.
+    /// Copies the local state at `index` out of `all`.
     pub(super) fn at<H>(all: &ActorModelState<A, H>, index: usize) -> Self {
         Self {
             state: Arc::clone(&all.actor_states[index]),
@@ -67,14 +67,14 @@ impl<A: Actor<Timer: Ord>> Local<A> {
         ((&self.state, &self.storage), &self.timers, &self.choices, self.is_crashed)
     }
 
-    /// The action that fires the timer with this index.
+    /// Returns the action that fires the timer at `index` among the actor's sorted timers.
     pub(super) fn timeout(&self, actor: Id, index: u32) -> TheirAction<A> {
         let mut timers: Vec<_> = self.timers.iter().collect();
         timers.sort();
         ActorModelAction::Timeout(actor, timers[index as usize].clone())
     }
 
-    /// The action that makes the random choice with this index.
+    /// Returns the action that makes the random choice at `index` among the actor's sorted choices.
     pub(super) fn choice(&self, actor: Id, index: u32) -> TheirAction<A> {
         let keys = self.choices.map.iter();
         let mut all: Vec<_> =
@@ -84,8 +84,9 @@ impl<A: Actor<Timer: Ord>> Local<A> {
         ActorModelAction::SelectRandom { actor, key: key.clone(), random: random.clone() }
     }
 
-    /// Runs the handler of an action. Returns the messages that it sends, or `None` if the action
-    /// is no step. An ordered network delivers even a message that the actor ignores.
+    /// Applies `action` to this local state, and returns the messages that the actor sends. Returns
+    /// `None` if the actor ignores the action. With `is_ordered`, a delivery to a running actor
+    /// counts as a step even if its handler does nothing.
     pub(super) fn react(
         &mut self,
         (actor, id): (&A, Id),

@@ -1,14 +1,14 @@
 //! A compact representation of an `ActorModel`, with interned local states and messages.
 //!
 //! A system has many states, but each actor has few local states, and there are few different
-//! messages. Each is stored once, and a state is a list of their numbers ([`packed`]). A handler
-//! runs once for each local state and event ([`local`]); every other step is a look-up
-//! ([`stepper`]). Properties see a real `ActorModelState`, which each worker changes from one state
+//! messages. Each is stored once, and a state is a list of their ids ([`packed`]). The result of a
+//! handler ([`local`]) is cached for each local state and event, so most steps are look-ups
+//! ([`stepper`]). Properties see a real `ActorModelState`, which each worker updates from one state
 //! to the next ([`view`]).
 //!
-//! Numbers depend on the race between workers. Fingerprints and the order of actions depend on the
-//! values alone. A real state has the fingerprint of its packed form, so paths are found, and steps
-//! are audited, on the user's own model.
+//! The ids depend on the race between workers. Fingerprints and the order of actions depend on the
+//! values alone, unless unequal values share a hash. A real state has the fingerprint of its packed
+//! form, so the checker can rebuild paths and verify steps on the user's own model.
 
 mod history;
 mod local;
@@ -35,9 +35,10 @@ pub(crate) use stepper::Stepper;
 pub(crate) use system::{Action, System};
 use tables::Tables;
 
-/// Makes empty tables for a model, and the key that tells its states apart by them.
+/// Creates empty interning tables for a model, and a function that uses them to compute the key
+/// that identifies a state.
 ///
-/// The bounds stand on the method, because `Classes::of_actors` does not have them.
+/// The trait bounds are on the method, because `Classes::of_actors` does not require them.
 pub(crate) trait Intern<M, S, A>: Send + Sync {
     fn intern(&self, model: Arc<M>) -> (Arc<Key<S>>, Arc<dyn System>)
     where
@@ -48,7 +49,7 @@ pub(crate) trait Intern<M, S, A>: Send + Sync {
 
 pub(crate) type InternOf<M> = dyn Intern<M, <M as Model>::State, <M as Model>::Action>;
 
-/// Interns any `ActorModel`.
+/// The implementation of `Intern` for Stateright's `ActorModel`.
 pub(crate) struct Actors;
 
 impl<A, C, H> Intern<ActorModel<A, C, H>, ActorModelState<A, H>, TheirAction<A>> for Actors

@@ -46,7 +46,8 @@ pub(super) struct MessageInfo {
     pub(super) as_last: u64,
 }
 
-/// The type-erased data of all interned local states and messages, by id. Each worker has a copy.
+/// The type-erased data of the interned local states and messages, indexed by id. Each worker has a
+/// copy, which may lack the newest entries.
 pub(crate) struct Catalog {
     pub(super) rules: Rules,
     pub(super) locals: Vec<LocalInfo>,
@@ -68,7 +69,7 @@ impl Catalog {
         self.messages[message as usize].queue
     }
 
-    /// The digest of a message at an index of its queue.
+    /// Returns the digest that `message` adds to a state's key when it is at `index` in its queue.
     fn digest_at(&self, message: u32, index: usize) -> u64 {
         let digest = self.messages[message as usize].digest;
         if index == 0 { digest } else { fingerprint(&(digest, index)) }
@@ -83,10 +84,10 @@ impl Catalog {
 /// A state of an actor system.
 #[derive(Debug, Default)]
 pub(crate) struct Packed {
-    /// The sum of the digests of the state's parts. Each digest hashes a different input, so two
-    /// unequal states share a sum no more often than they would share a fingerprint.
+    /// The hash that identifies the state: the wrapping sum of the digests of its local states,
+    /// messages and history. A step updates the sum without hashing the whole state again.
     pub(super) key: u64,
-    /// The local state of each actor, and then the messages in flight, sorted by their queues.
+    /// The id of each actor's local state, then the ids of the messages in flight, sorted by queue.
     pub(super) words: Vec<u32>,
     /// The last message that a duplicating network has delivered.
     pub(super) last: Option<u32>,
@@ -95,7 +96,7 @@ pub(crate) struct Packed {
 }
 
 impl Packed {
-    /// A state with these local states, and nothing else.
+    /// Creates a state without messages or history. `words` holds the ids of its local states.
     pub(super) fn new(words: Vec<u32>, catalog: &Catalog) -> Self {
         let digests = words.iter().map(|&local| catalog.locals[local as usize].digest);
         Self { key: digests.fold(0, u64::wrapping_add), words, last: None, history: None }
@@ -111,7 +112,8 @@ impl Packed {
         self.words.get(catalog.rules.actors..).unwrap_or_default()
     }
 
-    /// The queues that have messages. Only the first message of each can be delivered or lost.
+    /// Returns the nonempty message queues. Only the first message of each can be delivered or
+    /// lost.
     pub(super) fn queues(&self, catalog: &Catalog) -> impl Iterator<Item = &[u32]> {
         let is_ordered = catalog.rules.network == NetworkKind::Ordered;
         let same =
@@ -131,7 +133,6 @@ impl Packed {
         start..start + length
     }
 
-    /// The digest of the history.
     #[inline]
     pub(super) fn history_digest(&self) -> u64 {
         self.history.as_ref().map_or(0, |history| history.digest)
@@ -196,8 +197,8 @@ impl Clone for Packed {
     fn clone_from(&mut self, from: &Self) {
         (self.key, self.last) = (from.key, from.last);
         self.words.clear();
-        // Most steps add at most two messages. Reserve exactly that: doubling the capacity would
-        // waste memory in every queued state.
+        // Most steps add at most two messages, so reserve room for two more. Letting the vector
+        // double its capacity would waste memory in the states that wait to be explored.
         self.words.reserve_exact(from.words.len() + 2);
         self.words.extend_from_slice(&from.words);
         if self.history.as_ref().map(Arc::as_ptr) != from.history.as_ref().map(Arc::as_ptr) {

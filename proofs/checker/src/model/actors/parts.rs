@@ -1,4 +1,4 @@
-//! The local states and the messages of a system, each stored once and told apart by `==`.
+//! The interned local states and messages of an actor system, which are compared with `==`.
 
 use std::collections::HashMap;
 use std::fmt::Debug;
@@ -24,8 +24,8 @@ pub(super) struct Parts<A: Actor, H> {
     pub(super) most_variants: AtomicUsize,
 }
 
-/// Only a model's states and actions are known to be `Send` and `Sync`, not their parts. So the
-/// parts are stored inside values of those two types.
+/// The interned local states and messages. Only a model's whole states and actions are known to be
+/// `Send` and `Sync`, so the interned values are stored inside values of those two types.
 struct Store<A: Actor, H> {
     /// The interned local states, stored as if each were an actor of one system.
     locals: ActorModelState<A, H>,
@@ -33,13 +33,13 @@ struct Store<A: Actor, H> {
     messages: Vec<TheirAction<A>>,
     local_numbers: Numbers,
     message_numbers: Numbers,
-    /// Counts the local states and messages that differ from an earlier one only in fields that
-    /// `Hash` leaves out. The key is a digest that such variants share.
+    /// Counts the local states and messages that have the same hash as an earlier, unequal one. The
+    /// key is the `with_sets` digest, which also covers how members are divided among sets.
     variants: HashMap<u64, usize, ByFingerprint>,
     catalog: Catalog,
 }
 
-/// A state that has nothing but a history.
+/// Creates an `ActorModelState` that holds `history`, but no actors and no messages.
 pub(super) fn blank<A: Actor, H>(history: H) -> ActorModelState<A, H> {
     ActorModelState {
         actor_states: Vec::new(),
@@ -136,7 +136,7 @@ impl<A: Actor<Timer: Ord>, H> Parts<A, H> {
         number
     }
 
-    /// A local state, and the index of its actor.
+    /// Returns a copy of the local state with the id `number`, and the index of its actor.
     pub(super) fn local(&self, number: u32) -> (Local<A>, usize) {
         let (store, number) = (self.lock(), number as usize);
         (Local::at(&store.locals, number), store.catalog.locals[number].actor as usize)
@@ -150,7 +150,7 @@ impl<A: Actor<Timer: Ord>, H> Parts<A, H> {
         read(&self.lock().catalog)
     }
 
-    /// Adds the parts that a copy of the catalog lacks.
+    /// Appends to `copy` the entries of the shared catalog that it lacks.
     pub(super) fn update(&self, copy: &mut Catalog) {
         if copy.parts() != self.count.load(Ordering::Acquire) {
             let all = &self.lock().catalog;
@@ -165,7 +165,8 @@ impl<A: Actor<Timer: Ord>, H> Parts<A, H> {
         self.most_variants.fetch_max(*variants, Ordering::Relaxed);
     }
 
-    /// Remembers the first two values that are unequal, and have one hash.
+    /// Records a warning in `lossy_hash` if `old` and `new` are unequal but have the same hash.
+    /// Only the first warning is kept.
     fn note<T: Debug + Hash + PartialEq>(&self, what: &str, old: &T, new: &T) {
         if self.lossy_hash.get().is_none() && old != new && fingerprint(old) == fingerprint(new) {
             let changes = changes(&state_from_debug(old), &state_from_debug(new));
@@ -184,8 +185,8 @@ impl<A: Actor<Timer: Ord>, H> Parts<A, H> {
     }
 }
 
-/// Returns whether `value` is unequal to itself, as one with a NaN is. The caller identifies such a
-/// value by its hash, because `==` would find it new every time.
+/// Returns whether `value` is unequal to itself, as one with a NaN is. `intern_local` identifies
+/// such a local state by its hash, because `==` would never find it again.
 fn has_nan<T: PartialEq>(value: &T) -> bool {
     value.ne(value)
 }
@@ -205,7 +206,8 @@ fn envelope<A: Actor>(stored: &TheirAction<A>) -> &Envelope<A::Msg> {
 struct Numbers(HashMap<u64, u32, ByFingerprint>);
 
 impl Numbers {
-    /// Returns the id and digest of the value that `equals` accepts. A new one gets the next id.
+    /// Returns the id and digest of a value with this `hash`. `equals` returns whether the value
+    /// equals the one with a given id. A value that matches none gets the next free id.
     fn find(&mut self, hash: u64, equals: &dyn Fn(usize) -> bool) -> (u32, u64) {
         let next = u32::try_from(self.0.len()).expect("parts are numbered in 32 bits");
         let mut digest = hash;

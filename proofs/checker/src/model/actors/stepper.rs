@@ -10,11 +10,11 @@ use super::history::History;
 use super::packed::{Catalog, Packed};
 use super::system::{Action, Event, Reaction, System, View};
 
-/// The maximum number of entries in each cache of a worker. A full cache is cleared.
+/// The number of entries at which a worker clears one of its hash-map caches.
 const CACHED: usize = 7 << 13;
 
-/// The number of a worker's first steps during which it evaluates a history-only property even on a
-/// cache hit, to detect a wrong declaration.
+/// The number of a worker's first steps during which it bypasses the cache for properties that are
+/// declared `history_only`. This detects a property that reads more than the history.
 const TESTED: u64 = 1 << 14;
 
 pub(crate) struct Stepper {
@@ -24,18 +24,19 @@ pub(crate) struct Stepper {
     /// The key of the state that the view shows.
     shown: Option<u64>,
     reactions: Vec<Reaction>,
-    /// The index of the reaction to an event in a local state, if the actor reacts.
+    /// Maps a local state's id and an event to an index in `reactions`, or to `None` if the actor
+    /// ignores the event.
     indices: FxHashMap<(u32, Event), Option<u32>>,
-    /// Caches the next history, keyed by the current history's digest and the reaction's `traffic`.
-    /// `None` means that the history does not change.
+    /// Caches the history after a step. The key is the digest of the history before it, and the
+    /// fingerprint of the messages received and sent. `None` means that the history is unchanged.
     records: FxHashMap<(u64, u64), Option<Weak<History>>>,
     /// Caches the values of history-only properties, keyed by history digest and property index.
     verdicts: FxHashMap<(u64, usize), bool>,
     steps: u64,
-    /// A history that the last step has replaced with an earlier one of the same digest, if the
-    /// audit is to compare the two.
+    /// A newly computed history that `step` has replaced with an interned one of the same digest.
+    /// The caller takes it, and compares the two to detect a hash collision.
     pub(crate) replaced: Option<History>,
-    /// True if the last step has computed a history, and has not taken it from the cache.
+    /// Set when `step` computes a history instead of finding it in the cache. The caller resets it.
     pub(crate) has_recorded: bool,
 }
 
@@ -56,7 +57,8 @@ impl Stepper {
         }
     }
 
-    /// Lists the actions of a state, kind by kind as Stateright does.
+    /// Appends the actions of `state` to `actions`, grouped by kind: drops, deliveries, timeouts,
+    /// crashes, recoveries and random choices.
     pub(crate) fn actions(&mut self, state: &Packed, actions: &mut Vec<Action>) {
         self.system.update(&mut self.catalog);
         let (catalog, rules) = (&self.catalog, self.catalog.rules);
@@ -85,7 +87,8 @@ impl Stepper {
     }
 
     /// Applies `action` to `state`, and writes the result to `next`. Returns `false` if the actor
-    /// ignores it. With `must_audit`, a computed history is audited even outside the sample.
+    /// ignores the action. With `must_audit`, each computed history is kept for the hash collision
+    /// check, instead of only a sample.
     pub(crate) fn step(
         &mut self,
         state: &Packed,

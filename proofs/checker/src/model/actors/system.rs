@@ -8,7 +8,7 @@ use super::packed::{Catalog, Packed, Rules};
 /// Something that happens to one actor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Event {
-    /// The message with this number arrives.
+    /// The message with this id is delivered.
     Deliver(u32),
     /// A timer fires. The number is its index among the actor's sorted timers.
     Timeout(u32),
@@ -21,9 +21,9 @@ pub(crate) enum Event {
 /// An action of the system.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Action {
-    /// The message with this number is lost.
+    /// The network loses the message with this id.
     Drop(u32),
-    /// An event happens to the local state with this number.
+    /// An event happens to the actor whose local state has this id.
     At(u32, Event),
 }
 
@@ -37,13 +37,13 @@ pub(crate) struct Reaction {
     pub(super) traffic: u64,
 }
 
-/// The tables that all workers share.
+/// A type-erased actor system, with the interning tables that all workers share.
 pub(crate) trait System: Send + Sync {
     fn rules(&self) -> Rules;
 
     fn initial(&self) -> Vec<Packed>;
 
-    /// Adds the parts that have been interned since the last call.
+    /// Appends to `catalog` the interned local states and messages that it lacks.
     fn update(&self, catalog: &mut Catalog);
 
     /// Returns the reaction of a local state to `event`, or `None` if the actor ignores it.
@@ -57,15 +57,16 @@ pub(crate) trait System: Send + Sync {
     /// Describes the first two unequal values that had the same hash, if there were any.
     fn lossy_hash(&self) -> Option<String>;
 
-    /// The largest number of local states or messages that differ only in what `Hash` leaves out.
+    /// Returns the size of the largest group of local states or messages that differ only in what
+    /// `Hash` leaves out, not counting the first value with that hash.
     fn variants(&self) -> usize;
 
     fn view(&self) -> Box<dyn View>;
 }
 
-/// One worker's access to the user's own values.
+/// One worker's unpacked `ActorModelState`, on which it calls the user's functions.
 pub(crate) trait View {
-    /// Unpacks `state`, so that the other methods see it.
+    /// Unpacks `state` into the view, replacing the state that the view held before.
     fn show(&mut self, state: &Packed, catalog: &Catalog);
 
     fn holds(&self, property: usize) -> bool;
@@ -74,10 +75,11 @@ pub(crate) trait View {
 
     fn state(&self) -> &dyn Any;
 
-    /// A copy of the state, with another history.
+    /// Returns a copy of the unpacked state in which `history` replaces its own history.
     fn state_with(&self, history: &History) -> Box<dyn Any>;
 
-    /// The history after a reaction; `None` if it records nothing.
+    /// Returns `history` after the model has recorded the messages that `reaction` receives and
+    /// sends, or `None` if the model records none of them.
     fn record(
         &mut self,
         history: &History,

@@ -45,7 +45,7 @@ impl<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug + Hash> Tables<A, C, H>
         Self { model, rules, parts, histories: Histories::default(), reactions: Memo::default() }
     }
 
-    /// The key of a state's packed form.
+    /// Returns the key that identifies `state`, which equals `Packed::key` of its packed form.
     pub(super) fn key(&self, state: &ActorModelState<A, H>) -> u64 {
         let history = if Self::HAS_HISTORY { digest_of(&state.history) } else { 0 };
         self.pack(state).key.wrapping_add(history)

@@ -1,6 +1,6 @@
 //! The real `ActorModelState` that one worker shows to the properties.
 //!
-//! Two states that a worker visits one after the other differ in few parts. Only those are changed.
+//! Consecutive states of a worker usually differ in few parts, so the view updates only those.
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -20,11 +20,11 @@ pub(super) struct TypedView<A: Actor<Msg: Ord, Timer: Ord>, C, H: Clone + Debug 
     model: Arc<ActorModel<A, C, H>>,
     parts: Arc<Parts<A, H>>,
     state: ActorModelState<A, H>,
-    /// The packed form of that state.
+    /// The packed form of `state`.
     shown: Packed,
     locals: Spares<Local<A>>,
     histories: Spares<H>,
-    /// A copy of each message.
+    /// This worker's copies of the interned messages, indexed by id.
     messages: Vec<Envelope<A::Msg>>,
 }
 
@@ -166,8 +166,8 @@ where
     }
 }
 
-/// Calls `change` for each copy of a message that only one of two unordered networks has. The last
-/// call for a message has the number of its copies in the new network.
+/// Calls `change` for each copy of a message that only one of the unordered networks `old` and
+/// `new` has. The last call for a message passes the number of its copies in `new`.
 fn differences(
     (old, new): (&[u32], &[u32]),
     catalog: &Catalog,
@@ -189,8 +189,8 @@ fn differences(
     }
 }
 
-/// A direct-mapped cache of values that were recently part of the state. Moving one back into the
-/// state is cheaper than cloning it.
+/// A direct-mapped cache of local states or histories that the view has recently shown. Moving such
+/// a value back into the view's state avoids cloning it.
 struct Spares<T>(Vec<Option<(u64, Box<T>)>>);
 
 impl<T> Spares<T> {

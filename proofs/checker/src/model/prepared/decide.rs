@@ -1,4 +1,4 @@
-//! The searches of one check. A cheap search runs first, and another follows if it cannot decide.
+//! Runs the searches of one check, which may restart with a different key, limit or recording.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
@@ -24,8 +24,8 @@ impl Prepared {
         Decided { audit: decided.audit.filter(|_| needs_audit), ..decided }
     }
 
-    /// Searches by the plain hash first. If the audit finds that hash ambiguous, searches again by
-    /// the model's own key, which is slower.
+    /// Searches with states identified by `Hash` alone, if `unformatted` exists and the engine is
+    /// `Bisim`. Otherwise, or if that hash may confuse two states, uses the model's slower key.
     fn decide_by_either_key(&self, options: &Options) -> Decided {
         let Some(plain) = self.unformatted.as_deref().filter(|_| options.engine == Engine::Bisim)
         else {
@@ -48,8 +48,9 @@ impl Prepared {
         Decided { has_formatted: self.has_formatted.load(Relaxed), ..decided }
     }
 
-    /// Implements `until_decided` for temporal properties. A lasso is found only after a search has
-    /// ended, so this runs searches with growing state limits until one decides enough.
+    /// Lets a check with `until_decided` and temporal properties stop early. A lasso is found only
+    /// after a search has ended, so this runs searches with growing state limits. It stops once all
+    /// properties are decided, or one is violated and `keep_going` is off.
     fn decide_early(&self, options: &Options) -> Decided {
         let temporal = self.classes.temporal(&self.model);
         if !(self.strategy.until_decided && options.temporal) || temporal.is_empty() {
@@ -107,8 +108,9 @@ impl Prepared {
         decided
     }
 
-    /// Runs the safety search, and records the graph for the temporal properties if it can. If the
-    /// search first tries to decide them without a graph and fails, runs it again with a recording.
+    /// Runs the safety search, and records the state graph for the temporal properties if it can.
+    /// The search may first try to prove `eventually` properties without a graph (`Shortcut`). If
+    /// that attempt fails, a second search records the graph.
     fn record(
         &self,
         properties: &[TemporalProperty<UntypedModel>],
@@ -122,8 +124,8 @@ impl Prepared {
             let recording = recording.filter(|_| options.temporal && sees_all);
             (self.decide_safety(how, recording.clone()), recording)
         };
-        // The graph-free check cannot tell which edges a bound leaves out, so a bounded search
-        // records the graph from the start.
+        // `Shortcut` proves `eventually` properties without a state graph, but cannot tell which
+        // edges a bound leaves out. So a bounded search does not use it.
         let is_bounded = options.max_depth.is_some()
             || options.max_states.is_some()
             || !strategy.goals.is_empty();
@@ -134,8 +136,8 @@ impl Prepared {
         }
         let (mut second, mut recording) = search(None);
         if second.is_behind(&first) {
-            // The second search ended before it got as far as the first. Drop its recording, so
-            // that the search for lassos explores the model itself.
+            // An interrupt or the memory limit ended the second search before it got as far as the
+            // first. Drop its partial graph, so that the lasso search explores the model.
             recording = None;
             second.failure = second.failure.or(first.failure.take());
         }

@@ -1,4 +1,4 @@
-//! A restarted search keeps its earlier violations and examples, wherever an interrupt ends it.
+//! Tests that a search keeps its violations and examples if it is interrupted when it restarts.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI32, Ordering::Relaxed};
@@ -15,11 +15,11 @@ fn at(count: u32) -> State {
     (count, Set::new(), Set::new())
 }
 
-/// Counts up to 2,000, but steps from 1,000 to `jump`.
+/// A model that counts from 0 to 2,000, except that the step from 1,000 leads to the state `jump`.
 struct Counter {
     jump: State,
     has_jumped: AtomicBool,
-    /// The calls of `init_states` that may follow the jump before one sets `interrupt`.
+    /// The number of `init_states` calls after the step to `jump`, before one sets `interrupt`.
     starts_left: AtomicI32,
     interrupt: Arc<AtomicBool>,
 }
@@ -53,8 +53,9 @@ impl Model for Counter {
     }
 }
 
-/// Runs the check repeatedly, with the interrupt one `init_states` call later each time, and
-/// asserts that the violation and the example survive. Returns the first outcome.
+/// Checks a `Counter` repeatedly, with the interrupt one `init_states` call later each time, until
+/// a check is not interrupted. Asserts that each outcome has the counterexample to "safe" and the
+/// path to "goal". Returns the first outcome.
 fn assert_keeps_findings(jump: &State, until_decided: bool) -> UntypedOutcome {
     let outcomes = (0..).map(|starts| {
         let options = Options { keep_going: true, ..Options::default() };
@@ -78,19 +79,19 @@ fn assert_keeps_findings(jump: &State, until_decided: bool) -> UntypedOutcome {
 }
 
 #[test]
-fn findings_survive_a_restart_to_record_the_graph() {
+fn a_violation_and_an_example_survive_a_restart_to_record_the_graph() {
     let outcome = assert_keeps_findings(&at(999), false);
     assert_eq!(outcome.properties[2].verdict, PropertyVerdict::Violated);
 }
 
 #[test]
-fn findings_survive_a_restart_for_adjacent_sets() {
+fn a_violation_and_an_example_survive_a_restart_for_adjacent_sets() {
     let outcome = assert_keeps_findings(&(1001, Set::from_iter([1]), Set::new()), false);
     assert_eq!(outcome.properties[2].verdict, PropertyVerdict::Unreached);
 }
 
 #[test]
-fn findings_survive_a_restart_with_a_larger_state_limit() {
+fn a_violation_and_an_example_survive_a_restart_with_a_larger_state_limit() {
     let outcome = assert_keeps_findings(&at(1001), true);
     assert_eq!(outcome.properties[2].verdict, PropertyVerdict::Unreached);
 }
