@@ -16,16 +16,16 @@ use crate::search::memory;
 use crate::search::paths::{self, UntypedPath};
 use crate::{Cut, Options, Untyped, UntypedAction, UntypedModel, fingerprint};
 
-/// One instance of a property.
+/// One instance of a temporal property. A property can have several, such as one for each thread.
 #[derive(Clone, Copy)]
 pub(super) struct Instance<'m> {
-    /// The index of the property.
+    /// The index of `property` among the temporal properties that are checked.
     pub(super) of: usize,
     pub(super) property: &'m Property,
     pub(super) number: usize,
 }
 
-/// A path, and the cycle in which it goes on.
+/// A lasso of the model: a path, and the cycle that repeats after it.
 pub(super) type PathAndCycle = (UntypedPath, Vec<(UntypedAction, Untyped)>);
 
 /// Makes a graph from a recording, or by exploring the model.
@@ -34,7 +34,8 @@ pub(super) struct Builder<'m> {
     instances: &'m [Instance<'m>],
     /// The distinct fairness assumptions of the properties in `instances`.
     fairness: Vec<FairActions<UntypedModel>>,
-    /// Maps a fairness index and a key to the bit number of that fairness condition.
+    /// Maps an index into `fairness` and the key that this assumption gives to a step, to the bit
+    /// number of that fairness condition in the graph.
     conditions: BTreeMap<(usize, usize), u32>,
     pub(super) graph: Graph,
     /// The fingerprint of each state of the graph.
@@ -47,9 +48,9 @@ pub(super) struct Builder<'m> {
     pub(super) cut: Option<Cut>,
 }
 
-/// The numbers that the graph has given to recorded states.
+/// The mapping between the positions of states in a recording and their ids in the graph.
 struct Order {
-    /// The number of the state at each position; `Id::MAX` if it has none yet.
+    /// The graph's id of the state at each position; `Id::MAX` if it has none yet.
     ids: Vec<Id>,
     positions: Vec<Position>,
 }
@@ -191,7 +192,8 @@ impl<'m> Builder<'m> {
         Ok(())
     }
 
-    /// Adds the steps of a state, and keeps the action that it is taking in `taking`.
+    /// Adds the steps from `state` to the graph. Keeps the current action in `taking`, so that the
+    /// caller can name it if the model panics.
     fn explore(&mut self, id: Id, state: &Untyped, taking: &mut Option<UntypedAction>) {
         let here = self.fingerprints[id as usize];
         let mut actions = Vec::new();
@@ -254,7 +256,8 @@ impl<'m> Builder<'m> {
         set
     }
 
-    /// The conditions of a property's fairness of this strength.
+    /// Returns the fairness conditions for which `property` assumes fairness of the given
+    /// `strength`.
     fn conditions_of_property(&self, property: &Property, strength: Strength) -> Conditions {
         let of_property = |index: usize| {
             let mut asked = property.fairness.to.iter().filter(|fair| fair.strength == strength);
@@ -264,8 +267,9 @@ impl<'m> Builder<'m> {
         numbers.fold(0, |set, (_, number)| set | 1 << number)
     }
 
-    /// Returns whether a behaviour that leaves the boundary could still violate `claim`. If any
-    /// leaves, the result is `false` only for an `eventually` whose goal always holds before that.
+    /// Returns whether a behaviour that leaves the boundary might still violate `claim`. If some
+    /// behaviour leaves, the answer is conservatively `true`, with one exception: an `eventually`
+    /// that is expected to hold, and whose goal every such behaviour reaches before it leaves.
     pub(super) fn may_break_outside(&self, claim: &Claim, property: &Property) -> bool {
         let exits_waiting = || {
             let mut waiting = self.graph.waiting(claim).into_iter().map(Some).chain([None]);
@@ -306,8 +310,8 @@ impl<'m> Builder<'m> {
     }
 }
 
-/// Returns whether there is memory to keep building the graph at state `id`. Checks once in 65,536
-/// states. Tables and vectors grow by doubling, so the estimate is proportional to `id`.
+/// Returns whether there is memory to keep building the graph at state `id`. Once in 65,536 states,
+/// checks that 64 more bytes are free for each state so far, so that the tables can grow.
 fn has_room(id: Id) -> bool {
     id % 0x1_0000 != 0x8000 || memory::has_room(64 * u64::from(id))
 }

@@ -51,7 +51,8 @@ fn is_missed<M: Model>(
     }
 }
 
-/// Checks that a cycle is fair to these actions.
+/// Checks that repeating `cycle`, or staying in `last` if it is empty, satisfies the fairness
+/// `fair`.
 fn judge<M: Model<State: Plain + PartialEq, Action: PlainAction>>(
     model: &M,
     fair: &FairActions<M>,

@@ -28,7 +28,8 @@ impl Target {
 
 pub(super) struct Linked {
     pub(super) initial: Vec<Target>,
-    /// The labels of all logs. Label 0 is empty, for steps that were recorded without one.
+    /// The labels of all logs. A label holds a step's key for each fairness assumption. Label 0 is
+    /// empty, for steps that were recorded without one.
     pub(super) labels: Vec<Label>,
     /// True if the memory was too small for all states that the search has explored.
     pub(super) is_partial: bool,
@@ -37,8 +38,8 @@ pub(super) struct Linked {
 }
 
 impl Linked {
-    /// Merges the logs of a search, with one thread for each. If they do not fit into memory, keeps
-    /// only a prefix of each.
+    /// Merges the workers' logs, using one thread for each log. If the graph would not fit into
+    /// memory, keeps only a prefix of each log.
     pub(super) fn new(mut logs: Vec<Log>, is_complete: bool) -> Self {
         while !fit(&logs) {
             for log in &mut logs {
@@ -95,7 +96,7 @@ impl Linked {
 }
 
 /// Returns whether the graph of these logs fits into memory and into 32-bit positions. Logs of up
-/// to four blocks each are assumed to fit, without a check, since the search leaves a reserve.
+/// to four blocks each are assumed to fit, without a check.
 fn fit(logs: &[Log]) -> bool {
     let blocks = || logs.iter().flat_map(|log| &log.blocks);
     let bytes = blocks().map(|block| 64 * block.nodes.len() + 4 * block.targets.len());

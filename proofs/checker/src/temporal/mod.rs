@@ -36,7 +36,8 @@ pub(crate) use shortcut::{OUTSIDE, Shortcut};
 
 type Decided = PropertyOutcome<Untyped, UntypedAction>;
 
-/// The most states to explore again after a search that has ended early and has no recording.
+/// The maximum number of states to explore for the graph, if the search stopped early (at a
+/// violation, for example) and left no recording.
 const EXPLORED_AGAIN: u64 = 1 << 16;
 
 /// Decides the temporal properties, which are the last ones of the outcome of a search. Returns
@@ -48,7 +49,8 @@ pub(crate) fn decide(
     recording: Option<&Recording>,
     outcome: &mut UntypedOutcome,
 ) -> Result<Vec<usize>, Failure> {
-    // After `max_states`, the recording depends on the race between the workers.
+    // Discard the recording if `max_states` ended the search: which states it holds then depends on
+    // how the workers were scheduled.
     let recording = recording.filter(|_| outcome.cut != Some(Cut::States));
     let started = Instant::now();
     let is_complete = outcome.cut.is_none();
@@ -70,8 +72,8 @@ pub(crate) fn decide(
         }
     };
     let Findings { figures, cut, lacks_cause } = match decided {
-        // Ignore a fault here: the search ended early, which already explains why the temporal
-        // properties are undecided.
+        // Ignore a failure to build the graph if the search ended early. The early end already
+        // explains why the temporal properties are undecided.
         Err(_) if has_stopped => return Ok(Vec::new()),
         decided => decided?,
     };
@@ -93,11 +95,13 @@ struct Findings {
     figures: GraphFigures,
     /// The reason why the graph lacks states, if it does.
     cut: Option<Cut>,
-    /// For each property, true if it is a `leads_to` and no instance of its cause occurs.
+    /// For each property, true if it is a `leads_to` whose cause is false in every state of the
+    /// graph.
     lacks_cause: Vec<bool>,
 }
 
-/// Marks each property as having no lasso, which the graph-free check during the search has shown.
+/// Records that no property has a lasso. The search has already shown this without a graph, by the
+/// check in `Shortcut`.
 fn decide_by_shortcut(
     shortcut: &Shortcut,
     properties: &[Property],
@@ -151,7 +155,8 @@ fn decide_in_groups(
             lacks_cause[of] &= builder.graph.lacks_cause(&claim);
             match builder.graph.lasso(&claim) {
                 None => open[of] |= builder.may_break_outside(&claim, property),
-                // Keep the shortest counterexample of all instances, and the first among equals.
+                // Of the lassos for a property's instances, keep the shortest, and the first among
+                // equals.
                 Some(lasso) if lasso.stem.len() + lasso.cycle.len() < length(&outcomes[of]) => {
                     let found = builder.path(&lasso)?;
                     outcomes[of] = outcome(property, Some(found));

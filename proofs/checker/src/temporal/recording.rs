@@ -12,24 +12,26 @@ use crate::{Untyped, UntypedAction, UntypedModel};
 
 pub(super) type Property = TemporalProperty<UntypedModel>;
 
-/// The key of a step for each declared fairness.
+/// A step's key for each declared fairness assumption; `None` if the assumption does not cover it.
 pub(super) type Label = Vec<Option<usize>>;
 
-/// The most states of a block.
+/// The maximum number of states in a `Block` of a worker's log.
 pub(super) const BLOCK: usize = 1 << 12;
 
 /// The recording of one search.
 pub(crate) struct Recording {
     model: UntypedModel,
-    /// The properties that the classes declare. Stateright's `eventually` come after them, and the
-    /// workers evaluate those on the model's own types.
+    /// The temporal properties that the model's `Classes` declare. Stateright's `eventually`
+    /// properties are not among them: the workers evaluate those on the model's own types.
     declared: Vec<Property>,
-    /// For each checked `eventually` of Stateright's, its index among all those of the model.
+    /// For each Stateright `eventually` property that is checked, its index among the model's
+    /// `eventually` properties.
     goals: Vec<usize>,
     fairness: Vec<FairActions<UntypedModel>>,
-    /// The log of each worker that has finished it.
+    /// The logs of the workers that have stopped recording.
     logs: Mutex<Vec<Log>>,
-    /// If set, each worker checks a state as soon as it has its steps, and the logs stay empty.
+    /// The graph-free check of `eventually` properties. If it is set, a worker checks each state
+    /// right after taking its steps, and keeps neither in its log.
     pub(crate) shortcut: Option<Shortcut>,
 }
 
@@ -49,21 +51,23 @@ pub(super) struct Log {
 pub(super) struct Block<T> {
     pub(super) nodes: Vec<Node>,
     pub(super) targets: Vec<T>,
-    /// The number of each step's label; empty if no fairness is declared.
+    /// For each step, the index of its `Label` (its fairness keys); empty if no fairness is
+    /// declared.
     pub(super) labels: Vec<u32>,
 }
 
 pub(super) struct Node {
     pub(super) fingerprint: u64,
-    /// The index in `Log::facts` of the bit set of predicates that are true in the state.
+    /// The index of the bit set of predicates that are true in the state. It points into
+    /// `Log::facts`, or into `Linked::facts` once the logs are merged.
     pub(super) facts: u32,
-    /// The index of its first step in the block.
+    /// The index of the state's first step in `Block::targets`.
     pub(super) first: u32,
 }
 
 impl Recording {
     /// Creates a recording for the properties `all`, of which the first `declared` come from the
-    /// classes. Returns `None` if they have no instances, or too many for one graph.
+    /// model's `Classes`. Returns `None` if they have no instances, or too many for one graph.
     pub(crate) fn new(
         model: &UntypedModel,
         all: &[Property],
@@ -93,18 +97,19 @@ impl Recording {
     }
 }
 
-/// The part of a worker that records. It does nothing in a search without a recording.
+/// Records the states and steps that one worker explores. Does nothing without a `Recording`.
 pub(crate) struct Recorder(Option<Box<Active>>);
 
 struct Active {
     recording: Arc<Recording>,
     log: Log,
     block: Block<u64>,
-    /// The size of the log in bytes.
+    /// The size in bytes of the blocks in `log`.
     bytes: usize,
     /// The number of edges so far, if the search only counts them instead of recording a graph.
     edges: u64,
-    /// The state that is explored, if a declared property needs it.
+    /// A type-erased copy of the current state. It is made only if `Recording::declared` is not
+    /// empty.
     state: Option<Untyped>,
     label: Label,
 }
@@ -128,7 +133,8 @@ impl Recorder {
         }
     }
 
-    /// Starts to record a state. `holds` evaluates the goal of one of Stateright's `eventually`.
+    /// Starts to record a state. `holds(i)` returns whether the goal of the model's `i`th
+    /// Stateright `eventually` property is true in it, and `state` makes a type-erased copy of it.
     pub(crate) fn state(
         &mut self,
         fingerprint: u64,
@@ -144,6 +150,7 @@ impl Recorder {
         }
         let Some(active) = self.0.as_deref_mut() else { return };
         let Recording { model, declared, goals, .. } = &*active.recording;
+        // Each property gets two bits: the low one for its cause, and the high one for its goal.
         // The cause of an `eventually` is always true.
         let pair = |&goal| if holds(goal) { 0b11 } else { 0b01 };
         let mut facts = goals.iter().rev().fold(0, |facts, goal| facts << 2 | pair(goal));
@@ -176,7 +183,8 @@ impl Recorder {
         }
     }
 
-    /// Finishes the current state. With the shortcut, checks its steps and discards them.
+    /// Finishes the current state. If the search checks `eventually` properties without a graph,
+    /// passes the state's steps to that check and discards them.
     pub(crate) fn end_state(&mut self) {
         if let Some(Active { recording, log, block, edges, .. }) = self.0.as_deref_mut()
             && let Some(shortcut) = &recording.shortcut
@@ -199,7 +207,7 @@ impl Recorder {
         }
     }
 
-    /// Hands the log to the recording.
+    /// Stops recording, and moves this worker's log into the shared `Recording`.
     pub(crate) fn finish(&mut self) {
         let Some(active) = self.0.take() else { return };
         let Active { recording, mut log, block, edges, .. } = *active;
@@ -210,7 +218,8 @@ impl Recorder {
 }
 
 impl Active {
-    /// Closes a full block. Returns whether the memory allows the log to grow.
+    /// Moves the current block into the log if it is full. Returns whether there is memory for
+    /// more.
     fn make_room(&mut self) -> bool {
         if self.block.nodes.len() < BLOCK && self.block.targets.len() < 1 << 24 {
             return true;
@@ -238,7 +247,8 @@ pub(super) fn fairness_of<'p>(
     fairness
 }
 
-/// Evaluates the cause and the goal of each instance in `state`, as two consecutive bits.
+/// Returns the bit set of the predicates that are true in `state`. Bit `2 * i` is the cause of the
+/// `i`th instance, and bit `2 * i + 1` is its goal.
 pub(super) fn facts_of<'p>(
     model: &UntypedModel,
     instances: impl Iterator<Item = (&'p Property, usize)>,

@@ -17,8 +17,8 @@ const BATCH: usize = 1 << 8;
 /// faster if duplicate states are freed soon.
 const ALLOCATED_BATCH: usize = 1 << 4;
 
-/// The most states in full batches that a worker holds back, for all busy shards together. So a
-/// worker goes on exploring while one table grows, and several tables grow in parallel.
+/// The number of states in full batches, over all shards, at which a worker stops buffering and
+/// waits for a locked shard. Below it, the worker keeps exploring while a shard's table grows.
 const BACKLOG: usize = 64 * BATCH;
 
 /// The number of states that a worker buffers between two checks of the free memory.
@@ -30,14 +30,14 @@ pub(super) struct Arrival<S, A> {
     pub(super) fingerprint: u64,
     /// The fingerprint of the state that it was reached from; its own for an initial state.
     pub(super) parent: u64,
-    /// The action that led to the state, for sleep sets. `None` without them, for an initial state,
-    /// or if another process sent an action that this worker does not know.
+    /// The action that led to the state, which selects the state's sleep set. `None` if sleep sets
+    /// are off, for an initial state, or if another process sent the state and this worker cannot
+    /// identify the action.
     pub(super) last: Option<A>,
     /// The step's position in the search tree, if the state is to be recomputed instead of stored.
     pub(super) origin: Option<Origin>,
 }
 
-/// An arrival of the states of a model.
 pub(super) type ArrivalOf<M> = Arrival<<M as Model>::State, <M as Model>::Action>;
 
 impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
@@ -70,8 +70,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             && backlog.sum::<usize>() < BACKLOG
     }
 
-    /// Delivers all buffered states. If the worker has queued a state of the next level by now, it
-    /// tells the workers of this process, itself included.
+    /// Delivers all buffered states. If this worker has found a new state of the next level, it
+    /// then notifies every worker of this process, itself included, that the level has work.
     pub(super) fn end_level(&mut self, send: &mut dyn FnMut(Batch)) {
         let workers = self.outgoing.len();
         for shard in (self.index..workers).chain(0..self.index) {
@@ -87,7 +87,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         }
     }
 
-    /// Visits the states buffered for `shard`, or sends them to the process that owns the shard.
+    /// Passes the states buffered for `shard` to `visit`, or sends them to the process that owns
+    /// the shard.
     fn deliver(&mut self, shard: usize, send: &mut dyn FnMut(Batch)) {
         let mut arrivals = std::mem::take(&mut self.outgoing[shard]);
         if self.control.is_elsewhere(shard) {
@@ -100,7 +101,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         self.outgoing[shard] = arrivals;
     }
 
-    /// Looks up `arrivals` in their shard. Checks the properties in new states, and queues them.
+    /// Inserts `arrivals` into the visited set of `shard`. Checks the properties in the new states,
+    /// and queues those within the boundary for exploration.
     pub(super) fn visit(&mut self, shard: usize, depth: u32, arrivals: &mut Vec<ArrivalOf<M>>) {
         if self.control.ended() {
             return;
@@ -148,7 +150,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         self.found.distinct += admitted;
         self.found.depth = self.found.depth.max(depth);
         if (one_by_one || self.control.admit(admitted)) && !block.is_empty() {
-            // A backlog becomes several blocks, so that several workers can explore it.
+            // Split a large batch into several blocks, so that several workers can explore it.
             while block.len() > self.block {
                 let last = block.split_off(block.len() - self.block);
                 self.queues.push(self.index, depth, Box::new(last));
@@ -158,11 +160,13 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         }
     }
 
-    /// Inserts states into a shard, as [`Visited::insert`](super::Visited::insert) does. Gives up
-    /// the shortcut for temporal properties if a step may close a cycle without a goal.
+    /// Inserts states into a shard, as [`Visited::insert`](super::Visited::insert) does. Abandons
+    /// the graph-free check of `eventually` properties (`Shortcut`) if a step returns to a state of
+    /// an earlier level in which a goal is false, since that step may close a cycle.
     fn look_up(&self, shard: usize, depth: u32, arrivals: &[ArrivalOf<M>]) -> Option<Vec<Lookup>> {
-        // Under symmetry, the tree holds each state's own fingerprint, but a path needs that of its
-        // representative. The shard then stores the parent too.
+        // The search tree records the parent of a state that has an `origin`, so the shard need
+        // not. Symmetry reduction is the exception: a path then needs the fingerprints of
+        // representatives, which the tree does not hold.
         let tree_has_paths = !self.is_symmetric();
         let keys = arrivals.iter().map(|it| match it.origin {
             Some(_) if tree_has_paths => (it.fingerprint, IN_TREE),
@@ -181,8 +185,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         Some(lookups)
     }
 
-    /// Removes the arrivals beyond `max_depth`, and records whether one of them is new. States
-    /// outside the boundary stay, so that their properties are still checked.
+    /// Given `arrivals` that are deeper than `max_depth`, removes those within the boundary, and
+    /// records whether one of them is new. The others stay, so their properties are still checked.
     fn leave_out_deeper(&self, arrivals: &mut Vec<ArrivalOf<M>>) {
         arrivals.retain(|arrival| {
             let within = self.search.model.within_boundary(&arrival.state);
@@ -198,14 +202,15 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         self.visited.contains(self.shard_of(fingerprint), fingerprint)
     }
 
-    /// Returns whether steps write into an old state, as those of a `Spec` and of packed states do.
+    /// Returns whether the model's steps can write their next state into the memory of a discarded
+    /// one. The steps of a `Spec` and of a packed actor system can.
     #[inline]
     fn reuses_states(&self) -> bool {
         self.search.same_action.is_some() || self.search.is_packed
     }
 
-    /// Keeps `state` so that a later step can reuse its heap memory. Drops it instead if the
-    /// model's steps cannot reuse it, it is large to move, or enough states are kept.
+    /// Keeps `state` so that a later step can reuse its heap memory. Drops it instead if it has
+    /// none, the model's steps cannot reuse it, it is large to move, or enough states are kept.
     #[inline]
     pub(super) fn recycle(&mut self, state: M::State) {
         let is_worth_it = std::mem::needs_drop::<M::State>() && size_of::<M::State>() <= 128;

@@ -2,7 +2,7 @@
 //!
 //! A model may give two hints, which change no count. A step out of the bounds may skip its next
 //! state (`Draft::leave_out`), and a step in a sleep set is counted but not looked up
-//! (`Spec::sleeps_after`). A debug build with one worker checks both claims.
+//! (`Spec::sleeps_after`). A debug build in a single process checks both claims.
 
 use std::hint::black_box;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use crate::temporal::OUTSIDE;
 pub(super) struct Source<'s, M: Model> {
     pub(super) state: &'s M::State,
     pub(super) fingerprint: u64,
-    /// The action that led to the state, as in [`Arrival::last`].
+    /// The action that led to the state, if it is known and sleep sets are on.
     pub(super) last: Option<&'s M::Action>,
 }
 
@@ -48,7 +48,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         branch.links().len()
     }
 
-    /// Takes every step from these states, and stores the new states that they lead to.
+    /// Takes every step from the states in `block`. Their new successors are queued as whole
+    /// states, not as links of the search tree.
     fn expand_stored(
         &mut self,
         block: Vec<ArrivalOf<M>>,
@@ -57,8 +58,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     ) {
         let search = Arc::clone(&self.search);
         let mut next = Draft::OF_SEARCH;
-        // Prefetch the states, which have left the CPU cache since they were queued. A cheap call
-        // on each lets the loads overlap, whereas the steps would stall on them one by one.
+        // Prefetch the states, which may have left the CPU cache since they were queued. A cheap
+        // call on each lets the loads overlap, whereas the steps would stall on them one by one.
         black_box(
             search.is_packed
                 || block.iter().all(|arrival| search.model.within_boundary(&arrival.state)),
@@ -134,7 +135,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     }
 
     /// Checks and records the step that was just taken. Buffers its next state for look-up, unless
-    /// that is a recent duplicate, or is outside the boundary and decides no property.
+    /// the step is a self-loop, the state was reached recently, or the state is outside the
+    /// boundary and decides no property.
     #[inline]
     fn follow(
         &mut self,

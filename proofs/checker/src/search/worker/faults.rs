@@ -1,4 +1,4 @@
-//! The part of a worker that finds faults of the model, and the states in which they show.
+//! Detects faults of the model (hash collisions and nondeterminism), and records where they occur.
 
 use bisim_models::common::Plain;
 use stateright::Model;
@@ -9,7 +9,8 @@ use crate::identity::audit::Audit;
 use crate::identity::neighbours::large_numbers;
 use crate::model::fault::{Fault, guarded};
 
-/// The state that a worker passes to the model, and the index of the action that it takes there.
+/// The state on which a worker is calling the model, and the index of the action that it is taking.
+/// A fault is reported at this position.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Cursor {
     pub(super) state: Option<End>,
@@ -24,18 +25,18 @@ impl Cursor {
 }
 
 impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
-    /// Ends the search with a fault in the current state. The buffered states that this process
-    /// owns are still checked, so that their violations are reported.
+    /// Ends the search with a fault in the state at the cursor. First delivers this worker's
+    /// buffered states to the shards of this process, so that violations in them can be reported.
     #[cold]
     pub(super) fn fail(&mut self, fault: Fault) {
         self.found.fault.get_or_insert((self.cursor.state, fault));
-        // Ignore a further panic here: only the first fault is reported.
+        // Ignore a second panic of the model: a worker reports only its first fault.
         let _ = guarded(|| self.end_level(&mut |_| {}));
         self.control.end();
     }
 
-    /// Returns the fingerprint of a newly reached state. If the fingerprint is in the audit's
-    /// sample, also checks the state for a hash collision.
+    /// Returns the fingerprint of a state that the search has just generated. For a sample of the
+    /// fingerprints, also checks that states with equal fingerprints are equal.
     #[inline]
     pub(super) fn audited_key(&mut self, state: &M::State) -> u64 {
         let key = self.search.key(&self.control, state);
@@ -48,7 +49,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         } else if let Some(represent) = self.search.representative
             && audit.to_compare.has(key)
         {
-            // Unequal states share a key by design, but unequal representatives must not.
+            // Under symmetry reduction, unequal states share a key by design. So compare their
+            // representatives, which must be equal.
             self.compare(audit, key, &represent(state));
         }
         key
@@ -58,8 +60,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         audit.compare(key, (state, state), &|| self.search.untyped(state));
     }
 
-    /// Ends a search that tentatively uses the plain hash, if that hash could confuse `state` with
-    /// another state.
+    /// Reports a hash collision if the hash of `state` does not tell which of two adjacent sets has
+    /// a member. A search that uses the plain `Hash` then restarts with a slower key.
     pub(super) fn audit_sets(&self, state: &M::State) {
         let represent = self.search.representative.filter(|_| self.control.options.symmetry);
         let representative = represent.map(|represent| represent(state));
@@ -81,7 +83,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         }
     }
 
-    /// Checks determinism in a sample of states, by repeating the steps from the one just explored.
+    /// Checks that the model is deterministic, by computing the successors of the just explored
+    /// `state` again. Does so only for a sample of the states.
     #[inline]
     pub(super) fn audit_steps(&mut self, state: &M::State, at: End) {
         if let Some(audit) = &self.control.audit

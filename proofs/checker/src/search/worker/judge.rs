@@ -59,7 +59,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         }
     }
 
-    /// Records a deadlock in `state`, which has no enabled action, unless the state is final.
+    /// Records a deadlock in `state`, which has no enabled step. Does nothing if the state is
+    /// final, or if the search does not check for deadlocks (`is_final` is `None`).
     pub(super) fn judge_end(&mut self, state: &M::State, here: End) {
         let search = &self.search;
         let is_final = search.is_final.as_ref();
@@ -86,8 +87,9 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         })
     }
 
-    /// Returns whether a step may write no next state: it changes nothing, or it leads outside the
-    /// boundary and decides nothing that the state before it does not decide.
+    /// Returns whether the model was allowed to skip writing the next state of this step. It was if
+    /// the step is `unchanged` and keeps the fingerprint, or if the step leaves the boundary and
+    /// decides no property that `state` does not already decide.
     pub(super) fn may_write_nothing(
         &self,
         state: &M::State,

@@ -90,13 +90,13 @@ pub(crate) fn run<M: Model<State: Plain, Action: PlainAction> + 'static>(
     }
 }
 
-/// One worker, with its share of the counts.
+/// One worker of the search: its buffers, its own results, and handles to the shared state.
 struct Worker<M: Model> {
     search: Arc<Search<M>>,
     control: Arc<Control>,
     visited: Arc<Visited>,
     queues: Arc<Queues>,
-    /// The most states of a block in the queues.
+    /// The maximum number of states in a block that this worker queues.
     block: usize,
     /// The worker's index among the workers of all processes, or 0 in a depth-first search.
     index: usize,
@@ -109,16 +109,19 @@ struct Worker<M: Model> {
     policy: Policy,
     replay: Replay<M>,
     next_level: NextLevel,
-    /// The tree position of the current step, or `None` if its next state will be stored.
+    /// The position of the current step in the search tree, from which its next state can be
+    /// recomputed. `None` if the next state will be stored instead.
     origin: Option<Origin>,
     recent: Recent,
     recorder: Recorder,
     actions: Vec<M::Action>,
-    /// The actions that have gone to another process, and their names.
+    /// The actions that this worker has sent to another process. `names` maps the 64-bit name of
+    /// each to its index here.
     named: Vec<M::Action>,
     names: Names,
     cursor: Cursor,
-    /// The fingerprints of the states that were reached from the one that is explored.
+    /// The fingerprints of the current state's successors so far, for the determinism check. Empty
+    /// under symmetry reduction.
     reached: Vec<u64>,
     /// Discarded states, whose allocations later steps reuse.
     old: Vec<M::State>,
@@ -132,7 +135,7 @@ struct Worker<M: Model> {
 
 impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
     fn start(&mut self, send: &mut dyn FnMut(Batch)) {
-        // One worker makes the initial states.
+        // Only worker 0 generates the initial states.
         if self.index > 0 {
             return;
         }
@@ -158,7 +161,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
         self.at = depth;
         self.policy.begin_level(self.control.distinct(), &self.found.taken);
         if self.control.shortcut().is_some() {
-            // The shortcut must see each step that leads to an earlier level.
+            // The graph-free check of `eventually` properties must see each step back to an earlier
+            // level, so the cache of recent states must not filter those steps out.
             self.recent.clear();
         }
         self.check_sleeping_steps(depth);
@@ -179,7 +183,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
                 return false;
             };
             crate::heartbeat::beat();
-            // After a panic the actions are still needed, to name the one at the cursor.
+            // Put `actions` back even if the model panics: `panicked` needs it to name the action.
             let mut actions = std::mem::take(&mut self.actions);
             let expand = AssertUnwindSafe(|| self.expand(block, &mut actions, send));
             let expanded = catch_unwind(expand);
@@ -193,7 +197,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
 
     fn panicked(&mut self, payload: &Payload) {
         let action = self.cursor.action.and_then(|index| self.actions.get(index));
-        // Erasing the action's type computes its class, which may be the very call that panicked.
+        // `untyped_action` calls the model to get the action's class, and may panic again.
         let own = action.and_then(|action| guarded(|| self.search.untyped_action(action)).ok());
         let named = own.as_ref().map(|own| own as _).or(action.map(|action| action as _));
         let fault = Fault::panic(payload, named);

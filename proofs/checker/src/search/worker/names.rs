@@ -9,7 +9,7 @@ use std::fmt::Debug;
 
 use crate::{ByFingerprint, fingerprint};
 
-/// The most actions that a worker remembers.
+/// The maximum number of actions that a worker remembers.
 const MOST: usize = 1 << 16;
 
 /// The actions that a worker knows, numbered in the order in which it has learnt them.

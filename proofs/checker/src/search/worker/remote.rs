@@ -1,4 +1,4 @@
-//! States on their way to and from another process.
+//! Encodes and decodes the states that one process sends to another.
 
 use bisim_models::common::Plain;
 use stateright::Model;
@@ -21,7 +21,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         out
     }
 
-    /// Reads the states that this process has not visited. The others are not even decoded.
+    /// Decodes the states in `bytes` that are not yet in this worker's shard, and skips the others.
     pub(super) fn read(&self, bytes: &[u8]) -> Vec<ArrivalOf<M>> {
         let frames = self.visited.unvisited(self.index, Frame::read_all(bytes));
         let mut arrivals = Vec::with_capacity(frames.len());

@@ -19,7 +19,8 @@ pub(super) struct Replay<M: Model> {
     links: Vec<Link>,
     /// The state of each link.
     states: Vec<M::State>,
-    /// The steps from each of the first `listed` states. Later entries are kept for their memory.
+    /// The steps from each of the first `listed` entries of `states`. Later entries are stale, and
+    /// are kept only to reuse their allocations.
     steps: Vec<Steps<M::Action>>,
     listed: usize,
     /// The index of the action that has led to the last state, unless that is a root.
@@ -29,8 +30,8 @@ pub(super) struct Replay<M: Model> {
 /// The steps from one state.
 struct Steps<A> {
     actions: Vec<A>,
-    /// The index of an action for the fingerprint of each next state. It is empty until the hint of
-    /// a link has been wrong.
+    /// Maps the fingerprint of each next state to the index of an action that leads to it. It is
+    /// filled only after the action index in a link has led to the wrong state.
     by_fingerprint: FxHashMap<u64, usize>,
 }
 
@@ -41,8 +42,8 @@ impl<M: Model> Default for Replay<M> {
 }
 
 impl<M: Model<State: Plain, Action: PlainAction>> Replay<M> {
-    /// Computes the state of a link, and counts the calls that this takes. Returns `None` if the
-    /// model no longer has a step on the way.
+    /// Recomputes the state of the link at `index` in `branch`, and counts the calls of the model
+    /// in `policy`. Returns `None` if the model no longer has one of the steps on the path.
     fn go_to(
         &mut self,
         search: &Search<M>,
@@ -62,8 +63,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Replay<M> {
         self.states.last()
     }
 
-    /// Recomputes the state of `link` from the last state. If the link's action index is wrong,
-    /// tries every action.
+    /// Recomputes the state of `link` from its parent, the last entry of `states`. If the link's
+    /// action index leads elsewhere, tries every action.
     fn step(&mut self, search: &Search<M>, link: Link, policy: &mut Policy) -> Option<M::State> {
         let height = self.states.len() - 1;
         if self.steps.len() == height {
@@ -151,7 +152,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
                 return self.fail(Fault::nondeterminism(OTHER_STEPS));
             }
             let state = &replay.states[replay.states.len() - 1];
-            // A state outside the boundary has a link if it may end a counterexample.
+            // A state outside the boundary is not explored. It has a link only so that a trace can
+            // end in it.
             if !search.model.within_boundary(state) {
                 continue;
             }
@@ -168,7 +170,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
 
     /// Queues the links that the worker has found for the next level.
     pub(super) fn queue_links(&mut self) {
-        // Under symmetry, the shards have the parents of all states.
+        // Under symmetry reduction, paths are rebuilt from the parents in the visited set, so the
+        // results need not keep the tree.
         let has_paths = !self.is_symmetric();
         self.next_level.close(&mut |branch| {
             if has_paths {

@@ -22,7 +22,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     /// end the search before this one learns of it, and the state would then seem lost.
     ///
     /// # Panics
-    /// If the step may not sleep, because it leads outside the bounds or decides a property.
+    /// If a sleep set must not skip the step, because it leaves the boundary or decides a property.
     #[inline]
     pub(super) fn note_sleeping_step(&mut self, state: &M::State, action: &M::Action) {
         if !cfg!(debug_assertions) || self.control.options.hosts.is_some() {

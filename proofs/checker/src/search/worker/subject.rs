@@ -16,8 +16,7 @@ use crate::search::hosts::codec::Codec;
 use crate::search::policy::{WIDE, WIDE_FOR_SPEC};
 use crate::{Classes, PlainAction, Untyped, UntypedAction, UntypedModel};
 
-/// The subject of a search: a model with its types, and its properties. Nothing but the search
-/// itself is compiled for each model.
+/// A model with its concrete types, and the properties that the search checks on it.
 pub(crate) struct Search<M: Model> {
     pub(crate) model: Arc<M>,
     pub(super) properties: Vec<Property<M>>,
@@ -33,17 +32,17 @@ pub(crate) struct Search<M: Model> {
     pub(super) codec: Option<Codec<M::State>>,
     pub(super) symmetry: Option<Arc<OrbitKey<M::State>>>,
     pub(super) representative: Option<Represent<M::State>>,
-    /// The key that is hashed in place of a state, if there is one.
+    /// The function that maps a state to the value that is hashed in its place, if there is one.
     key: Option<Arc<Key<M::State>>>,
     eraser: Eraser<M>,
-    /// True if the model must unpack a state to inspect it. The search then omits the boundary test
-    /// before a look-up, and leaves the checks for hash collisions to the model.
+    /// True for an actor system whose states are packed, and costly to inspect. The search then
+    /// omits the boundary test before a look-up, and leaves the hash collision check to the model.
     pub(crate) is_packed: bool,
-    /// As [`Classes::within_boundary_only`].
+    /// True if a step that leaves the boundary is disabled ([`Classes::within_boundary_only`]).
     pub(super) only_within: bool,
 }
 
-/// Copies states and actions for the code that is not compiled for each model.
+/// Makes type-erased copies of states and actions, for code that is not generic over the model.
 pub(crate) struct Eraser<M: Model> {
     pub(crate) model: UntypedModel,
     pub(crate) state: fn(&UntypedModel, &M, &M::State) -> Untyped,
@@ -55,7 +54,7 @@ pub(crate) trait Explore: Send + Sync {
     /// Runs the search, and returns the results of each worker.
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found>;
 
-    /// The tables of the model, if it is an actor system.
+    /// Returns the tables of interned local states and messages, if the model is an actor system.
     fn system(&self) -> Option<Arc<dyn System>> {
         None
     }
@@ -124,7 +123,8 @@ impl<M: Model<State: Plain>> Search<M> {
 
 impl<M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static> Explore for Search<M> {
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found> {
-        // A small state without heap memory takes hardly more room than a link to it.
+        // By default, small states without heap memory are stored and not recomputed. The link from
+        // which the search would recompute such a state takes hardly less room.
         let is_small = !std::mem::needs_drop::<M::State>() && size_of::<M::State>() <= 32;
         let wide = if self.codec.is_some() { WIDE_FOR_SPEC } else { WIDE };
         let wide = control.strategy.wide.or((!is_small).then_some(wide));

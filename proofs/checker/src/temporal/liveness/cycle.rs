@@ -6,7 +6,7 @@ use super::fair::Component;
 use super::graph::{Claim, Conditions, Edge, Graph, Id, Lasso};
 use super::region::Region;
 
-/// Returns a lasso that enters the component `fair` at its nearest state, and cycles within it.
+/// Returns a lasso that enters the component `fair` by the shortest stem, and then stays in it.
 pub(super) fn lasso(graph: &Graph, claim: &Claim, region: &Region, fair: &Component) -> Lasso {
     let entry = fair.states.iter().min_by_key(|&&state| (region.distances[state as usize], state));
     let entry = *entry.expect("a component has a state");
@@ -32,7 +32,8 @@ struct Round<'g> {
     states: BTreeSet<Id>,
     at: Id,
     steps: Vec<Edge>,
-    /// The weak fairness conditions that the cycle must still take, or pass in a disabled state.
+    /// The weak fairness conditions that are not yet satisfied. The cycle satisfies one by taking a
+    /// step of it, or by visiting a state in which it is disabled.
     weak: Conditions,
     /// The strong fairness conditions that the cycle must still take.
     strong: Conditions,
@@ -51,12 +52,12 @@ impl<'g> Round<'g> {
         Self { graph, states, at: entry, steps: Vec::new(), weak, strong, stays }
     }
 
-    /// Returns whether the cycle has an unmet obligation.
+    /// Returns whether the cycle must still satisfy a fairness condition or falsify `stays`.
     fn is_open(&self) -> bool {
         self.weak | self.strong | self.stays != 0
     }
 
-    /// Returns whether taking `edge` meets an open obligation.
+    /// Returns whether taking `edge` satisfies a pending fairness condition or falsifies `stays`.
     fn settles(&self, edge: Edge) -> bool {
         let taken = self.graph.conditions(edge);
         (self.weak | self.strong) & taken != 0

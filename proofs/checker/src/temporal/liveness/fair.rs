@@ -1,14 +1,13 @@
-//! Sets of states in which a behaviour can go on for ever and be fair.
+//! Finds the strongly connected components in which a behaviour can stay for ever and be fair.
 
 use super::graph::{Claim, Conditions, Graph, Id};
 use super::region::Region;
 
-/// A fair set of states: strongly connected, or one state.
+/// A strongly connected set of states, or a single state, in which a fair behaviour can stay.
 pub(super) struct Component {
-    /// The states of the component.
     pub(super) states: Vec<Id>,
-    /// The sort key, lowest first: whether the behaviour stutters although a step is enabled, and
-    /// then the distance from an initial state.
+    /// The key by which a component is chosen for the report, lowest first: whether it is a single
+    /// state that has an enabled step, and then the length of the shortest stem that leads to it.
     rank: (bool, u32),
 }
 
@@ -27,12 +26,12 @@ pub(super) fn first(graph: &Graph, claim: &Claim, region: &Region) -> Option<Com
 /// for a state. `met` is its discovery index, and `back` is its lowlink.
 #[derive(Clone, Copy, Default)]
 struct Visit {
-    /// The number of the last set passed to `split` that contained this state.
+    /// The serial number of the last call of `split` whose set contained this state.
     of: u32,
     /// The discovery index, or 0 if the state has not been visited.
     met: u32,
     back: u32,
-    /// The number of its component; 0 while it has none.
+    /// The serial number of the state's strongly connected component; 0 while it has none.
     component: u32,
 }
 
@@ -41,7 +40,8 @@ struct Search<'g> {
     claim: &'g Claim,
     region: &'g Region,
     visits: Vec<Visit>,
-    /// Counters that number the split sets, the discovered states and the components.
+    /// The number of calls of `split` so far. `met` and `components` count the discovered states
+    /// and the completed components, over all those calls.
     sets: u32,
     met: u32,
     components: u32,
@@ -49,7 +49,7 @@ struct Search<'g> {
     open: Vec<Id>,
     /// The depth-first path, each state with the index of its next edge.
     path: Vec<(Id, usize)>,
-    /// Sets of states that may hold fair components.
+    /// The sets of states that must still be split into strongly connected components.
     pending: Vec<Vec<Id>>,
     best: Option<Component>,
 }
@@ -185,10 +185,10 @@ impl<'g> Search<'g> {
 
 /// A summary of the fairness conditions in one strongly connected component.
 struct Sums {
-    /// The conditions that are enabled in each state.
+    /// The conditions that are enabled in every state of the component.
     always: Conditions,
     /// The conditions that are enabled in some state.
     ever: Conditions,
-    /// The conditions that some edge belongs to.
+    /// The conditions that some edge within the component belongs to.
     taken: Conditions,
 }

@@ -5,7 +5,7 @@ use crate::temporal::numbering::Numbering;
 /// A bit set of fairness conditions, or of facts (predicates that are true of a state).
 pub type Conditions = u128;
 
-/// A state's number: its place in the order in which the states were found, breadth first.
+/// A state's number: its index in the order in which the states were found, breadth first.
 pub(super) type Id = u32;
 
 /// A step that changes the state.
@@ -22,16 +22,17 @@ pub(super) struct Edge {
 /// numbers, and add each new successor with [`find`](Graph::find).
 #[derive(Debug, Default)]
 pub struct Graph {
-    /// The index of each state's first edge; the last entry is the number of edges.
+    /// For each explored state, the index of its first edge in `edges`.
     first_edges: Vec<usize>,
     edges: Vec<Edge>,
     /// For each state, the index in `sets` of the fairness conditions that are enabled in it.
     enabled: Vec<u32>,
     /// For each state, the index in `sets` of the predicates that are true in it.
     facts: Vec<u32>,
-    /// The state that each state was found from; an initial state is its own.
+    /// For each state, the state from which it was first reached. An initial state is its own
+    /// parent.
     parents: Vec<Id>,
-    /// The number of steps from an initial state.
+    /// For each state, the number of steps on a shortest path from an initial state.
     pub(super) depths: Vec<u32>,
     sets: Numbering<Conditions>,
 }
@@ -182,12 +183,12 @@ impl Graph {
         &self.edges[self.first_edges[state]..end]
     }
 
-    /// The conditions of an edge.
+    /// Returns the fairness conditions that `edge` belongs to.
     pub(super) fn conditions(&self, edge: Edge) -> Conditions {
         self.sets.values[edge.label as usize]
     }
 
-    /// The conditions that are enabled in a state.
+    /// Returns the fairness conditions that are enabled in `state`.
     pub(super) fn enabled(&self, state: Id) -> Conditions {
         self.sets.values[self.enabled[state as usize] as usize]
     }
@@ -208,7 +209,8 @@ impl Graph {
         !(0..self.states() as Id).any(|state| self.has(state, cause))
     }
 
-    /// Returns whether a behaviour may begin to break the claim in a state.
+    /// Returns whether `state` starts a wait for the claim's goal: it matches `claim.start`, and
+    /// the goal is false in it.
     pub(super) fn starts(&self, state: Id, claim: &Claim) -> bool {
         !self.has(state, claim.goal)
             && match claim.start {
@@ -218,7 +220,7 @@ impl Graph {
             }
     }
 
-    /// The states from an initial one to this one, by a shortest path.
+    /// Returns the states of a shortest path from an initial state to `state`.
     pub(super) fn path_to(&self, state: Id) -> Vec<Id> {
         let mut path = vec![state];
         let mut at = state;

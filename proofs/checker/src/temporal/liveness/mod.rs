@@ -27,9 +27,9 @@
 //! checking*, 1987). The result is a lasso: a path, and a cycle that returns to the end of the
 //! path.
 //!
-//! The fourth kind, `<>[]`, is violated by a behaviour in which the fact that should stay is false
-//! infinitely often. So the whole graph is searched, and a fair component counts only if the fact
-//! is false in one of its states, which the cycle then visits.
+//! The fourth kind, `<>[]p`, is violated by a behaviour in which `p` is false infinitely often. So
+//! the whole graph is searched, and a fair component counts only if `p` is false in one of its
+//! states, which the cycle then visits.
 
 mod cycle;
 mod fair;

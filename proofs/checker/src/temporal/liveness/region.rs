@@ -4,12 +4,14 @@ use std::collections::VecDeque;
 
 use super::graph::{Claim, Graph, Id};
 
-/// The states that are reachable from a start state of the claim without passing a goal state.
+/// The states that a behaviour can reach while the claim's goal stays false, from a state in which
+/// the claim requires that goal eventually (a start state).
 pub(super) struct Region {
     /// For each state, the length of a shortest path from an initial state that passes a start
     /// state and then stays in the region. [`Region::OUT`] for a state outside the region.
     pub(super) distances: Vec<u32>,
-    /// The predecessor of each state on that path. A start state is its own.
+    /// For each state of the region, its predecessor on the path that `distances` measures. The
+    /// start state at which that path enters the region is its own predecessor.
     parents: Vec<Id>,
 }
 
@@ -52,7 +54,8 @@ impl Region {
         states.filter(|&(_, &distance)| distance != Self::OUT).map(|(id, _)| id)
     }
 
-    /// Returns the states of a shortest path from an initial state through the region to `state`.
+    /// Returns a shortest path from an initial state to `state` that passes a start state of the
+    /// claim and stays in the region from there.
     pub(super) fn path_to(&self, graph: &Graph, state: Id) -> Vec<Id> {
         let mut tail = Vec::new();
         let mut at = state;
