@@ -33,8 +33,9 @@ fn brute_force(object: Object, history: &History) -> bool {
     goes_on(object, history, 0, &object.initial())
 }
 
-/// Calls `each` with every interleaving of up to `OPERATIONS` operations, as pairs of invocation
-/// and response times. An operation without a response keeps its process busy.
+/// Calls `each` with every interleaving of up to `OPERATIONS` operations by `PROCESSES` processes,
+/// as pairs of invocation and response times. An operation without a response keeps its process
+/// busy.
 fn shapes(
     busy: &mut Vec<usize>,
     shape: &mut Vec<(usize, Option<usize>)>,
@@ -201,7 +202,8 @@ fn brute_force_agrees_on_all_small_histories() {
     }
 }
 
-/// `smallest_part` returns operations that have no linearization, but have one if any is removed.
+/// `smallest_part` returns operations that have no linearization even if the outcomes of all others
+/// are unknown. Making the outcome of any one of them unknown too allows a linearization.
 #[test]
 fn smallest_part_returns_a_minimal_violation() {
     let open = |history: &History, known: &[usize]| -> History {
@@ -238,7 +240,6 @@ fn smallest_part_returns_a_minimal_violation() {
     }
 }
 
-/// Each of three faulty checkers disagrees with brute force on some small history.
 #[test]
 fn small_histories_expose_faulty_checkers() {
     type Mistake = (&'static str, fn(&History) -> History);

@@ -1,8 +1,8 @@
-//! Comments and titles around the events.
+//! Tests of history files that have comments or a title among their events.
 
 use crate::meaning::{NO, YES, assert_says, table};
 
-/// Returns a write of 1 and a later read, in each format.
+/// Returns the same history in six formats: a write of 1, and then a read that returns `read`.
 fn histories(read: u8) -> Vec<String> {
     let records = [
         r#"{"op":"write","value":1,"start":0,"end":1}"#.to_owned(),

@@ -1,4 +1,4 @@
-//! An explanation names the operations that a reader needs.
+//! Tests that the report of a violation names the operations that a reader needs.
 
 use bisim_history::{Options, check};
 
@@ -36,8 +36,8 @@ fn a_failed_write_of_the_value_is_named() {
     }
 }
 
-/// Asserts that a history is violated, and that the row after the words `note` ends with `row`. An
-/// empty `row` means that the report has no such note.
+/// Asserts that `operations` are not linearizable, and that the first line of the report that
+/// contains `note` ends with `row`. If `row` is empty, asserts that no line contains `note`.
 fn assert_note(operations: &str, note: &str, row: &str) {
     let said = report(&table(operations));
     let found = said.lines().find(|line| line.contains(note));
@@ -73,7 +73,7 @@ fn a_failed_release_or_acquire_is_named() {
 }
 
 #[test]
-fn a_second_holder_is_shown_with_the_last_hand_overs() {
+fn a_second_lock_holder_is_shown_with_the_last_acquires_and_releases() {
     let acquire = |id| format!("{id}\t:invoke\t:acquire\tnil\n{id}\t:ok\t:acquire\tnil\n");
     let hand_over =
         |id| format!("{id}\t:invoke\t:release\tnil\n{}{id}\t:ok\t:release\tnil\n", acquire(id + 1));

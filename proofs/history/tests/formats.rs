@@ -1,4 +1,4 @@
-//! Tests of the same history in every format and encoding, and of corrupted files.
+//! Tests of the same history in different formats and encodings, and of corrupted files.
 
 use bisim_history::{Limits, Object, Options, Outcome, check, judge, read};
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use crate::synthetic::Random;
 
 const NEMESIS: &str = ":nemesis\t:info\t:start\t#object[x 0x1f \"a\"]\n";
 
-/// Writes the events in every format.
+/// Returns `events` as the text of a file, in several variants of JSON, EDN, tables and logs.
 fn formats(events: &[Value]) -> Vec<String> {
     let fields = |event: &Value| {
         let keyword = |name: &str| format!(":{}", event[name].as_str().expect("it is a text"));

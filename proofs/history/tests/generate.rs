@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use crate::synthetic::Random;
 
-/// A generated operation. `begin` and `end` are event indices, and `kind` is its completion type.
+/// A generated operation. `begin` and `end` are event indices, and `kind` is the type of its
+/// completion: `ok`, `fail` or `info`.
 #[derive(Clone, Debug)]
 pub(crate) struct Op {
     pub(crate) process: usize,
@@ -96,7 +97,7 @@ fn call(object: Object, values: u64, random: &mut Random) -> (&'static str, Valu
 pub(crate) struct Run {
     pub(crate) length: usize,
     pub(crate) values: u64,
-    /// One in `timeouts` operations times out, so that its outcome is unknown.
+    /// On average, one in `timeouts` operations times out, so that its outcome is unknown.
     pub(crate) timeouts: u64,
     /// The index of the first operation that may run on a stale state, as an injected fault.
     pub(crate) faulty_from: usize,
@@ -135,7 +136,7 @@ pub(crate) fn history(object: Object, run: &Run, random: &mut Random) -> Vec<Op>
     ops
 }
 
-/// Returns the events in the order of time.
+/// Returns the invocations and completions of `ops` as JSON events, in time order.
 pub(crate) fn events(ops: &[Op]) -> Vec<Value> {
     let mut events = vec![Value::Null; 2 * ops.len()];
     for op in ops {

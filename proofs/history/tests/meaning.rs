@@ -1,4 +1,4 @@
-//! The meaning of values and operations: no false "linearizable", and no false violation.
+//! Tests of how the checker interprets values and operations.
 
 use bisim_history::{Limits, Object, Options, Verdict, check, judge, read};
 
@@ -6,7 +6,8 @@ pub(crate) const YES: &str = "= linearizable";
 pub(crate) const NO: &str = "= not linearizable";
 
 /// Converts `function argument > result; …` into a sequential history in Jepsen's table format. If
-/// the result is omitted, the `ok` event repeats the argument.
+/// the result is omitted, the `ok` event repeats the argument. The result `fail` produces a `fail`
+/// event.
 pub(crate) fn table(operations: &str) -> String {
     let rows = operations.split("; ").map(|operation| {
         let (f, values) = operation.split_once(' ').unwrap_or((operation, "nil"));
@@ -62,7 +63,8 @@ fn values_are_equal_if_they_mean_the_same() {
     ];
     for written in classes {
         for (class, seen) in classes.iter().flat_map(|all| all.iter().map(move |one| (all, one))) {
-            // The first write ensures that some written value has the structure of the result.
+            // Write `seen` first, because the checker refuses to report a violation for a read
+            // whose result has a different structure from every written value.
             let text = table(&format!("write {seen}; write {}; read > {seen}", written[0]));
             assert_says(&text, |_| {}, if class == written { YES } else { NO });
         }

@@ -20,7 +20,8 @@ fn a_result_whose_structure_matches_no_write_is_refused() {
         ("enqueue 1; drain > [[7 1]]", SHAPE),
         ("add 1; read > [{:id 1}]", SHAPE),
         ("txn [[:w :x 1]]; txn [[:r :x nil]] > [[:r :x [1 7]]]", SHAPE),
-        // A value in a shape that some write has is a violation, as is a missing value.
+        // These wrong reads are reported as violations: the first wrong result is empty, or has the
+        // structure of a value that some operation wrote or tried to write.
         ("write {:a 1}; read > {:a 2}", NO),
         ("write {1 2}; read > {3 4}", NO),
         ("write {:a 1}; write {:b 2}; read > {:a 1 :b 2}", NO),
@@ -53,7 +54,8 @@ fn the_initial_value_may_be_edn() {
     ] {
         assert_says(text, |options| options.initial = Some(initial.into()), says);
     }
-    // These inputs are malformed, and must not be parsed as EDN with another meaning.
+    // The checker must refuse these malformed initial values, not read them as some other EDN
+    // value.
     for initial in ["None", "'a'", "[null,]", r#"{"a":true,}"#, "1 2", "{0", ""] {
         assert_says(bank, |options| options.initial = Some(initial.into()), "JSON or EDN");
     }
@@ -84,7 +86,8 @@ fn an_acquire_that_returns_false_has_failed() {
         ("acquire > 1; acquire > false; acquire > 2", YES),
         ("acquire [1 nil] > [1 true]; acquire [1 nil] > [1 false]", YES),
         ("acquire > true; acquire > false; acquire > true", NO),
-        // No acquire returns anything but `false`, so `false` may not mean a failure.
+        // The only acquire returns `false`, so the checker cannot tell whether that means a
+        // failure.
         ("acquire > false; release", "line 2: acquire → false: the type ok with"),
     ] {
         assert_says(&table(operations), |_| {}, says);

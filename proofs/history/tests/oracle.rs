@@ -1,4 +1,4 @@
-//! Compares verdicts and explanations with those of a reference search that does no pruning.
+//! Compares verdicts and explanations with the results of a simple, exhaustive search.
 
 use std::collections::BTreeSet;
 
@@ -8,7 +8,8 @@ use serde_json::Value;
 use crate::generate::{OBJECTS, Op, Run, SMALL, apply, checked, events, history, initial, lines};
 use crate::synthetic::Random;
 
-/// Returns whether some order has all `required` operations, and any of the others.
+/// Returns whether a linearization exists that contains all `required` operations. It may include
+/// or omit each other operation that did not fail.
 fn has_order(object: Object, ops: &[Op], required: impl Fn(&Op) -> bool) -> bool {
     let set = |has: &dyn Fn(&Op) -> bool| {
         ops.iter().enumerate().map(|(id, op)| u32::from(has(op)) << id).sum::<u32>()
@@ -95,7 +96,8 @@ fn a_late_fault_in_a_long_history_has_a_short_explanation() {
     }
 }
 
-/// The full search would try every subset of the writes that timed out.
+/// A read of 9, which no operation writes, is reported although many writes timed out. An
+/// exhaustive search would have to try the subsets of those writes.
 #[test]
 fn many_timeouts_do_not_hide_a_wrong_read() {
     let run = Run { length: 2_000, values: 5, timeouts: 20, faulty_from: usize::MAX };

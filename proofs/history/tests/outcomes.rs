@@ -1,4 +1,4 @@
-//! The ways to write that an operation succeeded, failed or got no response.
+//! Tests of the ways in which a file can say that an operation succeeded, failed or got no reply.
 
 use bisim_history::{Options, Outcome, check};
 
@@ -350,7 +350,8 @@ fn a_stored_text_is_a_value_even_if_it_looks_like_a_status() {
     assert_says(&stale, |options| options.initial = Some("\"unknown\"".into()), NO);
 }
 
-/// Returns the events of a write of 2 and a read, with these fields in their completions.
+/// Returns the JSON events of a write of 2 and a later read. `write` and `read` hold the fields of
+/// the two completion events.
 fn events(write: &str, read: &str) -> String {
     let invoke = "\"type\":\"invoke\"";
     let all = [("write", &*format!("{invoke},\"value\":2")), ("write", write), ("read", invoke)];

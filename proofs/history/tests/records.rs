@@ -1,4 +1,4 @@
-//! Records with the times of call and return.
+//! Tests of histories that have one record per operation, with its call time and return time.
 
 use bisim_history::{Options, check, read};
 use serde_json::{Value, json};
@@ -7,7 +7,8 @@ use crate::generate::{OBJECTS, Op, SMALL, checked, history, lines};
 use crate::meaning::{NO, YES, assert_says};
 use crate::synthetic::Random;
 
-/// Returns an operation as Porcupine has it, and in two flat forms.
+/// Returns `op` as a record in three layouts: Porcupine's, with a nested input and output, and two
+/// with top-level fields only.
 fn records(op: &Op) -> [Value; 3] {
     let Op { process, f, input, answer, kind, begin, end } = op;
     let output = match (*kind, *f) {
@@ -106,7 +107,7 @@ fn the_fields_of_a_record_have_their_usual_meaning() {
 }
 
 #[test]
-fn an_event_may_have_a_field_start() {
+fn an_event_with_a_start_field_is_not_read_as_a_timed_record() {
     let events = "{:process 0 :type :invoke :f :read :start 1} {:process 0 :type :ok :f :read}";
     assert_says(events, |_| {}, "format EDN");
 }

@@ -1,4 +1,4 @@
-//! Tests of counters, queues and sets with drains, and with timed-out updates that apply late.
+//! Tests of timed-out updates that apply late to counters, queues and sets, and of queue drains.
 
 use std::collections::BTreeSet;
 
@@ -15,11 +15,13 @@ struct Load {
     object: Object,
     clients: usize,
     length: usize,
-    /// One in `timeouts` updates times out. It then takes effect at once, later, or never.
+    /// On average, one in `timeouts` adds, enqueues and dequeues times out. It then takes effect at
+    /// once, later, or never.
     timeouts: u64,
     /// The amounts of a counter's adds.
     amounts: &'static [i64],
-    /// One in `drains` calls on a queue is a drain, and so are the last `clients` calls.
+    /// On average, one in `drains` calls on a queue is a drain. The last `clients` calls on a queue
+    /// are always drains.
     drains: u64,
 }
 
@@ -86,7 +88,8 @@ impl Load {
     }
 }
 
-/// Returns whether some order has all `required` operations, and any of the others.
+/// Returns whether a linearization exists that contains all `required` operations. It may include
+/// or omit each other operation.
 fn has_order(object: Object, ops: &[Op], required: impl Fn(&Op) -> bool) -> bool {
     const DONE: usize = usize::MAX;
     let (mut stack, mut seen) = (vec![(vec![0; ops.len()], initial(object))], BTreeSet::new());
@@ -114,7 +117,7 @@ fn has_order(object: Object, ops: &[Op], required: impl Fn(&Op) -> bool) -> bool
     false
 }
 
-/// Slightly corrupts the result of a random operation, unless it is an add or an enqueue.
+/// Tries to corrupt the result of a random operation. Leaves adds and enqueues unchanged.
 fn damage(ops: &mut [Op], random: &mut Random) {
     let (id, number) = (random.below(ops.len() as u64) as usize, random.below(6) as i64);
     let (op, choice) = (&mut ops[id], random.below(4));
@@ -167,8 +170,8 @@ fn verdicts_and_explanations_agree_with_brute_force() {
     }
 }
 
-/// Asserts the verdict under a memory limit of 50 MiB, which bounds the work. Returns the number of
-/// operations in the witness.
+/// Asserts that `ops` get the outcome `expected` with 50 MiB of memory and no time limit. Returns
+/// the number of operations that the report lists as the witness.
 #[track_caller]
 fn assert_outcome(ops: &[Op], expected: Outcome) -> usize {
     let mut options = Options::default();
@@ -215,7 +218,8 @@ fn a_long_queue_is_drained_by_all_clients_at_once() {
             (|all| all.reverse(), 4),
             (|all| all.push(all[0].clone()), 4),
             (|all| all.push(json!("invented")), 4),
-            // Each dequeue that timed out may have taken one of the lost elements.
+            // Clearing the drains loses elements. Each dequeue that timed out may have taken one of
+            // them, so with timeouts the witness may need many operations.
             (Vec::clear, if timeouts == 10 { 200 } else { 4 }),
         ];
         for (fault, most) in faults {

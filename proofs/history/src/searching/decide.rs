@@ -20,14 +20,16 @@ use crate::value::Value;
 /// key from delaying an easy violation on another key.
 const ROUNDS: [usize; 2] = [150, 4_000];
 
-/// The result of the search for one key. It identifies operations by their index in the subhistory.
+/// The result of the search for one key. In the results of `decide` and `decide_briefly`, each
+/// operation is an index into `Subhistory::requests`.
 #[derive(Clone, Debug)]
 pub(crate) enum Decision {
     /// A linearization.
     Order(Vec<usize>),
     /// Operations that have no linearization, whether or not the others took effect.
     Conflict(Vec<usize>),
-    /// The search reached a limit. Holds the length of the longest valid prefix that it found.
+    /// The search reached a limit, was cancelled or never ran. Holds the length of the longest
+    /// valid prefix that it found.
     Unknown(usize),
 }
 
@@ -36,7 +38,8 @@ pub(crate) fn decide(keys: &[Subhistory], effort: Effort<'_>) -> Vec<Decision> {
     let mut decisions = vec![Decision::Unknown(0); keys.len()];
     let cores = thread::available_parallelism().map_or(1, usize::from);
     // The first round uses one thread, so that every run reports the same easy violation. The last
-    // round does too, so that a key that exceeded its share of the memory gets all of it.
+    // round also uses one thread, so that a key that needs more than one thread's share of the
+    // memory gets all of it.
     for (work, threads) in
         [(ROUNDS[0], 1), (ROUNDS[1], cores), (usize::MAX, cores), (usize::MAX, 1)]
     {
@@ -61,13 +64,14 @@ pub(crate) fn decide(keys: &[Subhistory], effort: Effort<'_>) -> Vec<Decision> {
     decisions
 }
 
-/// Checks one key with a short search, which has the work limit `ROUNDS[1]`.
+/// Checks one key with a short search, whose work limit per operation is `ROUNDS[1]`.
 pub(crate) fn decide_briefly(key: &Subhistory, effort: Effort<'_>) -> Decision {
     let found = round(&[key], 1, Effort { work: ROUNDS[1], ..effort }).pop();
     found.and_then(OnceLock::into_inner).unwrap_or(Decision::Unknown(0))
 }
 
-/// Checks each key once. `effort.work` is the work limit per operation of the key.
+/// Checks the keys on up to `threads` threads, until one has a violation or `effort.stop` returns
+/// true. `effort.work` is the work limit per operation of a key.
 fn round(keys: &[&Subhistory], threads: usize, effort: Effort<'_>) -> Vec<OnceLock<Decision>> {
     let found = vec![OnceLock::new(); keys.len()];
     let (next, refuted) = (AtomicUsize::new(0), AtomicBool::new(false));

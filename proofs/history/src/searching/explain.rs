@@ -15,17 +15,18 @@ use crate::searching::search::{Answer, Effort, run};
 use crate::specification::{Operation, Specification};
 use crate::value::Value;
 
-/// The total work limit of one `Trials`. `TRIAL` is the limit for each of its searches.
+/// The total work limit for the searches that test the candidate conflicts of one projection (one
+/// `Trials`). No single search gets more than `TRIAL`.
 const WORK: usize = 8_000_000;
 const TRIAL: usize = 500_000;
-/// Up to this number of completed operations, each search that proves no conflict from an unknown
-/// state is repeated from the initial state.
+/// The maximum number of completed operations in a short history. In such a history, a candidate
+/// conflict that is not proved from an unknown state is also tested from the initial state.
 const SHORT: usize = 200;
 /// The maximum number of writes that are added to a conflict to show where its values came from.
 const SOURCES: usize = 3;
 
-/// Returns a conflict for a key on which no linearization gets past the event `end`. If it finds no
-/// small one, returns all operations that have completed by `end`.
+/// Returns a conflict for a key on which no linearization gets past the response at time `end`. If
+/// it finds no small conflict, returns all operations that have completed by `end`.
 pub(crate) fn explain(key: &Subhistory, end: usize, effort: Effort<'_>) -> Vec<usize> {
     refute(key, end, effort).unwrap_or_else(|| completed(&key.operations, end))
 }
@@ -43,8 +44,8 @@ pub(crate) fn refute(key: &Subhistory, end: usize, effort: Effort<'_>) -> Option
         let conflict = has_pool.then(|| find(true)).flatten().or_else(|| find(false))?;
         Some(conflict.into_iter().map(|at| view.ids[at]).collect::<Vec<_>>())
     })?;
-    // Add the latest write of each value that the last operation read, to show where a stale value
-    // came from. A superset of a conflict is still a conflict.
+    // For up to `SOURCES` values that the operation `last` read, add the latest completed write, to
+    // show where a stale value came from. A superset of a conflict is still a conflict.
     for seen in accesses(&last.call, false).into_iter().take(SOURCES) {
         let writes = |one: &Operation<Call>| accesses(&one.call, true).contains(&seen);
         conflict.extend(begun.iter().rposition(|one| one.end.is_some() && writes(one)));
@@ -180,7 +181,7 @@ impl<'t> Trials<'t> {
 struct Anywhere {
     observed: Observed,
     from_start: bool,
-    /// True if all transactions name the same register.
+    /// True if `projections` restricted the history to a single register or element.
     is_single: bool,
 }
 

@@ -56,7 +56,8 @@ impl Observed {
         observed
     }
 
-    /// Returns `value` if some operation can observe it, and the placeholder `other` otherwise.
+    /// Returns the placeholder `other` if `value` is merged with the unobserved values, and `value`
+    /// itself otherwise.
     pub(crate) fn hide(&self, value: Value) -> Value {
         if self.shows(&value) { value } else { self.other.clone() }
     }
@@ -78,7 +79,8 @@ impl Observed {
         (0..history.len()).filter(is_needed).collect()
     }
 
-    /// Returns whether some operation observes `value`, or a string that appends can extend it to.
+    /// Returns whether `value` must stay a state of its own: some operation may observe it, or a
+    /// string that appends can extend it to. Always true if values are not merged.
     fn shows(&self, value: &Value) -> bool {
         let Some(shown) = &self.shown else { return true };
         match (self.object, value) {

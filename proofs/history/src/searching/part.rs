@@ -1,4 +1,4 @@
-//! The smallest part of a history that explains why it is not linearizable.
+//! Shrinks a history that is not linearizable to a small part that explains the violation.
 
 use crate::searching::rules::Rules;
 use crate::searching::search::{Answer, Effort, Limits, run};

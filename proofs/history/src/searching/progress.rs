@@ -3,7 +3,8 @@
 use crate::searching::rules::Rules;
 use crate::specification::Operation;
 
-/// The number of earlier unfinished operations that `Done::new` scans for an identical call.
+/// The maximum number of earlier unfinished operations that `Done::new` scans when it looks for one
+/// with the same call as a given unfinished operation.
 const TWINS: usize = 256;
 
 #[derive(Clone, Copy)]
@@ -92,9 +93,10 @@ pub(crate) struct Done {
     full: usize,
     /// The index after the last nonzero word, among the words that hold only completed operations.
     used: usize,
-    /// For each operation, the one that must be linearized before it, if any. For an unfinished
-    /// operation, that is an earlier identical one, which can take its place. For a dequeue that is
-    /// part of a `drain` call, it is the previous dequeue of that call that is not optional.
+    /// For each operation, its predecessor: an operation that the search must linearize first, if
+    /// any. The predecessor of an unfinished operation is an earlier identical one, since the two
+    /// are interchangeable. That of a dequeue in a completed `drain` call is the previous dequeue
+    /// of the call that the search may not skip.
     twin: Vec<Option<usize>>,
 }
 

@@ -19,7 +19,7 @@ pub(crate) struct Projection {
     pub(crate) operations: Vec<Operation<Call>>,
     /// The index of each of `operations` in the whole history.
     pub(crate) ids: Vec<usize>,
-    /// True if the projection keeps exactly one element or register.
+    /// True if `projections` restricted the history to a single element or register.
     pub(crate) is_single: bool,
 }
 
@@ -98,7 +98,7 @@ fn suspects(
     }
 }
 
-/// Returns the part of a call that concerns these elements or registers, if there is one.
+/// Returns the part of `call` that concerns the elements or registers in `kept`, if there is one.
 fn restrict(call: &Call, kept: &BTreeSet<Value>) -> Option<Call> {
     let within = |keeps: &dyn Fn(&Value) -> bool| Call {
         function: call.function,

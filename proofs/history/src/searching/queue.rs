@@ -14,7 +14,7 @@ use crate::searching::project::Projection;
 use crate::specification::Operation;
 use crate::value::Value;
 
-/// The result of the pass.
+/// The result of `pass`, the single-pass check of a queue.
 pub(crate) enum Pass {
     /// A linearization.
     Order(Vec<usize>),
@@ -49,11 +49,13 @@ pub(crate) fn pass(history: &[Operation<Call>], stop: &dyn Fn() -> bool) -> Opti
     Some(Pass::Order(queue.order))
 }
 
-/// The state of the pass. An element is identified by the index of its enqueue in `history`.
+/// The state of the single-pass check. An element is identified by the index of its enqueue in
+/// `history`.
 struct Queue<'h> {
     history: &'h [Operation<Call>],
     enqueues: FxHashMap<&'h Value, usize>,
-    /// For each element, the dequeue that takes it.
+    /// For each element, the first dequeue that returns it. An element that no dequeue returns may
+    /// be assigned an unfinished dequeue instead.
     taker: Vec<Option<usize>>,
     /// The elements whose enqueue completed but that no dequeue returns, in order of completion.
     lost: Vec<usize>,
@@ -200,17 +202,17 @@ impl<'h> Queue<'h> {
             blocked = steps.filter(|id| !self.is_done[*id]).last().unwrap_or(blocked);
         }
         // An element is lost if no dequeue returns it. Unfinished dequeues may have removed some
-        // lost elements, but perhaps not all. So try three projections: with no lost elements, with
-        // those up to `head` or `cause`, and with all.
+        // lost elements, but perhaps not all. So try up to three projections, which add none of the
+        // lost elements enqueued so far, those up to `head` or `cause`, and all of them.
         let lost = &self.lost[..self.lost.partition_point(|id| self.is_done[*id])];
         let enough = lost.iter().position(|id| [head, cause].contains(id)).map(|at| &lost[..=at]);
         let parts = [Some(&[][..]), enough, Some(lost)].into_iter().flatten();
         parts.map(|lost| self.project(blocked, &[head, cause], lost)).collect()
     }
 
-    /// Restricts the history to the result of `dequeue` and to the elements in `others` and
-    /// `alike`. The `alike` elements all get the same value, so that the search need not permute
-    /// them.
+    /// Restricts the history to `dequeue`, the element that it returns, and the elements in
+    /// `others` and `alike`. The `alike` elements all get the same value, so that the search need
+    /// not permute them.
     fn project(&self, dequeue: usize, others: &[usize], alike: &[usize]) -> Projection {
         let element = |id: &usize| &self.history[*id].call.input;
         let answer = self.history[dequeue].call.expects().filter(|it| **it != Value::Nil);
@@ -219,9 +221,11 @@ impl<'h> Queue<'h> {
         let (mut ids, mut operations, mut unfinished) = (Vec::new(), Vec::new(), 0);
         for (id, operation) in self.history.iter().enumerate() {
             let is_kept = match operation.call.stores().or(operation.call.expects()) {
-                // Other dequeues that return `nil` change nothing, so they can be omitted.
+                // This omits each dequeue that returns `nil`, except `dequeue` itself. Such a
+                // dequeue does not change the queue.
                 Some(element) => id == dequeue || kept.contains(element),
-                // Unfinished dequeues are interchangeable, so keep at most one per element.
+                // An unfinished dequeue removes at most one element, so keep only the earliest
+                // ones, one for each element in `kept`.
                 None => {
                     unfinished += 1;
                     unfinished <= kept.len()

@@ -48,7 +48,8 @@ pub fn search<S: Specification>(
     run(specification, operations, Rules::default(), limits.into(), |_| 0).answer
 }
 
-/// The internal limits of a search: cached entries (`situations`), memory, work and cancellation.
+/// The limits of one search. `situations` is the maximum number of cached configurations, `bytes`
+/// limits their memory, and `stop` cancels the search by returning true.
 #[derive(Clone, Copy)]
 pub(crate) struct Effort<'l> {
     pub(crate) situations: usize,
@@ -118,8 +119,8 @@ pub(crate) fn run<S: Specification>(
                 continue;
             }
             What::End(id, _) if search.omit(id) => {}
-            // The search reached the response of an operation that it has not linearized. An
-            // earlier choice must be wrong, so backtrack.
+            // The search reached a sentinel, or the response of an operation that it has not
+            // linearized. It has no way left to extend the current order, so it backtracks.
             What::End(_, time) => {
                 stuck = stuck.max(time);
                 let Some(next) = search.turn_back() else { break Answer::No(stuck) };
@@ -133,9 +134,10 @@ pub(crate) fn run<S: Specification>(
     Searched { answer, stuck, work }
 }
 
-/// The index of the sentinel before all events. It is an `End`, so jumping to it backtracks.
+/// The index of the sentinel before all events. The sentinel is a `What::End`, so the search
+/// backtracks when it jumps there.
 const DEAD_END: usize = 0;
-/// The work between two calls of `stop`.
+/// The number of search steps between two calls of `Effort::stop`.
 const POLL: usize = 4096;
 
 /// An operation in the partial linearization, with the state before it.
@@ -179,7 +181,8 @@ impl<S: Specification> Search<'_, S> {
     }
 
     /// Returns the first event to try. If an in-flight read is valid in the current state and
-    /// leaves it unchanged, returns that read, because linearizing it at once loses no order.
+    /// leaves it unchanged, returns that read: if any order succeeds from here, then so does one
+    /// that starts with the read.
     fn first_choice(&self, work: &mut usize) -> usize {
         let mut at = self.events.first();
         while let What::Begin(id) = self.events.at(at) {

@@ -16,7 +16,7 @@ pub(crate) struct Seen<S> {
     /// The number of configurations.
     pub(crate) len: usize,
     key: Vec<u64>,
-    /// The bytes that the states have on the heap.
+    /// The estimated heap memory of the stored states, in bytes.
     heap: usize,
 }
 
@@ -48,8 +48,9 @@ impl<S: Clone + Eq + Hash> Seen<S> {
     }
 
     /// Inserts a configuration, and returns whether it is new. `write` appends the encoding of its
-    /// set of operations. If `weight` is nonzero and an equal state is already stored, replaces
-    /// `state` with a clone of that one, so that both share their heap memory.
+    /// set of operations, and `weight` is the heap size of `state`. If `weight` is nonzero and an
+    /// equal state is already stored, replaces `state` with a clone of the stored one, so that both
+    /// can share their heap memory.
     pub(crate) fn insert(
         &mut self,
         state: &mut S,

@@ -1,13 +1,15 @@
 //! The subsets of a pool of adds that have a given sum.
 
-/// The maximum number of search steps for each requested subset.
+/// The work limit of `subsets`, which takes at most `CHOICES * wanted` search steps in total.
 const CHOICES: usize = 2_000;
 
-/// Returns up to `wanted` subsets of `pool` whose sum is `gap`, which must not be 0. The pool and
-/// each subset hold a number of adds for each of `amounts`. Earlier amounts are preferred.
+/// Returns up to `wanted` subsets of `pool` whose sum is `gap`, which must not be 0. `pool[i]` is
+/// the number of available adds of `amounts[i]`, and each subset has the same form. The search
+/// prefers earlier amounts.
 pub(super) fn subsets(amounts: &[i64], pool: &[u32], gap: i128, wanted: usize) -> Vec<Vec<u32>> {
     let present: Vec<_> = (0..pool.len()).filter(|at| pool[*at] > 0).collect();
-    // The least and the greatest sum of the amounts from each depth on.
+    // `reach[depth]` holds the least and the greatest sum that the adds of the amounts in
+    // `present[depth..]` can form.
     let mut reach = vec![(0, 0); present.len() + 1];
     for (depth, &at) in present.iter().enumerate().rev() {
         let (all, (least, most)) =
