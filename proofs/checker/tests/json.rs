@@ -9,7 +9,7 @@ use serde::{Serialize, Serializer, ser::Error};
 use serde_json::json;
 use stateright::Model;
 
-/// Each shape of serde's data model.
+/// A value whose variants cover the shapes of serde's data model.
 #[derive(Clone, Debug, Serialize)]
 enum Shape {
     Unit,
@@ -92,7 +92,7 @@ fn a_value_that_fails_is_replaced_by_the_reason() {
     assert_eq!(from_debug(&(1, Opaque(1))), json!("(1, <`Debug` fails>"));
 }
 
-/// A model with this many actions. Each inserts a key that is a pair.
+/// A model whose field is its number of actions. Each action leads to a map whose key is a pair.
 struct Links(u8);
 
 impl Model for Links {

@@ -107,7 +107,8 @@ fn the_classes_replace_derived_properties() {
 fn a_users_model_keeps_exactly_its_own_properties() {
     let model = Count::<false> { end: 9, forbidden: 1 };
     assert_eq!(model.properties().len(), 1);
-    // This registers the same name for a derived property.
+    // Listing the properties of `Count<true>` registers `NO_DEADLOCK` as the name of a derived
+    // property. The checker must still keep the property of that name that `model` declares.
     assert_eq!(count(1, 9).properties().len(), 2);
     let report = Check::of(model).classes(Classes::stopping_anywhere).run();
     assert_eq!(violated(&report), Some(NO_DEADLOCK));

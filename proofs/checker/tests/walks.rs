@@ -6,7 +6,8 @@ use bisim_checker::walk::{Finding, WalkOptions, WalkReport, WalkVerdict, walk, w
 use bisim_checker::{Classes, Instance, NO_DEADLOCK, StepProperty, Verdict};
 use stateright::{Model, Property};
 
-/// A height and an unrelated number. Each of the fields is a height at which something happens.
+/// A model whose state is a height and an unrelated counter. Each field is the height, if any, at
+/// which the invariant fails, no action is enabled, `Climb` panics, or the boundary is crossed.
 #[derive(Clone, Copy, Default)]
 struct Ladder {
     forbidden: Option<u32>,
@@ -71,7 +72,8 @@ fn forbidden(height: u32) -> Ladder {
     Ladder { forbidden: Some(height), ..Ladder::default() }
 }
 
-/// The violated property, and the length of its trace, which must replay.
+/// Returns the name of the property that walks violate and the length of its trace. Asserts that
+/// the trace replays.
 fn violation(ladder: Ladder, classes: Classes<Ladder>) -> (&'static str, usize) {
     let report = walk("ladder", ladder, classes.clone(), &WalkOptions::new(100));
     assert_eq!(report.verdict, WalkVerdict::Violated, "{report}");
@@ -82,7 +84,8 @@ fn violation(ladder: Ladder, classes: Classes<Ladder>) -> (&'static str, usize) 
     (violated.info.name, replayed.trace.len())
 }
 
-/// With equal weights, a walk would almost never climb 60 rungs without a fall.
+/// With equal weights for its actions, a walk would almost never climb 60 rungs without a fall.
+/// Each walk draws its own weights, so some walks rarely fall.
 #[test]
 fn a_deep_violation_is_found_and_shortened() {
     assert_eq!(violation(forbidden(60), classes()), ("low", 60));

@@ -2,7 +2,8 @@
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 
-/// The limits of a check, and the memory charged so far for the history itself.
+/// The limits of a check: `stop` says when to give up, and `bytes` bounds the memory. `used` is the
+/// estimated memory for reading and holding the history, without that of the search.
 pub(crate) struct Budget<'s> {
     pub(crate) stop: &'s (dyn Fn() -> bool + Sync),
     bytes: usize,
@@ -49,7 +50,8 @@ impl<'s> Budget<'s> {
         self.bytes.saturating_sub(self.used.load(Relaxed))
     }
 
-    /// Returns whether a limit was reached. If so, an error does not mean that the input is bad.
+    /// Returns whether `spend` or `poll` has failed. An error of the caller may then come from a
+    /// limit, and not from bad input.
     pub(crate) fn is_exhausted(&self) -> bool {
         self.exhausted.load(Relaxed)
     }

@@ -52,7 +52,8 @@ impl Datum {
         matches!(self, Self::Nil)
     }
 
-    /// Returns whether this result only acknowledges an operation: `nil`, `true` or `"ok"`.
+    /// Returns whether this result only acknowledges an operation: `nil`, `true`, or `"ok"` in any
+    /// letter case.
     pub(crate) fn is_acknowledgement(&self) -> bool {
         matches!(self, Self::Nil | Self::Bool(true))
             || self.text().is_some_and(|text| text.eq_ignore_ascii_case("ok"))

@@ -12,16 +12,17 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 /// Stands for the fingerprint of a state outside the boundary. No fingerprint is 0.
 pub(crate) const OUTSIDE: u64 = 0;
 
-/// The state of the shortcut that all workers share.
+/// The state that all workers share while they check `eventually` properties without a graph.
 #[derive(Default)]
 pub(crate) struct Shortcut {
     has_failed: AtomicBool,
-    /// The edges from the states of the workers that have finished.
+    /// The number of edges that a graph would have. Each worker adds its count when it finishes.
     edges: AtomicU64,
 }
 
 impl Shortcut {
-    /// Marks the shortcut as failed, which ends this search so that one with a graph can start.
+    /// Gives up deciding the properties without a graph. This ends the current search, so that a
+    /// search that records a graph can start.
     pub(crate) fn fail(&self) {
         self.has_failed.store(true, Relaxed);
     }
@@ -31,8 +32,10 @@ impl Shortcut {
         self.has_failed.load(Relaxed)
     }
 
-    /// Checks the steps that change a state, given the fingerprints of their next states. Returns
-    /// the number of edges that a graph would have for them, and leaves `targets` empty.
+    /// Checks one state, and calls `fail` if it is a dead end that misses a goal or if it has a
+    /// successor outside the boundary. `has_goals` says whether all goals hold in the state, and
+    /// `targets` has the fingerprints of its successors, without self-loops. Returns the number of
+    /// distinct successors, and leaves `targets` empty.
     pub(super) fn check(&self, has_goals: bool, targets: &mut Vec<u64>) -> u64 {
         if targets.is_empty() && !has_goals || targets.contains(&OUTSIDE) {
             self.fail();

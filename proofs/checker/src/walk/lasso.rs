@@ -12,22 +12,24 @@ use bisim_models::common::TemporalProperty;
 use super::rules::{Trail, state_at};
 use crate::{ByFingerprint, Untyped, UntypedAction, UntypedModel, breaks, fingerprint};
 
-/// The steps that repeat for ever after a path. If there are none, its last state stays.
+/// The steps that repeat for ever after a path. If there are none, the behaviour stays in the
+/// path's last state.
 pub(super) type Cycle = Vec<(UntypedAction, Untyped)>;
 
-/// The lassos of one walk that are to be tried.
+/// The lassos of one walk that are tried as counterexamples to temporal properties.
 pub(super) struct Lassos<'w> {
     model: &'w UntypedModel,
     walk: &'w Trail,
     /// The fingerprint of each state of the walk.
     keys: Vec<u64>,
-    /// The steps of the walk that form the cycle of each lasso.
+    /// For each lasso, the indices of the walk's steps that form its cycle. An empty range means
+    /// that the behaviour stays in one state.
     cycles: Vec<Range<usize>>,
 }
 
 impl<'w> Lassos<'w> {
-    /// Chooses the first cycle, the longest one and the last state. It adds one more cycle and one
-    /// more state, which vary with `turn`.
+    /// Chooses up to five lassos of `walk`. Three repeat a cycle: the first, the longest, and one
+    /// that `turn` selects. Two stay in a state: the last, and one that `turn` selects.
     pub(super) fn of(model: &'w UntypedModel, walk: &'w Trail, turn: usize) -> Self {
         let last = walk.steps.len();
         let keys: Vec<_> = (0..=last).map(|at| fingerprint(state_at(walk, at))).collect();
@@ -45,7 +47,8 @@ impl<'w> Lassos<'w> {
         let varying = short.get(turn % short.len().max(1)).cloned();
         let all = [stay(turn % (last + 1)), short.first().cloned(), varying, stay(last), longest];
         let mut cycles: Vec<_> = all.into_iter().flatten().collect();
-        // Equal fingerprints may be unequal states if `Hash` leaves out a field. Drop such cycles.
+        // Unequal states have equal fingerprints if `Hash` leaves out a field. Drop each cycle
+        // whose first and last states differ.
         let closes = |it: &Range<_>| model.same(state_at(walk, it.start), state_at(walk, it.end));
         cycles.retain(|cycle| cycle.is_empty() || closes(cycle));
         Self { model, walk, keys, cycles }

@@ -65,10 +65,11 @@ use crate::report::count;
 use crate::search::progress::Line;
 use crate::{Classes, Instance, PlainAction, Untyped, UntypedAction, UntypedModel};
 
-/// The number of walks that share their prefixes. One worker takes them in order.
+/// The number of walks in a full batch. One worker runs the walks of a batch in order, and each may
+/// continue from a prefix of an earlier walk in that batch.
 const BATCH: u64 = 250;
 
-/// The weight of an action in a state.
+/// A function that scales the probability that a walk takes an action in a state.
 pub(crate) type Weight<'w> = dyn Fn(&UntypedModel, &Untyped, &UntypedAction) -> u32 + Sync + 'w;
 
 /// The options of random walks.

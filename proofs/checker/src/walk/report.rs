@@ -111,7 +111,7 @@ pub struct WalkReport {
     pub properties: Vec<WalkedProperty>,
     /// The number of steps that each class of actions took.
     pub actions: Vec<ActionCount>,
-    /// The classes of actions whose every step left the boundary, so that no walk went on after it.
+    /// The classes of actions that were taken, but left the boundary each time.
     pub(crate) actions_leaving_boundary: Vec<&'static str>,
     /// The fault of the model that has ended the walks, such as a panic.
     pub fault: Option<Fault>,
@@ -126,7 +126,7 @@ pub struct WalkReport {
 }
 
 impl WalkReport {
-    /// The report before the first walk.
+    /// Creates a report of zero walks, with the verdict `Truncated`.
     pub(crate) fn empty(target: &'static str, options: &WalkOptions, fault: Option<Fault>) -> Self {
         Self {
             target,
@@ -203,7 +203,8 @@ impl WalkReport {
     pub fn findings(&self) -> String {
         let is_open = |property: &&WalkedProperty| property.verdict == Finding::Undecided;
         let open = self.properties.iter().filter(is_open).count();
-        // After a violation, a long list of the other properties would only hide it.
+        // After a violation, only count the undecided properties if there are more than two. A long
+        // list of them would hide the violation.
         let counts_open = open > 2 && self.violated().is_some();
         let listed = self.properties.iter().filter(|property| !(counts_open && is_open(property)));
         let mut lines: Vec<_> = listed.map(WalkedProperty::line).collect();

@@ -39,7 +39,8 @@ pub(super) struct Rules<'r> {
     pub(super) model: &'r UntypedModel,
     pub(super) weight: &'r Weight<'r>,
     pub(super) options: &'r WalkOptions,
-    /// The checks, in the order of the instance's properties.
+    /// The checks, in the order of the instance's properties. The temporal properties, which come
+    /// last, are omitted unless `options.temporal` is set.
     pub(super) checks: Vec<Check>,
 }
 
@@ -66,7 +67,8 @@ impl<'r> Rules<'r> {
         })
     }
 
-    /// Returns whether the end of a path violates an invariant, or reaches a `sometimes` property.
+    /// Returns whether the last state or step of `path` violates `check` or, for a `sometimes`
+    /// property, satisfies it. Returns `false` for a temporal property, which needs a lasso.
     pub(super) fn decides(&self, check: &Check, path: &Trail) -> bool {
         match check {
             Check::State(property) => {

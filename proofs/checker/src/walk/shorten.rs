@@ -9,7 +9,8 @@ use bisim_models::common::Model as _;
 use super::rules::{Rules, Trail, state_at};
 use crate::{Untyped, UntypedAction, fingerprint};
 
-/// The maximum total number of steps in all candidates for one path.
+/// The limit on the work of shortening one path. Shortening stops once the candidate paths that it
+/// has tried add up to this many steps.
 const BUDGET: usize = 400_000;
 
 /// Returns a path that satisfies `goal` and is no longer than `path`, which must satisfy it too.
@@ -27,7 +28,7 @@ struct Shortener<'s> {
     budget: usize,
 }
 
-/// The treatment of a step that a candidate cannot take any more.
+/// How to replay a step that is no longer enabled because earlier steps were removed.
 #[derive(Clone, Copy, PartialEq)]
 enum Repair {
     /// The step is left out.
@@ -73,9 +74,10 @@ impl Shortener<'_> {
         [Repair::Skip, Repair::Replace].into_iter().any(|how| self.attempt(steps.start, &rest, how))
     }
 
-    /// Removes loops, and jumps ahead wherever an action from `others` leads to a later state.
+    /// Removes loops from the best path, and skips ahead where an action leads to a later state of
+    /// that path. `others` lists the actions to try in a state.
     fn take_shortcuts(&mut self, others: fn(&Rules<'_>, &Untyped) -> Vec<UntypedAction>) {
-        // The last step stays: it may be the one that violates a property of steps.
+        // Keep the path's last step, because it may be the one that violates a step property.
         let Some(last) = self.best.steps.len().checked_sub(1) else { return };
         let key = |at| fingerprint(state_at(&self.best, at));
         let latest: HashMap<_, _> = (0..=last).map(|at| (key(at), at)).collect();
@@ -95,8 +97,8 @@ impl Shortener<'_> {
         self.attempt(0, &actions, Repair::Skip);
     }
 
-    /// Replays `actions` after the first `kept` steps of the best path. If that reaches the goal,
-    /// makes it the best path and returns `true`.
+    /// Replays `actions` after the first `kept` steps of the best path, until `goal` holds. If it
+    /// does, stores the new path as the best one and returns `true`.
     fn attempt(&mut self, kept: usize, actions: &[UntypedAction], repair: Repair) -> bool {
         self.budget = self.budget.saturating_sub(kept + actions.len());
         let steps = self.best.steps[..kept].to_vec();

@@ -10,10 +10,12 @@ use crate::{Untyped, UntypedAction};
 /// The weight factor of a lane (a thread or node) at normal speed. A class of actions draws its
 /// factor from a quarter of this value to four times it. A slowed lane or class has the factor 1.
 const USUAL: u64 = 64;
-/// The number of groups into which the actions of a model without classes fall.
+/// The number of groups into which `group_of` hashes the actions of a model that has only one class
+/// of actions. Each group then draws its own weight factor.
 const GROUPS: usize = 251;
 
-/// A factor for each class of actions, and one for each lane.
+/// The random factors by which one walk scales the weights of actions: one for each class of
+/// actions, and one for each lane (thread or node).
 pub(super) struct Swarm {
     classes: Vec<u64>,
     has_classes: bool,

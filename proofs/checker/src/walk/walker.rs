@@ -14,18 +14,20 @@ use crate::{Fault, Untyped, UntypedAction};
 pub(super) enum Failure {
     /// A property is violated.
     Violation,
-    /// The model has panicked, at the end of this path if it has begun one.
+    /// The model has panicked. The path is that of the current walk, or `None` if no walk has
+    /// begun.
     Panic(Fault, Option<Trail>),
 }
 
-/// The findings of some walks.
+/// The counts, traces and failure that one or more batches of walks have produced.
 pub(super) struct Tally {
     pub(super) walks: u64,
-    /// The steps of each class.
+    /// The number of steps that each class of actions took.
     pub(super) taken: Vec<u64>,
-    /// The number of those steps that left the boundary, and that the walk therefore undid.
+    /// For each class of actions, the number of steps that left the boundary and were undone.
     pub(super) left_boundary: Vec<u64>,
-    /// For each check, the number of walks that have decided it after their prefix.
+    /// For each check, the number of walks that violated or reached it. A walk does not count if it
+    /// continued a prefix of an earlier walk that had already done so.
     pub(super) hits: Vec<u64>,
     /// For each check, the shortest walk that decided it, with a cycle for a temporal property.
     pub(super) paths: Vec<Option<(Trail, Option<Cycle>)>>,
@@ -39,7 +41,7 @@ impl Tally {
         Self { walks: 0, taken, left_boundary: vec![0; classes.len()], hits, paths, failure: None }
     }
 
-    /// Adds later walks, unless an earlier one has failed.
+    /// Merges the results of a later batch into `self`. Does nothing if `self` has a failure.
     pub(super) fn add(&mut self, later: Self) {
         if self.failure.is_some() {
             return;
@@ -64,11 +66,11 @@ impl Tally {
     }
 }
 
-/// A walk so far.
+/// A random walk in progress.
 #[derive(Clone)]
 struct Walk {
     path: Trail,
-    /// The indices of the checks that this walk has not decided.
+    /// The indices of the checks that the options ask for and that this walk has not yet decided.
     open: Vec<usize>,
 }
 
@@ -79,7 +81,7 @@ pub(super) struct Walker<'r> {
     /// For each `sometimes` check, the latest walk that reached it within the boundary and within
     /// three quarters of the depth limit. Later walks may continue from there.
     prefixes: Vec<Option<Walk>>,
-    /// The action whose next state the model is computing.
+    /// The action whose next state the model is computing, so that a panic can name it.
     trying: Option<UntypedAction>,
 }
 
@@ -89,7 +91,7 @@ impl<'r> Walker<'r> {
         Self { rules, rng, tally: Tally::new(rules), prefixes, trying: None }
     }
 
-    /// Takes `count` walks, or fewer after a failure or an interrupt.
+    /// Takes up to `count` walks. Stops early after a violation, a panic or an interrupt.
     pub(super) fn run(mut self, count: u64) -> Tally {
         let mut current = None;
         let ended = catch_unwind(AssertUnwindSafe(|| {
@@ -111,8 +113,9 @@ impl<'r> Walker<'r> {
         self.tally.failure.is_none() && !self.rules.options.is_interrupted()
     }
 
-    /// Starts a walk at a random initial state or, half of the time, from a saved prefix. A prefix
-    /// is more likely the more rarely its property was reached.
+    /// Starts a walk at a random initial state. If earlier walks have saved prefixes that reach
+    /// `sometimes` properties, it continues one of them half of the time instead. It prefers the
+    /// prefixes of rarely reached properties.
     fn begin(&mut self, initial: &[Untyped]) -> Walk {
         let known = self.prefixes.iter().zip(&self.tally.hits);
         let (prefixes, weights): (Vec<_>, Vec<_>) = known
@@ -157,7 +160,8 @@ impl<'r> Walker<'r> {
         }
     }
 
-    /// Takes one step within the boundary. Returns whether there is one.
+    /// Tries the enabled actions in a weighted random order until a step stays within the boundary.
+    /// Returns whether it extended the walk. A step that leaves the boundary is checked and undone.
     fn step(&mut self, walk: &mut Walk, swarm: &mut Swarm) -> bool {
         let rules = self.rules;
         let mut actions = rules.offered(walk.path.last());
@@ -180,7 +184,8 @@ impl<'r> Walker<'r> {
         false
     }
 
-    /// Checks the last state and the last step. Only the end of a walk can be a deadlock.
+    /// Evaluates the undecided checks on the last state and step of `walk`. If `is_end` is set,
+    /// checks for a deadlock instead, because only the end of a walk can be one.
     fn check(&mut self, walk: &mut Walk, is_end: bool) {
         let rules = self.rules;
         let decided = walk.open.extract_if(.., |&mut index| {

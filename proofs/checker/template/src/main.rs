@@ -41,7 +41,7 @@ impl Model for Bicycle {
             match traveller {
                 Traveller::Walks if free => actions.push(Action::Look(i)),
                 Traveller::Walks => {}
-                // Wrong: the other one may have taken it since.
+                // Wrong: the other traveller may have taken the bicycle since this one looked.
                 Traveller::HasSeenIt => actions.push(Action::Take(i)),
                 Traveller::Rides => actions.push(Action::Return(i)),
             }

@@ -121,7 +121,7 @@ fn classes_need_neither_send_nor_static() {
     drop(classes.with_lanes(Vec::new(), |_, _| None));
 }
 
-/// Counts two time-outs.
+/// An actor that counts its time-outs, and stops after the second one.
 #[derive(Clone)]
 struct Sleeper;
 

@@ -1,4 +1,4 @@
-//! Each row of README's migration table gives the same result as Stateright.
+//! Compares `Check` with Stateright, for methods in the README's migration table.
 
 use std::collections::BTreeSet;
 
@@ -11,11 +11,12 @@ use stateright::{Checker, Expectation, Model, Property};
 
 use super::{Small, counter};
 
-/// A graph with a boundary, guards in `next_state` and four properties, all drawn from a seed.
+/// A graph with a boundary, guards in `next_state` and one to four properties, drawn from a seed.
 #[derive(Clone, Copy, Debug)]
 struct Random {
     seed: u64,
-    /// Stateright cannot rebuild its paths if an initial state is outside the boundary.
+    /// Whether to drop the initial states that are outside the boundary. Stateright cannot rebuild
+    /// its paths if there is such a state.
     starts_within: bool,
 }
 
@@ -28,7 +29,8 @@ impl Random {
         self.draw(purpose, state, 1 + self.draw("states", 0, 80))
     }
 
-    /// Returns whether `state` is marked for `purpose`. The seed decides if none, few or many are.
+    /// Returns whether `state` is in the random set named `purpose`, such as the states outside the
+    /// boundary. The seed decides whether that set has no, few or many states.
     fn marks(self, purpose: &str, state: u64) -> bool {
         self.draw(purpose, state, 40) < [0, 1, 2, 8][self.draw(purpose, u64::MAX, 4) as usize]
     }

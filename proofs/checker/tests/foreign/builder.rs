@@ -184,7 +184,8 @@ fn a_violation_beside_the_goal_fails_a_test() {
     wrong.until_reached("goal").run().assert_reached("goal");
 }
 
-/// The lengths of the path and the cycle of the counterexample that walks find. It must replay.
+/// Returns the lengths of the stem and the cycle of the counterexample that random walks find, if
+/// any. Asserts that the counterexample replays.
 fn lasso(model: Numbers, classes: Classes<Numbers>) -> Option<(usize, usize)> {
     let model = model.always(|_, _| true);
     let report = Check::of(model.clone()).classes(|_| classes.clone()).walks(100, 0);
@@ -202,7 +203,8 @@ fn walks_refute_an_eventually_at_a_dead_end_or_on_a_cycle() {
     assert_eq!(five(counter(3)), Some((3, 0)));
     assert_eq!(five(Small::new(0, |&n, _| Some(3.min(n + 1)))), Some((3, 0)));
     assert_eq!(five(Small::new(0, |&n, _| Some(1 + n % 3))), Some((1, 3)));
-    // Each long walk leaves this cycle in the end.
+    // A long walk almost surely leaves the cycle between 0 and 1 and reaches the goal 5. The walks
+    // must still report that cycle.
     let hesitant = Small::new(0, |&n, action| (n < 2).then(|| if action == 0 { 1 - n } else { 5 }));
     assert_eq!(five(hesitant), Some((0, 2)));
 

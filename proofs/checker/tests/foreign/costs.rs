@@ -1,4 +1,4 @@
-//! The search formats, stores and computes again only the states that it must.
+//! Bounds on the number of states that a search formats, stores and recomputes.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -46,7 +46,8 @@ impl fmt::Debug for Counted {
     }
 }
 
-/// Searches a square of states, most of which two steps reach. Returns the two counts.
+/// Searches a `side` by `side` grid of states, most of which have two predecessors. Returns the
+/// number of `Debug` calls and the peak number of live states.
 fn counts(initial: Fields, side: u8) -> (u64, u64) {
     let counts = Arc::new(Counts::default());
     let may_have_sets = initial.time > 0 || initial.left.len() + initial.last.len() > 0;
@@ -63,7 +64,8 @@ fn counts(initial: Fields, side: u8) -> (u64, u64) {
 
 #[test]
 fn only_sets_that_can_be_confused_make_the_search_format_after_every_step() {
-    // The square has 6,400 states and 12,640 steps. The budget lasts for 4,096 of them.
+    // The grid has 6,400 states of 16 KiB each, and 12,640 steps. The check for hash collisions
+    // formats the state after about 4,000 steps, and has then spent its budget of 64 MiB.
     let loaded = Fields { load: "x".repeat(16 << 10), ..Fields::default() };
     let set = || Set::from_iter([1]);
     let plain = [BTreeSet::from([1]), BTreeSet::from([1])];
@@ -76,7 +78,7 @@ fn only_sets_that_can_be_confused_make_the_search_format_after_every_step() {
 }
 
 #[test]
-fn the_audit_keeps_few_states_and_formats_little_beyond_its_budget() {
+fn the_collision_check_keeps_few_states_and_formats_few_beyond_its_budget() {
     let (formatted, alive) = counts(Fields { load: "x".repeat(64 << 10), ..Fields::default() }, 60);
     assert!(formatted < 1_024 + 150 && alive < 600, "{formatted} formatted, {alive} alive");
 }

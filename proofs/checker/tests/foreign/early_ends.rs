@@ -85,7 +85,8 @@ fn until_decided_finds_a_lasso_in_its_first_small_search() {
 
 #[test]
 fn the_time_limit_ends_a_check_and_keeps_its_findings() {
-    // On a busy machine, the first limits may pass before the search has begun.
+    // On a busy machine, a short time limit may expire before the search has begun. Double the
+    // limit until the search gets beyond depth 3.
     let mut reports = (0..).map(|doubled| {
         Check::of(dead_end(|_| ())).timeout(Duration::from_millis(20 << doubled)).run()
     });

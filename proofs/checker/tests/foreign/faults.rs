@@ -42,7 +42,8 @@ fn a_property_or_a_boundary_that_panics_has_its_trace() {
     for options in searches() {
         let invariant = counter(9).always(|_, &n| 1 / (3 - n) < 2);
         assert_eq!(fault(&invariant.report(&options)), (FaultKind::Panic, 3));
-        // After Stateright's search, the trace ends before the step to that state.
+        // The `eventually` condition panics in state 3. With Stateright's engine, the trace ends
+        // one step before that state.
         let steps = if options.engine == Engine::Bisim { 3 } else { 2 };
         let temporal = counter(9).eventually(|_, &n| 1 / (3 - n) > 2);
         assert_eq!(fault(&temporal.report(&options)), (FaultKind::Panic, steps));
@@ -74,7 +75,7 @@ fn unsteady(next: fn(u32) -> u32) -> Small<u32> {
 #[test]
 fn a_step_that_depends_on_more_than_its_state_is_found() {
     for options in &searches()[..2] {
-        // The result differs on every call, only on the first call, or from the fourth call on.
+        // The successor of state 3 changes on every call, after the first call, or after the third.
         for next in [|n| 100 + n, |n| 100 + u32::from(n > 0), |n| 100 + u32::from(n > 2)] {
             let report = unsteady(next).always(|_, _| true).report(options);
             assert_eq!(fault(&report), (FaultKind::Nondeterminism, 3));

@@ -1,4 +1,4 @@
-//! Generated models whose only violation has the hash of a harmless state, at the very end.
+//! Models whose only violating state is found last, and has the same hash as a harmless state.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
@@ -17,7 +17,8 @@ pub(super) type SetOf<T> = stateright::util::HashableHashSet<T>;
 pub(super) type MapOf<K, V> = stateright::util::HashableHashMap<K, V>;
 type Set = SetOf<u8>;
 
-/// The budget of the audit, as README.md states it.
+/// The total size in bytes of the states that the checker tests for hash collisions before it
+/// starts to sample. README.md states this number.
 const BUDGET: u64 = 64 << 20;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -32,7 +33,7 @@ struct Marker;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Id(u8);
 
-/// The part of a state in which a difference hides.
+/// The part of a state in which the violating and the harmless state differ, despite equal hashes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Secret {
     Absent,
@@ -50,7 +51,8 @@ enum Secret {
     FieldInSet(SetOf<Forgetful>),
 }
 
-/// Makes a secret from a letter. Its hash does not depend on the flag, which marks the violation.
+/// Builds a `Secret` that contains the given number. The flag selects the violating or the harmless
+/// value, and both have the same hash.
 type Hide = fn(u8, bool) -> Secret;
 
 /// Returns two collections. The item is in the second one if `is_bad`, and else in the first.
@@ -89,7 +91,7 @@ const IN_SETS: [Hide; 10] = [
         Secret::AfterTree([(1, first)].into(), second)
     },
     |letter, is_bad| Secret::InSet(SetOf::from_iter([mail(letter, is_bad)])),
-    // Both states have the same two values, under different keys.
+    // The violating and the harmless map hold the same two values, with their keys swapped.
     |it, is_bad| Secret::InMap(MapOf::from_iter([(1, mail(it, is_bad)), (2, mail(it, !is_bad))])),
 ];
 
@@ -153,11 +155,13 @@ fn within_the_audit_budget_a_hidden_violation_never_passes() {
     for seed in 0..4 * hides.len() {
         let mut rng = Rng::with_seed(seed as u64);
         let hide = hides[seed % hides.len()];
-        // The last models nearly fill the budget. The others have 2 KiB to 8 MiB.
+        // `bytes` bounds the total size of the generated states. For the last two seeds it is the
+        // whole budget of the check for hash collisions, and for the others 2 KiB to 8 MiB.
         let is_largest = seed >= 4 * hides.len() - IN_FIELDS.len();
         let bytes = if is_largest { BUDGET } else { BUDGET >> rng.u32(3..16) };
         let load = rng.usize(..bytes.isqrt() as usize);
-        // A square has fewer than two steps for each state, and the text beside the load is short.
+        // Choose `side` so that the generated states fit in `bytes`. The grid has fewer than two
+        // steps per state, and 160 bytes allow for a state's other fields.
         let side = (bytes / 2 / (load as u64 + 160)).isqrt() as u16;
         let check = Check::of(square(side, load, hide, rng.u8(..))).threads(rng.usize(1..=3));
         let report = if rng.bool() { check.depth_first() } else { check }.run();
@@ -170,7 +174,7 @@ fn within_the_audit_budget_a_hidden_violation_never_passes() {
 }
 
 #[test]
-fn beyond_the_budget_sets_are_still_told_apart() {
+fn adjacent_sets_are_told_apart_beyond_the_budget_of_the_collision_check() {
     for hide in IN_SETS {
         let report = Check::of(square(24, 1 << 16, hide, 7)).threads(1).run();
         assert!(report.outcome.generated << 16 > BUDGET);
@@ -180,7 +184,7 @@ fn beyond_the_budget_sets_are_still_told_apart() {
 }
 
 #[test]
-fn a_field_is_named_among_a_thousand_large_states() {
+fn an_unhashed_field_is_reported_among_a_thousand_large_states() {
     for letter in 0..4 {
         assert_names_the_field(&Check::of(square(32, 1000, IN_FIELDS[0], letter)).run());
     }
@@ -192,7 +196,7 @@ fn a_property_notices_what_hash_and_debug_both_leave_out() {
     assert_eq!(report.run().fault().map(|fault| fault.kind), Some(FaultKind::Collision));
 }
 
-/// Four counters up to 7, and a letter that can be lost only when all of them are there.
+/// A model with four counters and a letter that can be lost only when all counters have reached 7.
 struct Post(u8);
 
 impl stateright::Model for Post {
@@ -249,7 +253,7 @@ fn a_report_says_whether_the_audit_was_a_sample() {
 }
 
 impl Small<State> {
-    /// The same square without its last two steps.
+    /// Removes the two steps from the last corner of the grid, so that no violation is reachable.
     fn harmless(self) -> Self {
         let step = self.step;
         let without = move |state: &State, axis| step(state, axis).filter(|it| it.at != state.at);

@@ -11,7 +11,8 @@ use super::{Small, classes, searches};
 #[expect(clippy::disallowed_types, reason = "other people's models use it")]
 pub(super) type Set = stateright::util::HashableHashSet<u8>;
 
-/// A binary tree of `nodes` nodes. In the last one, a member moves from one set to the other.
+/// A binary tree of `nodes` states that each hold two sets. From the last node, one more step moves
+/// the only member to the other set, which leaves the hash unchanged.
 fn moving(nodes: u32) -> Small<(u32, Set, Set)> {
     Small::new((1, Set::from_iter([7]), Set::new()), move |(n, left, right), action| {
         match 2 * n + u32::from(action) {
@@ -36,7 +37,8 @@ fn one_pair_of_colliding_sets_among_many_states_is_told_apart() {
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Violated, 200_001));
 }
 
-/// The two last states differ only in the set that has 9, and no step leads from one to the other.
+/// The two deepest states differ only in which set holds 9, so they have the same hash. No step
+/// leads from one to the other.
 #[test]
 fn a_rare_pair_of_last_states_is_told_apart() {
     let sets = |left: &[u8], right: &[u8]| {
@@ -56,7 +58,8 @@ fn a_rare_pair_of_last_states_is_told_apart() {
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Violated, 50_002), "{report}");
 }
 
-/// An entry of `locks` can have the same digest as an entry of `done`.
+/// A state with two maps whose entries can have the same hash: Stateright's sets hash no length, so
+/// `(0, {1})` in `locks` hashes like `(0, ({1}, {}))` in `done`.
 #[derive(Clone, Debug, Default, PartialEq, Hash)]
 struct Tables {
     locks: MapOf<u8, Set>,
@@ -152,7 +155,7 @@ impl Hash for Forgetful {
 }
 
 #[test]
-fn a_hash_that_leaves_out_a_field_is_named_and_can_be_overcome() {
+fn an_unhashed_field_is_reported_unless_states_are_compared_or_the_hash_is_trusted() {
     let model = Small::new(Forgetful { hashed: 0, forgotten: 0 }, |state, action| {
         let hashed = (state.hashed + action) % 3;
         Some(Forgetful { hashed, forgotten: (state.forgotten + 1 - action) % 3 })

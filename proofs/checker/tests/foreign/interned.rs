@@ -1,4 +1,5 @@
-//! Interning saves handler calls, and hides no state or fault.
+//! `Check::of_actors` interns local states and messages, and caches the results of handlers. These
+//! tests check that this saves handler calls, and hides no state or fault.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -65,14 +66,16 @@ fn most_steps_run_no_handler() {
     let calls = Arc::clone(&model.actors[0].1);
     let report = Check::of_actors(model).threads(3).run();
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 100_000));
-    // The search needs 50 calls, and the audit makes the others.
+    // The search needs 50 handler calls: 5 actors with 10 states each. The checker's spot checks
+    // make the other calls.
     assert!(calls.load(Relaxed) < report.outcome.generated / 10, "{calls:?}");
     assert!(!report.to_string().contains("note"), "{report}");
 }
 
 #[test]
 fn more_histories_than_a_cache_holds_are_told_apart() {
-    // The history spells the order of all deliveries.
+    // The history gains one bit per delivery, the recipient, so each order of deliveries has its
+    // own history.
     let model = ActorModel::new((), 1u64)
         .actors(clocks(2, ROUND).actors)
         .init_network(Network::new_ordered([]))
@@ -102,7 +105,7 @@ fn a_handler_that_is_not_deterministic_is_found() {
 }
 
 #[test]
-fn a_field_that_hash_leaves_out_is_searched_and_named() {
+fn states_that_differ_in_an_unhashed_field_are_explored_and_the_field_is_reported() {
     let model = clocks(2, |now, _| Some(Forgetful { hashed: 0, forgotten: now.forgotten ^ 1 }));
     let report = Check::of_actors(model).run();
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 4));

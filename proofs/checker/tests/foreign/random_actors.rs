@@ -21,7 +21,7 @@ enum Effect {
     /// Changes the field that `Hash` leaves out.
     Forget,
     Send(u8),
-    /// Sends to this actor; there is no actor 2.
+    /// Sends a message to the actor with this index. Index 2 names an actor that does not exist.
     SendTo(usize),
     Withdraw,
     Set(u8),
@@ -30,7 +30,8 @@ enum Effect {
     Save,
 }
 
-/// The effects of each event in each state: start, two messages, two timers, two choices.
+/// An actor defined by a table of effects, indexed by `2 * event + state.hashed`. The seven events
+/// are the start, two messages, two timers and two random choices.
 #[derive(Clone, Debug)]
 struct Table(Vec<Vec<Effect>>);
 
@@ -97,7 +98,8 @@ struct Config {
     has_history: bool,
 }
 
-/// A history that depends on the order and the direction of messages, and ignores some.
+/// Computes the next history after a message is received (`OUT` is 0) or sent (`OUT` is 1). The
+/// history depends on the order of the messages, and ignores some of them.
 fn record<const OUT: u8>(config: &Config, history: &u8, it: Envelope<&Forgetful>) -> Option<u8> {
     let event = it.msg.hashed + usize::from(it.dst) as u8;
     (config.has_history && event > 0).then_some((2 * history + event + OUT) % 5)
@@ -124,8 +126,8 @@ fn system(tables: [Table; 2], config: Config) -> System {
 
 const DEPTH: u32 = 6;
 
-/// Returns the states down to `DEPTH`, each with its distance from an initial state. States outside
-/// the boundary are listed but not explored.
+/// Returns the states that are fewer than `DEPTH` steps from an initial state, each with its
+/// distance. States outside the boundary are listed up to `DEPTH` steps, but not explored.
 fn by_equality(model: &System) -> Vec<(usize, State)> {
     let mut seen: HashMap<u64, Vec<State>> = HashMap::new();
     let (mut all, mut level) = (Vec::new(), model.init_states());
@@ -180,7 +182,8 @@ proptest! {
         (in_flight, has_history) in (2..9usize, any::<bool>()),
         (compares, workers) in (any::<bool>(), 1..4usize),
     ) {
-        // Without `==`, a field that `Hash` leaves out is reported, not searched.
+        // Keep `Effect::Forget` only if the search compares states with `==`. Otherwise the checker
+        // would report a hash collision instead of exploring those states.
         for effects in tables.iter_mut().flat_map(|table| &mut table.0) {
             effects.retain(|effect| compares || !matches!(effect, Effect::Forget));
         }

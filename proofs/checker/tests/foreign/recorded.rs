@@ -16,11 +16,13 @@ fn the_model_is_explored_once() {
     });
     let report = tree.eventually(|_, &n| n >= 1 << 15).report(&searches()[1]);
     report.assert_holds();
-    // A state has two actions, and the audit repeats a few.
+    // One exploration calls `next_state` twice per state, and the determinism check adds a few
+    // calls. A second exploration would need four calls per state.
     assert!(STEPS.load(Relaxed) < 3 * report.outcome.distinct, "{STEPS:?}");
 }
 
-/// Stateright's search records nothing, so that its graph comes from a second exploration.
+/// Stateright's engine records no graph, so the checker explores the model again to build one. The
+/// graph that Bisim's engine records must give the same results.
 #[test]
 fn a_recording_gives_the_graph_and_the_lassos_of_a_second_exploration() {
     for seed in 0..60u64 {
@@ -46,7 +48,8 @@ fn a_recording_gives_the_graph_and_the_lassos_of_a_second_exploration() {
     }
 }
 
-/// Most steps lead to the next layer, so some models need no graph, and others need one late.
+/// The checker decides an `eventually` without a graph until it meets a possible counterexample or
+/// the boundary. In these layered models, that happens late for some seeds and never for others.
 #[test]
 fn an_eventually_is_decided_alike_with_and_without_a_graph() {
     let mut verdicts = Vec::new();

@@ -11,7 +11,8 @@ use stateright::actor::{Actor, ActorModel, Id, Network, Out};
 use super::Small;
 use super::hidden::SetOf;
 
-/// A state limit that ends these searches if the checker treats every timestamp as a new state.
+/// The state limit for the system of three actors. It ends the search if the checker fails to
+/// report the timestamp that `Hash` leaves out.
 const BOUND: u64 = 1 << 21;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]

@@ -9,7 +9,7 @@ use stateright::{Checker, Model, Property, Representative};
 use super::identity::Forgetful;
 use super::random_actors::assert_replays;
 
-/// Five equal counters that go up to 3, and whose sum must not pass a limit.
+/// Five interchangeable counters that go up to 3, and whose sum must not exceed `limit`.
 struct Counters {
     limit: u8,
     forgets: bool,
@@ -89,7 +89,8 @@ fn unequal_representatives_with_one_hash_are_a_fault() {
 
 #[test]
 fn a_state_that_is_computed_again_is_not_replaced_by_a_symmetric_one() {
-    /// Two numbers. Swapped pairs have one representative only if their lengths differ by one.
+    /// Two numbers. A pair of different numbers shares a representative with its mirror image only
+    /// if their bit lengths differ by one.
     #[derive(Clone, Debug, Hash)]
     struct Pair(Vec<u32>);
 
@@ -100,7 +101,8 @@ fn a_state_that_is_computed_again_is_not_replaced_by_a_symmetric_one() {
         }
     }
 
-    /// Appends a bit to one number, and lists these four actions in a new order each time.
+    /// A model whose four actions each append a bit to one of two numbers. It shuffles the actions
+    /// each time that it lists them.
     struct Bits(AtomicU64);
 
     impl Model for Bits {

@@ -6,7 +6,8 @@ use bisim_checker::{Options, PropertyVerdict, Verdict, check, stateright_search}
 
 use super::{Small, classes, counter, searches};
 
-/// The verdict and the undecided properties, on which outcome, report and text must agree.
+/// Returns the verdict and the names of the undecided properties. Asserts that the outcome, the
+/// report and the report's text agree on which properties are undecided.
 fn undecided(model: &Small<u32>, options: &Options) -> (Verdict, Vec<&'static str>) {
     let outcome = check(Arc::new(model.clone()), &classes(), options);
     let names: Vec<_> = outcome.undecided().map(|property| property.name).collect();

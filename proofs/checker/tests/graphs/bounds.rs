@@ -7,8 +7,8 @@ use super::graph::{Graph, with_workers};
 
 #[test]
 fn max_depth_misses_no_state_within_the_limit() {
-    // 5 is four steps away by the branch that a depth-first search takes first, and two by the
-    // other one; 6, which comes after it, is within the bound only by the other one.
+    // State 5 is two steps away through state 1, and four through state 2, which a depth-first
+    // search tries first. Its successor 6 is within the depth limit only by the short route.
     let graph = Graph::new(&[(0, 1), (0, 2), (1, 5), (2, 3), (3, 4), (4, 5), (5, 6), (6, 7)]);
     let bound = Options { max_depth: Some(4), ..Options::default() };
     let ours = graph.run(&bound);
@@ -33,7 +33,7 @@ fn max_depth_truncates_only_if_deeper_states_exist() {
 
 #[test]
 fn outside_the_boundary_is_checked_but_neither_counted_nor_explored() {
-    // As TLC does with CONSTRAINT.
+    // The checker treats a state outside the boundary as TLC treats one that fails a CONSTRAINT.
     let graph = Graph::new(&[(0, 1), (1, 2), (2, 3), (0, 3), (1, 0)]).outside(&[2]);
     for workers in [1, 2] {
         let ours = graph.run(&with_workers(workers));

@@ -10,7 +10,7 @@ use stateright::{Model, Property};
 pub(crate) const ENGINES: [Engine; 3] =
     [Engine::Bisim, Engine::StaterightBfs, Engine::StaterightDfs];
 
-/// A graph, state by state. An action is the state that it leads to.
+/// A model given as a list of edges between numbered states. An action is its target state.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Graph {
     pub(crate) initial: Vec<u16>,

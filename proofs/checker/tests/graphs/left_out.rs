@@ -14,11 +14,11 @@ use super::graph::with_workers;
 
 /// Counts to 4; 4 is outside the bounds.
 struct Count {
-    /// The step to this number is left out.
+    /// The model does not write the next state of a step to this number, if the search allows that.
     left_out: u8,
     /// The model claims that the step to this number changes nothing, even from another state.
     unchanged: u8,
-    /// The model puts the step to this number into every sleep set, which is correct only for 0.
+    /// The model puts the step to this number into every sleep set.
     asleep: u8,
     /// This number violates a property.
     bad: u8,
@@ -26,7 +26,7 @@ struct Count {
     bad_step: u8,
 }
 
-/// The states that are left out are outside the bounds, and none is bad.
+/// A correct model: it omits only state 4, which is outside the bounds. No step reaches 9.
 const RIGHT: Count = Count { left_out: 4, unchanged: 9, asleep: 9, bad: 9, bad_step: 9 };
 
 spec_model!(Count, u8, u8);

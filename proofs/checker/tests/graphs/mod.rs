@@ -1,5 +1,5 @@
-//! Tiny graphs on which the checker is right, and Stateright 0.31 is not. Each claim about
-//! Stateright is asserted too, so these tests fail when a later version fixes it.
+//! Tests of the search on explicit graphs and other simple models. Some also assert a wrong result
+//! of Stateright 0.31, and will fail when a later version fixes it.
 
 mod bounds;
 mod graph;

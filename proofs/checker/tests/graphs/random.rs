@@ -7,7 +7,7 @@ use proptest::prelude::*;
 
 use super::graph::{Graph, summary, with_workers};
 
-/// Returns the depth of each state, by a naive breadth-first search.
+/// Returns the depth of each reachable state by a naive breadth-first search, counted from 1.
 fn depths(graph: &Graph) -> BTreeMap<u16, u32> {
     let mut depths = BTreeMap::new();
     let mut level: Vec<u16> = graph.initial.clone();

@@ -1,4 +1,4 @@
-//! Models on which Stateright gives a wrong result, and the checker does not.
+//! Models on which Stateright misses a violation, stops early or reports a needlessly long path.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
@@ -61,7 +61,7 @@ impl<S: Set> Model for TwoSets<S> {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        // Both are violated: nothing keeps the second set from being filled first.
+        // The first two properties are violated, because the second set may be filled first.
         vec![
             Property::always("the first is filled first", |_, sets: &(S, S)| {
                 sets.0.size() > 0 || sets.1.size() == 0
@@ -81,7 +81,7 @@ fn two_hash_sets_alias_in_stateright() {
     assert!(stateright.discovery("the first is filled first").is_none());
     assert!(stateright.discovery("the second does not have all").is_none());
 
-    // The same with sets that hash their length.
+    // With `BTreeSet`, which hashes its length, the checker finds all states and both violations.
     let model = Arc::new(TwoSets::<BTreeSet<u8>>(PhantomData));
     let options = Options { keep_going: true, ..Options::default() };
     let ours = check(model, &Classes::one("add"), &options);

@@ -99,8 +99,8 @@ fn a_property_of_steps_sees_every_step() {
     }
 }
 
-/// A state that has no step is a deadlock, unless it is final. One whose steps lead over the
-/// boundary is none.
+/// A state that has no step is a deadlock, unless it is final. A state whose steps all leave the
+/// boundary is not a deadlock.
 #[test]
 fn a_dead_end_is_a_deadlock_unless_it_is_final() {
     let graph = Graph::new(&[(0, 1), (0, 2), (2, 3), (1, 1), (3, 4), (3, 5), (5, 9)]);
@@ -138,7 +138,7 @@ fn an_interrupt_returns_a_partial_outcome() {
                 assert_eq!(outcome.cut, Some(Cut::Interrupt));
                 assert!((1_000..3_000).contains(&outcome.distinct), "{}", outcome.distinct);
             } else {
-                // Stateright may finish before the supervisor polls the flag.
+                // Stateright's search may finish before the checker polls the interrupt flag.
                 assert!(outcome.cut == Some(Cut::Interrupt) || outcome.distinct == 3_001);
             }
         }

@@ -14,7 +14,8 @@ const WORKERS: usize = 4;
 const WIDTH: u32 = 20_000;
 
 /// State 0 leads to the states from 1 to `WIDTH`. Each of these leads to two of `WIDTH` more, so
-/// that workers race for the same states. No worker passes the second level before all have come.
+/// that workers race for the same states. A worker that explores a state of the second level blocks
+/// until every worker has such a state.
 #[derive(Default)]
 struct Wide {
     workers: Mutex<HashSet<ThreadId>>,

@@ -75,7 +75,7 @@ impl Model for Graph {
     }
 }
 
-/// The kinds of properties.
+/// The forms of temporal property: `<>q`, `[]<>q`, `<>[]q` and `p ~> q`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     Eventually,
@@ -174,7 +174,8 @@ fn a_cycle_that_avoids_the_goal_violates_eventually() {
     let found = lasso(&graph, &property(Kind::Eventually, &Fairness::progress()));
     assert_eq!(found, Some((vec![0, 1], vec![2, 1])));
     assert!(!stateright(&graph), "Stateright now sees that the goal may be missed for ever");
-    // Weak fairness does not help: the way out is open every other time. Strong fairness does.
+    // Weak fairness does not force the step from 2 to the goal, because that step is disabled in
+    // state 1. Strong fairness forces it.
     assert!(lasso(&graph, &property(Kind::Eventually, &weak(&[0, 1]))).is_some());
     assert_eq!(lasso(&graph, &property(Kind::Eventually, &strong(&[0, 1]))), None);
 }
@@ -194,7 +195,7 @@ fn a_path_around_the_goal_is_found_in_either_action_order() {
     assert_eq!(missed, 1, "Stateright now finds the goal missed in either order, or in none");
 }
 
-/// A process that takes a step that changes nothing has not moved: `<<A>>_v`.
+/// A self-loop does not satisfy a fairness condition, as with `<<A>>_v` in TLA+.
 #[test]
 fn fairness_ignores_stuttering_steps() {
     let graph = Graph::new(&[(0, 0, 0), (0, 1, 0)]).goal(&[1]);
@@ -209,20 +210,20 @@ fn fairness_ignores_stuttering_steps() {
     }
 }
 
-/// Kind 1 is enabled in one state of the cycle, and not in the other.
+/// The action that leads to the goal is enabled in state 1 of the cycle, but not in state 0.
 #[test]
 fn weak_fairness_is_not_strong_fairness() {
     let graph = Graph::new(&[(0, 1, 0), (1, 0, 0), (1, 2, 1)]).goal(&[2]);
     let with = |fairness: &Fairness<Graph>| lasso(&graph, &property(Kind::Eventually, fairness));
     assert_eq!(with(&weak(&[0, 1])), Some((vec![0], vec![1, 0])));
     assert_eq!(with(&weak(&[0]).and(strong(&[1]))), None);
-    // Enabled in both: weak fairness is enough.
+    // If the action that leads to the goal is enabled in both states, weak fairness forces it.
     let graph = Graph::new(&[(0, 1, 0), (1, 0, 0), (1, 2, 1), (0, 2, 1)]).goal(&[2]);
     assert_eq!(lasso(&graph, &property(Kind::Eventually, &weak(&[1]))), None);
     assert!(lasso(&graph, &property(Kind::Eventually, &weak(&[0]))).is_some());
 }
 
-/// A component that is not strongly fair may still contain a cycle that is.
+/// A strongly connected component that violates strong fairness may still contain a fair cycle.
 #[test]
 fn a_part_of_an_unfair_component_may_be_fair() {
     // 0 <-> 1 <-> 2, and kind 1 leads from 2 to the goal. A behaviour that avoids 2 is fair.
@@ -232,7 +233,7 @@ fn a_part_of_an_unfair_component_may_be_fair() {
     assert_eq!(found, Some((vec![0], vec![1, 0])));
 }
 
-/// Fairness to several actions at once: the cycle has to take each of them.
+/// Under strong fairness to three kinds of action, the reported cycle must take each of them.
 #[test]
 fn a_cycle_satisfies_every_fairness_condition() {
     let edges = [(0, 1, 0), (1, 0, 0), (1, 2, 1), (2, 1, 1), (2, 3, 2), (3, 2, 2)];
@@ -283,8 +284,8 @@ fn eventually_always_is_stronger_than_always_eventually() {
     // The cycle visits the state without the goal.
     assert_eq!(stays(&fair), Some((vec![0, 1], vec![2, 1])));
     assert_eq!(stays(&strong(&[0, 1])), None);
-    // The goal may fail as often as it likes before it stays, and a behaviour that stops without it
-    // breaks the property.
+    // `eventually_always` allows the goal to be false before it holds for good. A behaviour that
+    // ends in a state without the goal violates the property.
     let chain = Graph::new(&[(0, 1, 0), (1, 2, 0), (2, 3, 0)]);
     let stays = |goal: &[u8]| {
         lasso(&chain.clone().goal(goal), &property(Kind::EventuallyAlways, &Fairness::progress()))

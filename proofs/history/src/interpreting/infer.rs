@@ -7,8 +7,9 @@ use crate::interpreting::request::{Conventions, Request};
 use crate::object::{Function, Object};
 use crate::reading::entry::Verb;
 
-/// Infers the object of each key. If the operations on a key fit several objects, the objects of
-/// the other keys decide.
+/// Infers the object (data type) of each key from its operations. The other keys settle some
+/// ambiguous cases: for example, a key that is only read, as an integer, is a counter if another
+/// key is a counter.
 pub(crate) fn objects(
     keys: &[Vec<Request>],
     conventions: Conventions,
@@ -41,7 +42,7 @@ pub(crate) fn objects(
 }
 
 /// Infers the object of one key from all its operations. If no object supports them all, tries
-/// again without those that had no effect, such as failed writes.
+/// again without those that neither changed nor observed it, such as failed writes.
 fn object(requests: &[Request], conventions: Conventions) -> Result<Object, ReadError> {
     let calls: Vec<_> = requests.iter().map(|request| request.plain(conventions).call).collect();
     let of_first = |length: usize| {
@@ -68,7 +69,8 @@ pub(crate) struct Missing {
 
 impl Missing {
     /// Infers the value of a new key and of a deleted key, for all keys together. The initial value
-    /// is `nil` or `""`, whichever more operations saw before any write could have stored it.
+    /// is `nil` or `""`, whichever more operations saw before any write could have stored it. On a
+    /// tie, it is the value that was seen more often in all, and else `""`.
     pub(crate) fn new<'r>(keys: impl Iterator<Item = &'r Vec<Request>> + Clone) -> Self {
         let empty = Datum::from("");
         let [(nil_seen, nil_first), (empty_seen, empty_first)] = [&Datum::Nil, &empty].map(|it| {
@@ -83,7 +85,8 @@ impl Missing {
     }
 }
 
-/// Returns how many operations saw `value`, and how many of them ended before any write of it.
+/// Returns how many operations saw `value`, and how many of those ended before the first write of
+/// `value` or delete began. A `cas` that expects `value` counts as seeing it unless it failed.
 fn sightings(requests: &[Request], value: &Datum) -> (usize, usize) {
     let cas = |request: &Request, at: usize| {
         request.function() == Function::Cas && request.input.members().get(at) == Some(value)
