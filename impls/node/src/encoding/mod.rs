@@ -41,7 +41,7 @@ enum Token<'a> {
     Bytes(#[serde(with = "serde_bytes")] &'a [u8]),
     /// Begins a sequence. Its elements follow, up to `End`.
     Seq,
-    /// Begins a map or struct. Keys and values alternate, up to `End`.
+    /// Begins a map, a struct or a variant with data. Keys and values alternate, up to `End`.
     Map,
     End,
 }

@@ -19,7 +19,7 @@ pub(super) type Path = u64;
 pub(super) struct Map<'w, 'a> {
     /// The whole encoded value, to which all ranges refer.
     source: &'a [u8],
-    /// The byte range of each entry whose key is a string, an option, a sequence or a map.
+    /// The byte range of each entry whose key is a string, a `Some`, a sequence or a map.
     entries: &'w [Range<usize>],
     pub(super) path: Path,
     pub(super) bytes: Range<usize>,

@@ -161,8 +161,8 @@ impl<'a> Search<'_, 'a> {
                 }
             } else if self.trials.discards([map.clone()]) {
                 // The type discards the whole map that contains this field. Test at once whether it
-                // also discards the maps of all other candidates whose enclosing field has the same
-                // name, as in the other elements of a collection.
+                // also discards the maps of all candidates within fields that are named like this
+                // field's parent, as in the other elements of a collection.
                 let parents = self.ancestors(&field).first().map(|parent| self.named(parent.name));
                 let parents = parents.unwrap_or_default();
                 let alike = pending.iter().filter(|other| other.is_within(&parents));

@@ -132,9 +132,9 @@ pub(crate) fn admit<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, 
 
 /// Decodes a logged command, and returns it with the name of a field that may have been lost.
 ///
-/// Stops the member if decoding fails or provably loses a field, because a leader with a newer
-/// program may have admitted the command. A leader of release 0.1.1 would have ignored that field,
-/// but nothing distinguishes its entries from others.
+/// Stops the member if decoding fails or provably loses a field that is not `None`, because a
+/// leader with a newer program may have admitted the command. A leader of release 0.1.1 would have
+/// ignored that field, but nothing distinguishes its entries from others.
 fn logged<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> (T, Option<&str>) {
     match unpack_with_loss(bytes, Loss::FieldWithValue) {
         Ok((command, None)) => (command, None),
@@ -200,6 +200,7 @@ impl<M: StateMachine> Encoded<M> {
     }
 
     /// Decodes a state. Fails if that provably loses a field, and warns if it may have lost one.
+    /// `loss` selects the fields that count.
     pub(crate) fn decode_whole(bytes: &[u8], loss: Loss) -> Result<Self, String> {
         let (state, may_have_ignored) =
             decode_checked(bytes, usize::MAX).map_err(|why| why.to_string())?;

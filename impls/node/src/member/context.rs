@@ -185,7 +185,7 @@ impl<C: Core, M: StateMachine> Context<C, M> {
         self.digests.standing(self.member().id(), &self.member().configuration().members)
     }
 
-    /// Lets the member send snapshots only while digests give no reason to distrust its state.
+    /// Lets the member send snapshots only while its state is `Standing::Trusted`.
     fn follow_standing(&mut self) {
         self.driver.set_withholds_snapshots(self.standing() != Standing::Trusted);
     }

@@ -251,8 +251,8 @@ impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, 
         }
     }
 
-    /// Returns an error if the member has a fatal fault. Otherwise updates the route for forwarded
-    /// requests, and publishes any change of the membership, role or leader.
+    /// Returns an error if the member must stop for a fault or a diverged state. Otherwise updates
+    /// the route for forwarded requests, and publishes any change of membership, role or leader.
     fn observe(&mut self) -> Result<(), Error> {
         let (member, hub) = (self.context.member(), &self.context.hub);
         match member.fault() {

@@ -53,7 +53,7 @@ impl Forwarding {
     }
 
     /// Relays the leader's response to the client. With a value or status, also sends the leader's
-    /// address if it is known, so that the client can try to contact the leader directly.
+    /// address if it is known and the client supports that, so that the client can try to dial it.
     pub(super) fn answer(&mut self, from: &Outbox, number: u64, answer: Answer, out: &mut Answers) {
         if let Some((route, address)) = &self.route
             && route.peer() == from.peer()
