@@ -73,8 +73,8 @@ pub(crate) trait Binding: Send + Sync + Sized + 'static {
         false
     }
 
-    /// Returns whether the client's current request carries the user's own operations. If etcd
-    /// refuses such a request, the client reports the error and keeps its lock or task.
+    /// Returns whether the client's key-value request, if any, writes under a lock or ends a task.
+    /// If etcd refuses such a request, the client reports the error and keeps its lock or task.
     fn writes_for_user(_client: &Self::Client) -> bool {
         false
     }

@@ -35,7 +35,7 @@ pub struct Etcd {
     pub(crate) shared: Arc<Shared>,
     pub(crate) deadline: Duration,
     /// True if `deadline` limits a request's total time, and false if it limits the server's
-    /// silence.
+    /// silence. A keep-alive has a total limit in both cases.
     is_strict: bool,
 }
 

@@ -1,7 +1,8 @@
 //! Retries a request until etcd responds or refuses.
 //!
 //! A request is retried after an `Error::Unanswered`, such as a silent or broken connection, or an
-//! election. A slow key-value request is not retried while data still arrives on its connection.
+//! election. By default, a slow key-value request does not time out while its connection
+//! still receives data.
 
 use std::fmt::Display;
 use std::time::Duration;
@@ -63,8 +64,8 @@ impl<'a> Call<'a> {
         self
     }
 
-    /// Sends the request, and retries with backoff until etcd responds or refuses. If etcd refuses
-    /// the retry of a key-value request, the error is `Error::Unanswered`, because an earlier
+    /// Sends the request, and retries with backoff until etcd responds or refuses. On the retry of
+    /// a key-value request, an `Error::Refused` becomes `Error::Unanswered`, because an earlier
     /// attempt may have been applied.
     pub(crate) async fn send(&mut self, etcd: &Etcd) -> Outcome {
         let mut backoff = Backoff::up_to(etcd.deadline);
@@ -76,7 +77,7 @@ impl<'a> Call<'a> {
                 (Err(Error::Refused(why)), Request::Operation(_)) if !is_first => {
                     return Err(unknown(why));
                 }
-                // Size limits differ by member, so another may have applied an earlier attempt.
+                // Limits can differ by member, so another may have applied an earlier attempt.
                 (Ok(Err(why @ (TooLarge | TooManyOperations))), _) if !is_first && members > 1 => {
                     return Err(unknown(why));
                 }

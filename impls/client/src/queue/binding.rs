@@ -117,8 +117,8 @@ impl Binding for Participant {
         }))
     }
 
-    /// Releases the lock `NAME/.turn` (the right to list the queue), if the worker still holds it.
-    /// A worker that claims a task straight from its listing holds the lock until this reply, so
+    /// Tells `turn::keep` to release the lock `NAME/.turn` (the right to list the queue). A worker
+    /// that claims a task straight from its listing normally holds the lock until this reply, so
     /// that the next holder's listing includes the claim.
     fn replied(&self, _etcd: &Etcd, _reply: &Reply) -> Option<Alarm<Timer>> {
         self.turn.send_replace(Turn::Unneeded);

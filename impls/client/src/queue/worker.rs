@@ -79,8 +79,8 @@ impl Worker {
             match reply {
                 Some(Ok(Reply::Claimed(task))) => return Ok(task),
                 Some(Err(why)) if self.user.fault.is_some() => return Err(why),
-                // etcd did not accept the last task's completion or failure. Restarting revokes the
-                // lease, which deletes the task's claim.
+                // etcd did not confirm the last task's completion or failure. Restarting revokes
+                // the lease, which deletes the task's claim.
                 Some(Ok(Reply::Refused(_)) | Err(_)) => self.restart().await,
                 _ => self.user.tell(Request::Work { lease: LeaseId(new_name()) }),
             }
