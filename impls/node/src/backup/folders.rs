@@ -234,8 +234,9 @@ fn decided_entries<C: Core, M: StateMachine>(
     Some(entries)
 }
 
-/// Returns the unapplied entries of `member`'s own log up to index `last`, or `None` if the log is
-/// shorter. They may differ from the decided ones, because a later leader may have replaced them.
+/// Returns the unapplied entries of `member`'s own log up to index `last`, or `None` if it has no
+/// log or a shorter one. They may differ from the decided ones, because a later leader may have
+/// replaced them.
 fn stored_entries<C: Undecided, M: StateMachine>(
     member: &Member<C, Encoded<M>>,
     last: u64,

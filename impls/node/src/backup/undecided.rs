@@ -1,6 +1,6 @@
 //! The entries that stopped members have stored, but have not seen decided.
 //!
-//! The last acknowledged writes may be among them: a leader replies as soon as a majority has
+//! The last acknowledged writes may be among them: a leader may reply once a majority has
 //! stored an entry, and the followers learn of the decision later. The logs may also hold entries
 //! that a later leader has replaced. So this module chooses as a new leader would, by each
 //! algorithm's own rule. Given the logs of a majority, its choice includes every decided entry.

@@ -1,6 +1,6 @@
 //! The retry loop of one request.
 //!
-//! An attempt stays pending until it gets a response, its connection closes or the request ends.
+//! An attempt stays pending until it gets a response, it fails or the request ends.
 //! The client does not repeat a pending attempt on the same connection. If the member is silent or
 //! stalled, the client normally sends the request to the next member too, and uses the first
 //! response that needs no retry.
@@ -188,8 +188,8 @@ impl Search<'_> {
     }
 
     /// Pings `target` until it is silent or stalled, its connection is abandoned, or the deadline
-    /// passes. Measures silence in polls instead of elapsed time, so that a pause of this process
-    /// does not look like the member's silence.
+    /// passes. For a read, a slow query does not count as a stall. Measures silence in polls
+    /// instead of elapsed time, so that a pause of this process does not look like the member's.
     async fn watch(&self, target: &Target) -> Failure {
         let at = target.0.as_str();
         let (mut arrivals, mut silence, mut stall) = (None, 0, None);
@@ -197,7 +197,7 @@ impl Search<'_> {
         while silence < SILENT_PULSES && Instant::now() < self.deadline {
             sleep_until(self.deadline.min(Instant::now() + PULSE)).await;
             if self.router.target(at.to_owned()) != *target {
-                // Another request has abandoned this connection, so retry on a new one.
+                // The client has abandoned this connection, so a retry can use a new one.
                 return Failure::new(Weight::Unreachable, silent(at));
             }
             let pulse = self.router.open_line(at).map(|line| line.probe());

@@ -204,7 +204,7 @@ impl Router {
     }
 
     /// Dials `leader` in the background, and makes it the current address if the dial succeeds.
-    /// Does nothing if `leader` is already current, or was tried less than `PATIENCE` ago.
+    /// Does nothing if `leader` is current, or was the last one tried, less than `PATIENCE` ago.
     fn take_shortcut(self: Arc<Self>, leader: String) {
         let mut routes = lock(&self.routes);
         let is_tried =
@@ -280,7 +280,7 @@ impl Router {
         dialed.insert((Instant::now(), line)).1.clone()
     }
 
-    /// Handles a membership or leader notification. Returns false if it comes from another cluster.
+    /// Handles a membership or leader notification. Returns false for another cluster's roster.
     fn hear(self: Arc<Self>, news: Answer) -> bool {
         match news {
             Answer::Members(roster) => return self.accept(roster),

@@ -31,7 +31,7 @@ pub(crate) struct Link {
 
 /// The result of checking a received frame's `Stamp`.
 pub(crate) struct Arrival {
-    /// True if the frame has revealed that the link broke. A new link has then replaced it.
+    /// True if the frame has started a new link: the old one broke, or this is the first contact.
     pub(crate) broke: bool,
     /// True if the frame is the next in sequence on the current link.
     pub(crate) is_next: bool,

@@ -195,7 +195,7 @@ impl Turn {
         let is_spare = others.ready.len() > voters / 2;
         // A snapshot is early if the log is still below `size.interval`. Postpone an early snapshot
         // if it would be slow and the other voters could not form a majority meanwhile. With at
-        // most two voters they never can, so waiting would not help.
+        // most two voters, a majority needs every voter, so waiting would not help.
         let is_untimely = size.entries < size.interval && self.is_slow && !is_spare && voters > 2;
         if now < self.not_before || is_untimely {
             return Decision::Wait;

@@ -37,7 +37,8 @@ impl<C: Core, M: Machine> Driver<C, M> {
     }
 
     /// Takes a snapshot if it is this member's turn, and otherwise runs the state machine. Starts
-    /// no further step after half a tick. Returns the time at which the work ended.
+    /// no further step after half a tick, and does nothing before `Slices::resume`. Returns the
+    /// time at which the work ended.
     pub(super) fn work(&mut self, now: Duration, clock: &impl Fn() -> Duration) -> Duration {
         if now < self.slices.resume {
             return now;

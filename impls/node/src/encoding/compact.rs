@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// Encodes a message or record of this crate or of `bisim::service`, but not a user's value.
+/// Encodes an internal value, such as a message or a record, but not a user's value.
 pub(crate) fn encode(value: &impl Serialize) -> Bytes {
     postcard::to_stdvec(value).expect("derived forms with known lengths always encode").into()
 }

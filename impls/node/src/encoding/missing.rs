@@ -6,7 +6,7 @@
 //! map of the same variant still has it. Merely counting the maps that have the field would be
 //! wrong, because a set drops the elements that have become equal.
 //!
-//! A state may fill much of the memory, so the tables here are sorted vectors of hashes. Tables
+//! A state may fill much of the memory, so the tables here are plain vectors of hashes. Tables
 //! that only a few values need are built on demand.
 
 use std::cell::LazyCell;
@@ -36,7 +36,7 @@ pub(super) fn missing_fields(before: &[u8], after: &[u8]) -> Option<[Missing; 2]
     visit_maps(before, |map| {
         let maps_here = changes.get(map_key(map.path));
         // A field that is renamed with `alias` changes the path of every map within it. Such a map
-        // has only moved if its content still occurs in `after`.
+        // has merely moved if its content still occurs in `after`.
         let has_moved = || !maps_here.remains && contents.count(map.content_hash) > 0;
         if changes.get(identity(map)).lost <= 0 || has_moved() {
             return;
