@@ -46,7 +46,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(5);
 /// The idle time after which each side sends an HTTP/2 ping. A ping could time out behind a large
 /// message, so the receiver acknowledges fragments, which keeps the sender from becoming idle.
 const SILENCE: Duration = Duration::from_secs(2);
-/// The interval at which a client pings a member while it waits for a response. A member sends
+/// The interval at which a client's retry loop pings the member that it waits for. A member sends
 /// unsolicited pongs at the same interval while a connection waits for room in the input queue.
 pub(crate) const PULSE: Duration = Duration::from_millis(250);
 /// The flow-control window of HTTP/2.

@@ -48,6 +48,7 @@ impl Peers {
     /// Returns whether to accept input from `connection`. While one process is connected as a peer,
     /// a second process with the same id is ignored, because it may run on a copy of the folder. So
     /// a restarted peer is ignored until this member notices that the old connection has closed.
+    /// Two processes of wire version 1 are indistinguishable, so both are accepted.
     pub(crate) fn is_heard(&self, connection: &Outbox, hub: &Hub) -> bool {
         let Some(peer) = connection.peer() else { return true };
         let is_first = self.route(peer).is_none_or(|it| it.process() == connection.process());

@@ -21,7 +21,7 @@ pub(super) const JOURNAL: &str = "journal.redb";
 /// lower bound, so the file needs no fsync.
 pub(super) const MARK: &str = "committed";
 
-/// An open data folder. It holds an exclusive lock, or a shared lock if it is read-only.
+/// A data folder. `open` takes an exclusive lock on it, and `open_read_only` takes a shared lock.
 pub(crate) struct Folder {
     pub(crate) path: PathBuf,
     pub(crate) identity: Identity,

@@ -172,8 +172,8 @@ fn skip_deserializing_fields_are_not_reported_and_hide_no_unknown_field() {
     assert_eq!(ignored::<HashMap<String, Item>>(items.into()), Some("new".into()));
 }
 
-/// The search for unknown fields may decode a large command only a few times. The aliased fields
-/// that are `None` must not use up those attempts before the search reaches the field `new`.
+/// The search for unknown fields gets only `MIN_TRIALS` trials for a command this large. The
+/// aliased fields that are `None` must not use them up before the search reaches the field `new`.
 #[test]
 fn a_leader_refuses_every_field_at_which_a_member_would_stop() {
     #[derive(Serialize, Deserialize)]

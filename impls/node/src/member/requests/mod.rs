@@ -43,7 +43,7 @@ const CALLERS: usize = 8;
 /// The requests that have no answer yet.
 pub(crate) struct Requests {
     /// The sequence number of each session's pending command, and the callers that wait for it. A
-    /// retry of a pending command is not passed to the driver again.
+    /// retry of a command in this map is not passed to the driver again.
     calls: HashMap<ClientId, (SequenceNumber, Vec<Caller>)>,
     /// The queries and backups that wait for their read index.
     reads: HashMap<RequestId, Job>,
