@@ -126,8 +126,8 @@ impl Transport {
         Status::deadline_exceeded(format!("no response within {time:.1?}"))
     }
 
-    /// Sends a message, and waits for the first response. If none arrives, later calls go to the
-    /// next member. Resends the message only if the member has certainly not applied it.
+    /// Sends a message, and waits for the first response. If the member does not reply, later calls
+    /// go to the next one. Resends the message only if the member has certainly not applied it.
     pub(crate) async fn call<Q, R>(
         &self,
         (lane, method): (Lane, &str),

@@ -12,8 +12,8 @@ use crate::proto::{RangeRequest, Request, WatchCreate, WatchRequest, WatchRespon
 use crate::transport::{Answers, Lane};
 use crate::{Error, Etcd};
 
-/// The longest time for which a client waits on a watch before it rereads the watched keys, in case
-/// etcd has dropped an event. A lock adds jitter to this time.
+/// The time for which a lock or a queue waits on a watch before it rereads the watched keys, in
+/// case etcd has dropped an event. A lock adds jitter to this time.
 pub(crate) const RECHECK: Duration = Duration::from_secs(60);
 
 type Stream = Answers<WatchRequest, WatchResponse>;
@@ -157,8 +157,8 @@ impl Watch {
             }));
         }
         if answer.events.is_empty() && !answer.created {
-            // A progress notification: nothing has changed up to this revision. Resume after it, so
-            // that a compaction of earlier revisions does not break a reconnect.
+            // A progress notification: etcd has sent every change up to this revision. Resume after
+            // it, so that a compaction of earlier revisions does not break a reconnect.
             let now = answer.header.map_or(0, |header| header.revision);
             self.from = self.from.max(Revision(now + 1));
         }

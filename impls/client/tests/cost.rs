@@ -153,8 +153,8 @@ async fn idle_connections_do_not_receive_the_payloads_of_others() {
             soon(workers.join_next()).await.unwrap().unwrap().unwrap();
         }
     };
-    // The payload travels four times: in the submission, and then to the one connection that claims
-    // the task, in a watch event and in the responses to its read and its claim.
+    // The payload normally travels four times: in the submission, and then to the connection that
+    // claims the task, in a watch event and in the responses to its read and its claim.
     let cost = measure(&server, 3, tasks).await;
     assert!(cost.bytes < 5.0 * PAYLOAD as f64, "{cost:?}");
 }

@@ -24,7 +24,7 @@ async fn an_add_that_is_repeated_after_a_crash_counts_once() {
     assert_eq!(counter.add_once(7, 5).await, Ok(Added { number: 7, value: 5 }));
     assert_eq!(counter.add(1).await, Ok(5));
     assert_eq!(counter.value().await, Ok(5));
-    // A client that reuses a sequence number gets an error, and its add is not applied.
+    // A client that restarts with an outdated sequence number gets an error, and adds nothing.
     let forgetful = start(0).add(1).await;
     assert!(matches!(forgetful, Err(Error::Refused(_))), "{forgetful:?}");
     assert_eq!(counter.value().await, Ok(5));

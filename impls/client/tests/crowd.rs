@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::server::{Server, filled, read, write};
 
-/// The time to live of the leases, in seconds. It is so long that no renewal adds to the cost.
+/// A time to live, in seconds. A client first renews such a lease after 2,000 seconds.
 pub(crate) const TTL: u32 = 6_000;
 const PATIENCE: Duration = Duration::from_secs(1_800);
 

@@ -130,7 +130,7 @@ fn expected(requests: &[Request]) -> Results {
 }
 
 /// Runs `requests` on a new etcd. Returns the index and a description of the first difference from
-/// the store, or `None` if there is none.
+/// the store, or `None` if there is none. A different watch event gets the last request's index.
 async fn difference(requests: &[Request]) -> Option<(usize, String)> {
     let (results, events) = expected(requests);
     let (_server, etcd) = Server::start().await;

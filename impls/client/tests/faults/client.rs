@@ -71,7 +71,7 @@ async fn work(etcd: &Etcd, mut history: History, mut end: watch::Receiver<bool>)
             job = worker.next() => job,
             _ = end.wait_for(|end| *end) => return,
         };
-        // The claim can fail while the cluster has no leader.
+        // The claim can fail, for example while the cluster has no leader.
         let Ok(job) = job else { continue };
         sleep(Duration::from_millis(50)).await;
         // The history models a task's result as a register, and its completion as a write.

@@ -102,7 +102,7 @@ fn leader(servers: &[Server]) -> Option<usize> {
         let mut etcdctl = Command::new("etcdctl");
         etcdctl.env("ETCDCTL_API", "3").args(["endpoint", "status", "--command-timeout=1s"]);
         let output = output(etcdctl.args(["--endpoints", &server.endpoint]));
-        // `etcdctl` prints the endpoint, id, version and database size, and then "is leader".
+        // `etcdctl` 3.4 prints the endpoint, id, version, database size, and whether it leads.
         String::from_utf8_lossy(&output.stdout).split(", ").nth(4) == Some("true")
     };
     servers.iter().position(leads)
@@ -151,7 +151,7 @@ async fn stop_holders(clients: &[Process], history: &Path, until: Instant) -> us
 async fn end_leases(etcd: &Etcd, until: Instant) -> usize {
     let mut ends = 0;
     while Instant::now() < until {
-        // This interval is not a round number, so revocations hit all phases of the clients' loops.
+        // This interval is not a round number, so that revocations hit the clients at varied times.
         sleep(Duration::from_millis(770)).await;
         for claims in ["lock/", "jobs/claim/"] {
             let claims = Range::of(Keys::prefix(&claims.into()));
