@@ -23,7 +23,8 @@ pub struct RequestId(pub u64);
 pub enum Request {
     /// Applies a command exactly once. It needs the leader.
     Call(Command<Bytes>),
-    /// Applies several commands, each exactly once. The leader proposes them as one batch.
+    /// Applies several commands, each exactly once. The leader proposes those that it accepts as
+    /// one batch.
     CallAll(Vec<Command<Bytes>>),
     /// Answers a query linearizably, at any voter or learner.
     Read(RequestId, Bytes),

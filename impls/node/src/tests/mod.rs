@@ -1,4 +1,4 @@
-//! The tests that need the crate's private items. Tests of real processes are in `tests/`.
+//! Tests that need the crate's private items. Tests of real processes are in `tests/`.
 
 mod backups;
 mod balancer;

@@ -102,7 +102,7 @@ async fn states_that_cannot_be_compared_warn_unless_a_majority_agrees() {
             if diverges {
                 upgrades::upgrade_wrongly(&cluster).await;
             }
-            // Member 2 applies three commands and stops. The other members apply 100 more, and
+            // Member 2 stops after three `Add` commands. The other members apply 100 more, and
             // their snapshots replace the entries that member 2 lacks.
             for _ in 0..3 {
                 cluster.client.call(ONE).await.unwrap();

@@ -242,7 +242,7 @@ fn disk<H>(hard: H, log: &[(u64, char)]) -> Durable<Entry, H> {
 }
 
 /// In each case, the first disk holds the decided commands `a` and `b`. The second disk holds a
-/// conflicting or shorter log, which recovery must not prefer.
+/// conflicting or shorter log. Recovery must still return `a` and `b`.
 #[test]
 fn each_algorithm_keeps_the_decided_entries_by_its_own_recovery_rule() {
     let (decided, after) = (['a', 'b'].map(entry), LogIndex(0));

@@ -84,7 +84,7 @@ pub(super) struct Cluster<C: Subject> {
     pub(super) elections: u64,
     /// The longest time for which a command was in flight and none was answered.
     pub(super) pause: Micros,
-    /// The replies to requests other than commands.
+    /// The replies that `step` does not handle itself, such as those to reads and transfers.
     pub(super) replies: Vec<Reply>,
     /// The commands in flight. Each has a flag, which is false if the command must be sent or
     /// resent.
