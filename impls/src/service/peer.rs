@@ -28,8 +28,8 @@ pub(super) struct Peer {
     pub(super) silence: u32,
     /// The ticks since the peer became live, capped at an election timeout.
     pub(super) presence: u32,
-    /// True from when the peer lacks entries that this member's consensus core has discarded, until
-    /// the peer has caught up to within `Settings::step_bytes`.
+    /// True from when a message shows that the peer lacks entries that this member's consensus core
+    /// has discarded, until the peer has them and is at most `Settings::step_bytes` behind.
     pub(super) lags: bool,
     /// True while a large message from the peer is arriving: from its first piece until any whole
     /// message arrives.
@@ -63,9 +63,9 @@ impl Peer {
 
     /// Records a status from the peer.
     ///
-    /// A peer that has lost durable state halts at this member's first status. If the peer instead
-    /// keeps reporting a durable index below `stored`, this method assumes that `stored` came from
-    /// a process that ran on a copy of the peer's disk, and lowers it.
+    /// A peer that has restarted with less than `stored` halts at this member's first status. If
+    /// the peer instead keeps reporting a durable index below `stored`, this method assumes that
+    /// `stored` came from a process that ran on a copy of the peer's disk, and lowers it.
     pub(super) fn note_status(&mut self, status: Status) {
         self.denials =
             if status.hears && status.stored < self.stored { self.denials + 1 } else { 0 };

@@ -1,6 +1,6 @@
 //! The writing of snapshots to the journal.
 //!
-//! A member writes one chunk at a time, so a commit waits behind at most one chunk.
+//! A member writes a snapshot one chunk at a time, so a commit does not wait behind all of it.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;

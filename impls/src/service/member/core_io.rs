@@ -107,8 +107,8 @@ impl<C: Core, M: Machine> Server<C, M> {
 
     /// Compacts the consensus core's log up to the index that all live voters have applied, but
     /// keeps at most `tail_bytes` of applied entries for a slow voter. A short log keeps the core's
-    /// messages small, and the compaction record preserves the core's decided index across a
-    /// restart.
+    /// messages small, and after a restart the core still knows that the compacted entries are
+    /// decided.
     pub(super) fn compact_core(&mut self, out: &mut impl Out<Member<C, M>>) {
         let Some(core) = &self.core else { return };
         let voters = self.members().voters().filter_map(|id| self.peers.get(&id));

@@ -35,7 +35,7 @@ impl<C: Core, M: Machine> Server<C, M> {
     /// snapshot chunk, unless this member withholds its snapshots. The first chunk pins its
     /// snapshot, so a newer one does not restart the transfer.
     ///
-    /// A retransmitted request gets an empty response. On an ordered link it arrives after the
+    /// A request that arrives again gets an empty response. On an ordered link it arrives after the
     /// first response, so it triggers a new request only if the first response was lost.
     pub(super) fn serve(
         &mut self,
@@ -67,7 +67,7 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Discards old entries from the history, and unpins the snapshots that peers no longer need.
+    /// Discards old entries from the history, and unpins snapshots that are unneeded or too old.
     ///
     /// The history keeps the entries after the latest snapshot, and the last 4/3 of a snapshot
     /// interval, or `tail_bytes` if that is more. For a peer that is catching up, it keeps up to

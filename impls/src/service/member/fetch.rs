@@ -31,7 +31,8 @@ pub(super) struct Fetch {
     /// The ticks for which peers were ahead and the consensus core received nothing, up to
     /// [`STALLED_TICKS`]. It jumps to that limit if a peer's core has discarded a needed entry.
     stalled: u32,
-    /// The consensus core's decided index when `advance_fetch` last ran. A change resets `stalled`.
+    /// The core's decided index plus `state.base`, as `advance_fetch` last saw it. A change resets
+    /// `stalled`.
     decided: u64,
     donor: Option<NodeId>,
     /// The request in flight.
@@ -41,7 +42,7 @@ pub(super) struct Fetch {
     age: u32,
     /// The number of statuses from the donor since `request` was last sent, up to [`OVERTAKEN`].
     overtaken: u32,
-    /// The snapshot being received. A complete one stays here until the machine has restored it.
+    /// The snapshot being received. A complete one waits here for the machine to restore it.
     pub(super) partial: Option<Snapshot>,
     /// Fetched entries that are not all applied yet: the donor, the preceding index, the entries.
     #[serde(default)]
@@ -131,10 +132,10 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Chooses the peer to fetch from, among those with at least half of the entries that this
-    /// member lacks. The leader needs its bandwidth for commits, so it is the last choice. The
-    /// leader is chosen only once it has been live for two ticks, which gives the other peers time
-    /// to send their status.
+    /// Chooses the peer to fetch from, among those at least halfway (rounded down) from this
+    /// member's index to the greatest index on offer. The leader needs its bandwidth for commits,
+    /// so it is the last choice. The leader is chosen only once it has been live for two ticks,
+    /// which gives the other peers time to send their status.
     fn choose_donor(&self) -> Option<NodeId> {
         let donors = self.peers.iter().filter(|(_, peer)| self.can_donate(peer));
         let half = donors.clone().map(|(_, peer)| peer.index).max()?.midpoint(self.state.index);

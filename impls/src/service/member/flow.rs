@@ -14,8 +14,8 @@ use crate::protocol::{NodeId, Out};
 use crate::replica::proposals::Name;
 use crate::service::{Body, Core, ELECTION_TICKS, Entry, Machine, Ticket, Timer};
 
-/// The size in bytes from which a message counts as large. A needless retransmission of such a
-/// message costs more than a late retransmission after a loss.
+/// The payload size in bytes from which `Recent` tracks a message. A needless retransmission of
+/// such a message costs more than a late retransmission after a loss.
 pub(super) const LARGE_BYTES: usize = 16 << 10;
 /// The maximum number of messages in `Recent`.
 const REMEMBERED: usize = 256;

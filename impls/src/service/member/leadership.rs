@@ -173,8 +173,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Starts a campaign if this member is the new configuration's designated first leader, as soon
-    /// as a majority of the voters has reached that configuration.
+    /// Starts a campaign if this member is the new configuration's designated first leader, once it
+    /// has stored the starting state and a majority of the voters has reached that configuration.
     fn open_configuration(&mut self, first_leader: NodeId, out: &mut impl Out<Member<C, M>>) {
         if self.state.index > self.state.base || self.reported_leader().is_some() {
             self.election.expected = None;

@@ -99,8 +99,8 @@ impl<C: Core, M: Machine> Server<C, M> {
     }
 
     /// Returns a voter of `next` that blocks the change because it fails `condition`. Every new
-    /// voter must meet the condition, and so must a majority of `next`. Otherwise the next
-    /// configuration could not even undo the change.
+    /// voter must meet the condition, and so must a majority of `next`. Without that majority, the
+    /// next configuration could not even undo the change.
     fn lacking(&self, next: &Membership, condition: impl Fn(NodeId) -> bool) -> Option<NodeId> {
         let failing = || next.voters().filter(|id| !condition(*id));
         let new = failing().find(|id| !self.members().is_voter(*id));

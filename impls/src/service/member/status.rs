@@ -46,7 +46,7 @@ impl<C: Core, M: Machine> Server<C, M> {
     ) {
         let peer = self.peers.get(&to);
         // A running voter must have entry 1: a founder creates it at startup, and any other voter
-        // fetched it before it joined.
+        // fetched it before it became a voter.
         let at_least = u64::from(self.members().is_voter(to));
         let status = Status {
             configuration: self.number(),
