@@ -102,7 +102,7 @@ impl CheckReport {
         entries.filter_map(|entry| entry.name.strip_prefix(LEAVING)).collect()
     }
 
-    /// Returns a hint about speed if the search had to format many states to rule out hash
+    /// Returns a hint about speed if the search had to format states to rule out hash
     /// collisions in Stateright's sets and maps.
     pub(super) fn formatting_line(&self) -> Option<&'static str> {
         self.has_remark(Remark::Formatted).then_some(

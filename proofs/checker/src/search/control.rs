@@ -20,8 +20,8 @@ pub(crate) struct Control {
     pub(crate) strategy: Strategy,
     pub(crate) audit: Option<Audit>,
     pub(crate) recording: Option<Arc<Recording>>,
-    /// The number of distinct states found so far by this process. `elsewhere` counts those of the
-    /// other processes.
+    /// The number of distinct states found so far by this process. `elsewhere` counts those that
+    /// other processes have reported to it in heartbeats.
     distinct: AtomicU64,
     elsewhere: AtomicU64,
     /// The number of states that this process has explored. Counted only if progress is shown.
@@ -29,8 +29,8 @@ pub(crate) struct Control {
     /// The number of bytes that workers have reserved but not yet allocated.
     promised: AtomicU64,
     gauge: memory::Gauge,
-    /// True once the search must end early. The next three flags record a limit or an interrupt as
-    /// the cause; a fault of the model or another process sets none of them.
+    /// Set to abort the search. The next three flags record a limit or an interrupt as the cause.
+    /// An abort by a fault of the model, or by another process, sets none of them.
     ended: AtomicBool,
     too_many: AtomicBool,
     memory_is_full: AtomicBool,
@@ -125,7 +125,8 @@ impl Control {
         self.options.hosts.as_ref().is_some_and(|hosts| hosts.is_elsewhere(worker))
     }
 
-    /// Returns the number of distinct states that all processes have found so far.
+    /// Returns the number of distinct states that this process has found or heard of in heartbeats.
+    /// Process 0 hears from all other processes, but they hear only from process 0.
     pub(crate) fn distinct(&self) -> u64 {
         self.distinct.load(Relaxed) + self.elsewhere.load(Relaxed)
     }

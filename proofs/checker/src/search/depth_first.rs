@@ -120,8 +120,8 @@ struct Driver<'c> {
     visited: Arc<Visited>,
     queues: Arc<Queues>,
     stack: VecDeque<Job>,
-    /// Each state in which one of this worker's counterexamples or examples ends, with the
-    /// generation from which its path can be rebuilt.
+    /// Each state to which this worker's results need a path (`Found::all_ends`), with the
+    /// generation from which that path can be rebuilt.
     paths: Vec<(End, Arc<Generation>)>,
 }
 

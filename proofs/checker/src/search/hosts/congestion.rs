@@ -16,7 +16,7 @@ pub(super) struct Congestion(Arc<Mutex<Vec<Arc<AtomicUsize>>>>);
 const MOST: usize = 64 << 20;
 
 impl Congestion {
-    /// Returns a hook that measures each queue that timely creates. Timely intends this hook for
+    /// Returns a hook that measures each of timely's network queues. Timely intends this hook for
     /// spilling to disk.
     pub(super) fn watch(&self) -> SpillPolicyFn {
         let queues = Arc::clone(&self.0);
