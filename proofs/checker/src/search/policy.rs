@@ -17,15 +17,15 @@ pub(crate) const WIDE: u64 = 1 << 11;
 pub(crate) const WIDE_FOR_SPEC: u64 = 1 << 20;
 
 /// The number of steps that a worker may recompute in a level, for each new step that it takes
-/// there. A worker that recomputes more starts to store wider levels.
+/// there. `Policy::begin_level` adds an allowance to this limit.
 const MOST_REPEATED: u64 = 2;
 
 /// The number of calls of `actions` that a worker may repeat, for each state that it has explored.
-/// A worker that repeats more starts to store wider levels.
+/// `Policy::begin_level` adds an allowance to this limit.
 const MOST_LISTED_AGAIN: u64 = 3;
 
-/// One worker's choice between storing and recomputing levels. The choice changes no count and no
-/// verdict, so workers need not agree.
+/// One worker's choice between storing and recomputing levels. A recomputed level has the same
+/// states as a stored one, so workers need not agree.
 #[derive(Default)]
 pub(crate) struct Policy {
     /// The number of states above which a level is recomputed, or `None` if all levels are stored.

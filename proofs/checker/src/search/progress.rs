@@ -82,7 +82,7 @@ impl Progress {
         let expected = self.expected.map(|all| format!(" of {}", count(all))).unwrap_or_default();
         let (states, rate) = (count(distinct), count(rate as u64));
         // Omit the estimate of the remaining room from the first line: that early, most of the used
-        // memory belongs to the program, not to its states.
+        // memory may belong to the program, not to its states.
         let room = memory::room_for_states(distinct).filter(|_| self.distinct > 0);
         let room = room.map(|room| format!(", memory for about {} more", count(round(room))));
         let room = room.unwrap_or_default();

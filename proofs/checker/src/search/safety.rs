@@ -33,8 +33,8 @@ pub(crate) struct Decided {
     pub(crate) audit: Option<PartialAudit>,
     /// The index in the outcome of each `leads_to` property whose premise never held.
     pub(crate) without_cause: Vec<usize>,
-    /// True if the search has used the slow `Debug` form of states, because `Hash` may confuse
-    /// states that contain Stateright's sets. The report then has a remark about it.
+    /// True if the report should remark that the search formatted states with `Debug`, which is
+    /// slow. The search does so because `Hash` may confuse states that contain Stateright's sets.
     pub(crate) has_formatted: bool,
     /// The classes of actions that were taken, and whose every step led outside the boundary.
     pub(crate) leaving: Vec<&'static str>,
@@ -143,7 +143,7 @@ pub(crate) fn decide(
     Decided { outcome, failure, audit, without_cause: Vec::new(), has_formatted, leaving }
 }
 
-/// Returns the names of the action classes that were taken, and whose every step left the boundary.
+/// Returns the action classes that were taken, and whose every step is known to leave the boundary.
 fn always_leaving(actions: &[ActionCount], found: &[Found]) -> Vec<&'static str> {
     let left = |class: usize| found.iter().map(|part| part.left_boundary[class]).sum::<u64>();
     let taken = actions.iter().enumerate().filter(|(_, action)| action.taken > 0);

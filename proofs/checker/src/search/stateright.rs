@@ -98,7 +98,7 @@ struct Found<S, A> {
     distinct: u64,
     generated: u64,
     depth: u32,
-    /// Set if an interrupt or `max_states` ended the search.
+    /// Set if an interrupt ended the search, or if the search found more than `max_states` states.
     cut: Option<Cut>,
     /// Set if the search met a state deeper than `max_depth`.
     too_deep: Option<Cut>,

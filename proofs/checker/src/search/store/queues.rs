@@ -16,7 +16,7 @@ type ByDepth = BTreeMap<u32, VecDeque<Block>>;
 pub(crate) struct Queues(Vec<Mutex<ByDepth>>);
 
 impl Queues {
-    /// Creates an empty queue for each of `workers` workers.
+    /// Creates the storage for the blocks of `workers` workers. It starts out empty.
     pub(crate) fn new(workers: usize) -> Self {
         Self((0..workers).map(|_| Mutex::default()).collect())
     }

@@ -120,8 +120,8 @@ impl Tables {
         Self(if is_dense { (0..8).map(|_| Table::dense()).collect() } else { vec![Table::new()] })
     }
 
-    /// Returns the index of the table for `word`. Uses middle bits, because the low bits already
-    /// choose a worker's shard, and the high bits choose a slot in the table.
+    /// Returns the index of the table for `word`. Uses middle bits, because the low bits can be
+    /// equal throughout a worker's shard, and the high bits choose a slot in the table.
     #[inline]
     fn index(&self, word: u64) -> usize {
         (word >> 16) as usize & (self.0.len() - 1)
