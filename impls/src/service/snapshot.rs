@@ -63,7 +63,8 @@ fn size(part: &Bytes) -> usize {
     part.len() + 2
 }
 
-/// Splits `parts` into chunks of about `limit` bytes without copying, and appends them to `chunks`.
+/// Splits `parts` without copying into chunks of at most about `limit` bytes, and appends them to
+/// `chunks`.
 pub(super) fn append_chunks(chunks: &mut Vec<Chunk>, parts: Vec<Bytes>, limit: usize) {
     let limit = limit.max(1);
     let mut pieces = Vec::with_capacity(parts.len());

@@ -43,7 +43,7 @@ fn a_read_waits_for_a_round_that_began_after_it<C: Core>() {
     for id in [1, 2] {
         service.cluster.give(0, Event::Request(Request::Read(RequestId(id), Bytes::new())));
     }
-    // Deliver only the first round's two `Confirm` messages. The second follower's response arrives
+    // Drop all `Confirm` messages but the first round's two. The second follower's response arrives
     // after that round has ended, and must not count for the next round.
     let mut confirmations = 0..2;
     service.deliver_if(&mut |letter| {

@@ -141,7 +141,7 @@ fn short_name(name: &'static str) -> &'static str {
     path.rsplit("::").next().unwrap_or(path)
 }
 
-/// Runs the search, and adds notes on unused options, goals and the time limit to its report.
+/// Runs the search, and adds notes to its report, such as those on unused options.
 fn run(
     instance: Instance,
     options: &Options,
@@ -149,8 +149,8 @@ fn run(
     timeout: Option<Duration>,
     unused: Vec<String>,
 ) -> Result<CheckReport, Fault> {
-    // A goal of `until_reached` must be a `sometimes` property that is not temporal, because
-    // temporal properties are decided after the search. Only those have a `fairness`.
+    // A goal of `until_reached` must be a `sometimes` property that is not temporal, because the
+    // search does not decide temporal properties state by state. Only they have a `fairness`.
     let is_goal = |it: &&PropertyInfo| it.kind == "sometimes" && it.fairness.is_none();
     let goals: Vec<_> = instance.properties.iter().filter(is_goal).map(|it| it.name).collect();
     let unknown = unknown_names("until_reached", "`sometimes` property", &strategy.goals, &goals);

@@ -29,8 +29,8 @@ use crate::{Untyped, UntypedAction, UntypedModel, fingerprint};
 pub(crate) const BUDGET: u64 = 64 << 20;
 /// The minimum size in bytes that a state counts for in the budget of the hash collision check.
 const SMALLEST: u64 = 128;
-/// The number of states, among those compared by their `Debug` form, that are copied whole. For
-/// later states, a digest of the properties' values takes the place of the copy.
+/// The number of calls of `compare_form` that get a copy of the state. Later calls get a digest of
+/// the properties' values instead.
 const KEPT: u64 = 256;
 /// The budget of the determinism check, which computes the successors of a state again: the total
 /// size in bytes of the states that it checks before it starts to sample. A state costs at least
@@ -76,7 +76,7 @@ pub(crate) struct Audit {
     pub(crate) to_repeat: Sample<REPEATED, { REPEATED / 4 }>,
     /// The sample of self-loops (steps that keep the fingerprint) to check for a hash collision.
     pub(crate) loops: Sample<{ 1 << 18 }, { 1 << 16 }>,
-    /// The number of states that were compared by their `Debug` form.
+    /// The number of states that `compare` has formatted and passed to `compare_form`.
     formatted: AtomicU64,
     /// The number of calls of `size_of`. The field `size` has its latest measurement, in bytes.
     sampled: AtomicU64,
@@ -115,9 +115,10 @@ impl Audit {
         }
     }
 
-    /// Estimates the size of `state` in bytes. About one call in 16 measures its state, and the
-    /// others return the last measurement. The size is the length of the `Debug` form if states are
-    /// compared by that form, and otherwise the larger of the hashed and the inline size.
+    /// Estimates the size of `state` in bytes, and returns at least `SMALLEST`. About one call in
+    /// 16 measures its state, and the others return the last measurement. The size is the length of
+    /// the `Debug` form if states are compared by that form, and otherwise the larger of the hashed
+    /// and the inline size.
     fn size_of(&self, state: &dyn Fn() -> Untyped) -> u64 {
         let sampled = self.sampled.fetch_add(1, Relaxed);
         if sampled < 2 || sampled.is_multiple_of(16) {
@@ -245,7 +246,7 @@ impl Audit {
         }
     }
 
-    /// Records a collision if [adjacent sets](neighbours) make the hash of `state` ambiguous.
+    /// Records a collision if [adjacent sets](neighbours) may make the hash of `state` ambiguous.
     pub(crate) fn inspect_sets(&self, state: &dyn Debug, large_numbers: Vec<u64>) {
         if large_numbers.is_empty() {
             return;

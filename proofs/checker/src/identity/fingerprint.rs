@@ -17,8 +17,8 @@ pub fn fingerprint<T: Hash>(value: &T) -> u64 {
     fingerprint_and_digests(value).0
 }
 
-/// Returns the fingerprint of `value`, and whether it hashed a `u64` above `u32::MAX`. Such a
-/// number may be the digest of a member of one of Stateright's sets.
+/// Returns the fingerprint of `value`, and whether `write_u64` got a number above `u32::MAX`. Such
+/// a number may be the digest of a member of one of Stateright's sets.
 #[inline]
 pub(crate) fn fingerprint_and_digests<T: Hash>(value: &T) -> (u64, bool) {
     let mut hasher = Fingerprinter::new();
@@ -37,15 +37,15 @@ const BUFFER: usize = 192;
 
 /// A hasher that buffers small writes, because SipHash is faster on one large slice.
 ///
-/// A `usize` or `isize` is usually a length or an enum's discriminant. It takes one byte if it is
-/// below [`ESCAPE`] and not negative, and nine otherwise. Other numbers take their bytes in memory,
-/// so all little-endian machines agree on them.
+/// A single `usize` or `isize` is usually a length or an enum's discriminant. It takes one byte if
+/// it is below [`ESCAPE`] and not negative, and nine otherwise. Other numbers, and the items of a
+/// slice of integers, take their full width.
 struct Fingerprinter {
     buffer: [u8; BUFFER],
     used: usize,
     /// The hash of the bytes before those in the buffer, if there are any.
     sip: Option<SipHasher13>,
-    /// The bitwise OR of all `u64` values written so far.
+    /// The bitwise OR of all values passed to `write_u64` so far.
     words: u64,
 }
 

@@ -44,7 +44,7 @@ fn sets_of_member(member: &[u8]) -> u64 {
         // to tell where the set ends in the sequence of hashed digests.
         return 1;
     }
-    // If the member contains several sets, its hash does not show which of them holds an element.
+    // If the member contains several sets, its hash may not show which of them holds an element.
     // Digest the member's whole text then, because only the text around the sets identifies it.
     if enter_set(&mut { rest }) { read(member) } else { fingerprint(&read_set(&mut rest, read)) }
 }

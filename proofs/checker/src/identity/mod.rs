@@ -97,8 +97,8 @@ impl<S> Identity<S> {
         Self { keying: Keying::WithSets, same: Some(|a, b| form::same(a, b)) }
     }
 
-    /// Creates an identity for an actor system, whose interning tables compute the key. That key
-    /// only hashes the history, so `same` compares histories to detect hash collisions.
+    /// Creates an identity for an actor system, whose interning tables compute the key. They tell
+    /// histories apart by hash alone, so `same` compares histories to detect hash collisions.
     pub(crate) fn audited_by(same: fn(&S, &S) -> bool) -> Self {
         Self { keying: Keying::WithSets, same: Some(same) }
     }
@@ -121,7 +121,7 @@ impl<S> Identity<S> {
     }
 
     /// Returns the function whose result is hashed in place of a state, if there is one. Keys from
-    /// two calls of this method are not comparable, because each may have its own pool of states.
+    /// two calls of this method may not be comparable, because each can have its own `Pool`.
     pub(crate) fn key(&self) -> Option<Arc<Key<S>>>
     where
         S: Plain,

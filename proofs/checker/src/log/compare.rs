@@ -7,8 +7,8 @@ use crate::report::{brief, shortened};
 /// A difference between a logged state and the model's state.
 pub(super) struct Differs {
     pub(super) why: String,
-    /// True if the logged state is malformed: it has a field or a type of value that the model's
-    /// states lack. False if another state of the model might match it.
+    /// True if the logged state counts as malformed, for example because it names an unknown field
+    /// or puts a number in quotes. False for an ordinary mismatch.
     pub(super) unknown: bool,
 }
 

@@ -59,7 +59,7 @@ enum Failure {
     Parameter(Disabled),
     /// The model or the search has reached a fixed limit, or the search was interrupted.
     Undecided(String),
-    /// The line reports a field or a type of value that no state of the model has.
+    /// The logged state counts as malformed, for example because it names an unknown field.
     Malformed(String),
 }
 
@@ -84,7 +84,8 @@ struct Search<'l> {
     inserted: usize,
     seen: HashSet<(usize, u64)>,
     /// The pending moves, as (matched lines, steps inserted since the last match, move, node). The
-    /// heap yields the most matched lines first, and among those the fewest inserted steps.
+    /// heap yields the most matched lines first, and among those the fewest inserted steps. An
+    /// `Insert` move counts the step that it will insert.
     queue: BinaryHeap<(usize, Reverse<usize>, Next, Reverse<usize>)>,
 }
 
@@ -176,6 +177,7 @@ impl Instance {
 
 impl Search<'_> {
     /// Returns the last node of the longest matching run, and the failure that ended it, if any.
+    /// A malformed line ends the search at once, at the node that found it.
     fn run(&mut self) -> (usize, Option<Failure>) {
         let mut farthest: Option<((usize, bool), usize, Failure)> = None;
         while let Some(&(line, Reverse(row), next, Reverse(at))) = self.queue.peek() {

@@ -6,8 +6,8 @@ use std::collections::VecDeque;
 use super::Steps;
 use crate::{Untyped, UntypedAction};
 
-/// The capacity of each cache of states, and the factor between the caches' spacings: the first
-/// cache takes states at any depth, the second at multiples of 32, the third of 1,024, and so on.
+/// The capacity of each cache of states, and the factor between the caches' spacings: 1, 32,
+/// 1,024 and 32,768. A state goes into the last cache whose spacing divides its depth.
 const WIDTH: usize = 32;
 
 /// A node of the tree.
