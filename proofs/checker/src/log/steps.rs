@@ -31,8 +31,8 @@ pub(crate) trait Steps: Send + Sync {
     /// Translates a logged action into the model's own. See [`Spec::logged_action`].
     fn translated(&self, state: &Untyped, action: &UntypedAction) -> UntypedAction;
 
-    /// Returns `state` as JSON, with null for the struct fields and sequence items that the logged
-    /// state `logged` does not name.
+    /// Returns `state` as JSON. Struct fields and sequence items that the logged state `logged`
+    /// does not name may be replaced with null.
     fn projected(&self, state: &Untyped, logged: &Value) -> Value;
 }
 

@@ -40,7 +40,7 @@ pub struct Classes<M: Model> {
     /// Compares two actions, which sleep sets need. Only `of_spec` sets it.
     pub(crate) same_action: Option<Same<M::Action>>,
     pub(crate) identity: Identity<M::State>,
-    /// Set for an actor system. It creates the interning tables, which compute the keys of states.
+    /// Set by `of_actors`. It creates the interning tables, which compute the keys of states.
     pub(crate) intern: Option<Arc<InternOf<M>>>,
     /// The names of the properties that are declared to read only an actor system's history.
     pub(crate) of_history: Vec<&'static str>,
@@ -309,8 +309,8 @@ impl<M: Model> Classes<M> {
         Self { lanes, lane_of, ..self }
     }
 
-    /// Returns the function whose result is hashed in place of a state, if there is one. For an
-    /// actor system, also returns the new interning tables that this function uses.
+    /// Returns the function whose result is hashed in place of a state, if there is one. If
+    /// `intern` is set, also returns the new interning tables that this function uses.
     pub(crate) fn keys(&self, model: &Arc<M>) -> Keys<M::State>
     where
         M: Model<State: Plain, Action: PlainAction> + Send + Sync + 'static,
@@ -320,8 +320,8 @@ impl<M: Model> Classes<M> {
         (Some(key), Some(system))
     }
 
-    /// Returns the model's properties, except those that `spec_model!` has generated and that the
-    /// deadlock check or a step property of these settings replaces.
+    /// Returns the model's properties, except those that `spec_model!` has generated and that these
+    /// settings override, with their choice of final states or with a step property.
     pub(crate) fn properties(&self, model: &M) -> Vec<Property<M>> {
         let is_replaced = |name| match name {
             NO_DEADLOCK => !self.defers_deadlock,

@@ -28,14 +28,15 @@ pub struct Prepared {
     pub model: UntypedModel,
     /// The model's classes of actions, step properties, temporal properties and other settings.
     pub classes: Classes<UntypedModel>,
-    /// The search compiled for the model's own types, which is faster than the type-erased one.
+    /// The fast search, on the model's own types or on the packed states of an actor system.
     /// `None` for a mutant, and after `judged_by`.
     typed: Option<Arc<dyn Explore>>,
     /// A variant of this model that identifies states by `Hash` alone. It exists only if this
     /// model's key function may format states with `Debug`, which is slow. `Engine::Bisim` tries
     /// the variant first.
     unformatted: Option<Box<Prepared>>,
-    /// Set when the key function formats a state with `Debug`. It only adds a remark to the report.
+    /// Set when the slow key function of a model with an `unformatted` variant formats a state with
+    /// `Debug`. It only adds a remark to the report.
     has_formatted: Arc<AtomicBool>,
     pub(crate) strategy: Strategy,
 }

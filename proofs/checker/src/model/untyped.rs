@@ -130,8 +130,8 @@ pub struct UntypedModel {
     /// True if the states outside the boundary are excluded. See [`Classes::within_boundary_only`].
     only_within: bool,
     pub(crate) comparison: Comparison,
-    /// True if the model can compute a state's representative under symmetry. A search with
-    /// symmetry needs representatives to check for hash collisions.
+    /// True if the typed model's `Classes::representative` is set. A search with symmetry needs
+    /// that function to check for hash collisions.
     pub(crate) has_representative: bool,
 }
 

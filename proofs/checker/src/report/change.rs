@@ -87,7 +87,7 @@ fn members(path: &str, old: &[Value], new: &[Value]) -> Option<Vec<Change>> {
     let is_clear = |item: &&Value| !old[..same].contains(item);
     let is_appended = new_end.iter().skip(kept.len()).eq(come.iter().copied());
     // In a sorted set, the position of a new member is implied. Only the order of numbers can be
-    // verified here, so any other list counts as sorted.
+    // verified here, so a list without numbers counts as sorted.
     let may_be_set = new.is_sorted_by_key(Value::as_f64);
     let gone_changes = gone.iter().map(|item| member(path, Some(item), None));
     let changes = gone_changes.chain(come.iter().map(|item| member(path, None, Some(item))));
@@ -149,7 +149,7 @@ fn is_variant(fields: &Map<String, Value>) -> bool {
 }
 
 /// The fields that extensions add to a published specification, each paired with a published field
-/// that identifies its struct. A printed trace omits an added field while it is null or 0.
+/// that identifies its struct. A printed struct omits an added field while it is null or 0.
 const EXTENSIONS: [(&str, &str); 4] =
     [("ghost", "messages"), ("mlog", "mterm"), ("snapshot", "voted_for"), ("synced", "voted_for")];
 

@@ -152,8 +152,8 @@ impl<'a> Reader<'a> {
         Value::Object(runs)
     }
 
-    /// Consumes the contents of braces. Returns a struct or map as an object, and a set as an
-    /// array. The array is sorted, because a hash set prints its members in any order.
+    /// Consumes the contents of braces. Returns a struct or nonempty map as an object, and anything
+    /// else as an array, which is sorted because a hash set prints its members in any order.
     fn fields(&mut self) -> Value {
         let (mut fields, mut members) = (Map::new(), Vec::new());
         while !self.closes() {

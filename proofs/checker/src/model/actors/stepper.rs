@@ -14,7 +14,7 @@ use super::system::{Action, Event, Reaction, System, View};
 const CACHED: usize = 7 << 13;
 
 /// The number of a worker's first steps during which it bypasses the cache for properties that are
-/// declared `history_only`. This detects a property that reads more than the history.
+/// declared `history_only`. This can detect a property that reads more than the history.
 const TESTED: u64 = 1 << 14;
 
 pub(crate) struct Stepper {

@@ -54,7 +54,7 @@ pub(crate) trait System: Send + Sync {
     /// Converts `action` to the user's `ActorModelAction`.
     fn action(&self, action: Action) -> Box<dyn Any>;
 
-    /// Describes the first two unequal values that had the same hash, if there were any.
+    /// Describes the first two unequal actor states, storages or messages with one hash, if any.
     fn lossy_hash(&self) -> Option<String>;
 
     /// Returns the size of the largest group of local states or messages that differ only in what

@@ -25,7 +25,7 @@ impl Prepared {
     }
 
     /// Searches with states identified by `Hash` alone, if `unformatted` exists and the engine is
-    /// `Bisim`. Otherwise, or if that hash may confuse two states, uses the model's slower key.
+    /// `Bisim`. Otherwise, or if that hash may confuse two states, uses the model's own key.
     fn decide_by_either_key(&self, options: &Options) -> Decided {
         let Some(plain) = self.unformatted.as_deref().filter(|_| options.engine == Engine::Bisim)
         else {
