@@ -88,7 +88,7 @@ impl Subhistory {
 #[derive(Debug, Default)]
 pub(crate) struct Plan {
     pub(crate) subhistories: Vec<Subhistory>,
-    /// The name of the file format, or `None` if the check reached a limit while reading.
+    /// The name of the file format, or `None` if the check stopped before the search began.
     pub(crate) format: Option<&'static str>,
     pub(crate) has_tuples: bool,
     /// True if two records with times begin in the same line.
@@ -174,7 +174,7 @@ impl Plan {
         Ok(plan)
     }
 
-    /// Adds to `lenient` and `strict` each assumption that applies to at least one operation.
+    /// Adds the assumptions that apply to at least one operation to `lenient`, `strict` or both.
     fn note(&mut self, conventions: Conventions, missing: &Missing) {
         let all = || {
             let keys = self.subhistories.iter();

@@ -53,7 +53,7 @@ fn refuse_other_keys(requests: &[Request]) -> Result<(), ReadError> {
     };
     let Some(read) = requests.iter().find(names_key) else { return Ok(()) };
     // Suggest `--key-tuples false` only if the argument matches no key of a write. Otherwise that
-    // option would merge different keys and cause a false violation.
+    // option could merge different keys and cause a false violation.
     let mut parts = read.input.members().iter().flat_map(|it| it.members().iter().chain([it]));
     let is_key = keys.contains(&read.input) || parts.any(|part| keys.contains(part));
     let other =

@@ -14,7 +14,8 @@ pub(crate) enum Ending {
     EmptyOutput,
     /// The operation failed and took no effect.
     Failed { has_error: bool },
-    /// The record has the type `info`, or has null in the field where others state their success.
+    /// The record has the type or status `info`, or it has a null or empty value in the field
+    /// where other records state their success.
     Unknown,
     /// The record reports an error or a timeout, so the operation may or may not have taken effect.
     Error,

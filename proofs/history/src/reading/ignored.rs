@@ -49,7 +49,7 @@ const SUCCESSES: Names = &[
     "accepted",
     "completed",
 ];
-/// The last words of field names, such as `fail_reason`, whose value may describe the outcome.
+/// The last words of field names, such as `close_reason`, whose value may describe the outcome.
 const MESSAGES: Names = &["reason", "msg", "message", "cause", "detail", "details", "state"];
 /// The last words in the names of fields that hold a status.
 const CODES: Names = &["status", "code", "outcome", "rc", "http", "grpc"];
