@@ -86,8 +86,8 @@ impl<'m> Builder<'m> {
                 break;
             }
             for (label, target) in linked.steps(position) {
-                // Read the step's fairness keys from its label. Stateright's `eventually` is fair
-                // to every step and has no entry there, so a missing entry means key 0.
+                // Read the step's fairness keys from its label. A Stateright `eventually` with no
+                // declared fairness has no entry there, and gives every step the key 0.
                 let key = |index, _: &_| *linked.labels[label].get(index).unwrap_or(&Some(0));
                 let conditions = *labels[label].get_or_insert_with(|| self.conditions_by(key));
                 steps.push((conditions, self.reach(linked, &mut order, target, Some(id))));

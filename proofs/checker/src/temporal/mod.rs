@@ -36,8 +36,8 @@ pub(crate) use shortcut::{OUTSIDE, Shortcut};
 
 type Decided = PropertyOutcome<Untyped, UntypedAction>;
 
-/// The maximum number of states to explore for the graph, if the search stopped early (at a
-/// violation, for example) and left no recording.
+/// The maximum number of states to explore for the graph, if the search left no recording and
+/// stopped early for a reason other than `max_states` or `max_depth`, such as a violation.
 const EXPLORED_AGAIN: u64 = 1 << 16;
 
 /// Decides the temporal properties, which are the last ones of the outcome of a search. Returns
@@ -72,7 +72,7 @@ pub(crate) fn decide(
         }
     };
     let Findings { figures, cut, lacks_cause } = match decided {
-        // Ignore a failure to build the graph if the search ended early. The early end already
+        // Ignore a failure to build the graph if `has_stopped` is set. The early stop already
         // explains why the temporal properties are undecided.
         Err(_) if has_stopped => return Ok(Vec::new()),
         decided => decided?,
@@ -100,8 +100,8 @@ struct Findings {
     lacks_cause: Vec<bool>,
 }
 
-/// Records that no property has a lasso. The search has already shown this without a graph, by the
-/// check in `Shortcut`.
+/// Records for each property that no lasso was found. The graph-free check in `Shortcut` has ruled
+/// one out among the states that the search has explored.
 fn decide_by_shortcut(
     shortcut: &Shortcut,
     properties: &[Property],

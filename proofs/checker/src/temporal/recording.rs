@@ -21,11 +21,11 @@ pub(super) const BLOCK: usize = 1 << 12;
 /// The recording of one search.
 pub(crate) struct Recording {
     model: UntypedModel,
-    /// The temporal properties that the model's `Classes` declare. Stateright's `eventually`
-    /// properties are not among them: the workers evaluate those on the model's own types.
+    /// The temporal properties that the model's `Classes` declare, except those without instances.
+    /// The workers evaluate them on a type-erased copy of each state.
     declared: Vec<Property>,
-    /// For each Stateright `eventually` property that is checked, its index among the model's
-    /// `eventually` properties.
+    /// For each Stateright `eventually` property that is checked but is not in `declared`, its
+    /// index among the model's `eventually` properties.
     goals: Vec<usize>,
     fairness: Vec<FairActions<UntypedModel>>,
     /// The logs of the workers that have stopped recording.
@@ -150,7 +150,7 @@ impl Recorder {
         }
         let Some(active) = self.0.as_deref_mut() else { return };
         let Recording { model, declared, goals, .. } = &*active.recording;
-        // Each property gets two bits: the low one for its cause, and the high one for its goal.
+        // Each property instance gets two bits: the low one for its cause, the high for its goal.
         // The cause of an `eventually` is always true.
         let pair = |&goal| if holds(goal) { 0b11 } else { 0b01 };
         let mut facts = goals.iter().rev().fold(0, |facts, goal| facts << 2 | pair(goal));

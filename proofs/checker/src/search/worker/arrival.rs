@@ -70,8 +70,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
             && backlog.sum::<usize>() < BACKLOG
     }
 
-    /// Delivers all buffered states. If this worker has found a new state of the next level, it
-    /// then notifies every worker of this process, itself included, that the level has work.
+    /// Delivers all buffered states. If this worker has found a state to explore in the next level,
+    /// it then notifies every worker of this process, itself included, that the level has work.
     pub(super) fn end_level(&mut self, send: &mut dyn FnMut(Batch)) {
         let workers = self.outgoing.len();
         for shard in (self.index..workers).chain(0..self.index) {

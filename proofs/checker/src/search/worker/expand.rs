@@ -135,8 +135,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     }
 
     /// Checks and records the step that was just taken. Buffers its next state for look-up, unless
-    /// the step is a self-loop, the state was reached recently, or the state is outside the
-    /// boundary and decides no property.
+    /// the step is a self-loop, the state was reached recently, or the state is known to lie
+    /// outside the boundary and to decide no property.
     #[inline]
     fn follow(
         &mut self,

@@ -120,8 +120,8 @@ struct Worker<M: Model> {
     named: Vec<M::Action>,
     names: Names,
     cursor: Cursor,
-    /// The fingerprints of the current state's successors so far, for the determinism check. Empty
-    /// under symmetry reduction.
+    /// The fingerprints that the worker has computed for successors of the current state, for the
+    /// determinism check. Empty under symmetry reduction.
     reached: Vec<u64>,
     /// Discarded states, whose allocations later steps reuse.
     old: Vec<M::State>,

@@ -22,7 +22,7 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
     /// end the search before this one learns of it, and the state would then seem lost.
     ///
     /// # Panics
-    /// If a sleep set must not skip the step, because it leaves the boundary or decides a property.
+    /// If the skipped step leaves the boundary or decides a step property.
     #[inline]
     pub(super) fn note_sleeping_step(&mut self, state: &M::State, action: &M::Action) {
         if !cfg!(debug_assertions) || self.control.options.hosts.is_some() {
@@ -43,8 +43,8 @@ impl<M: Model<State: Plain, Action: PlainAction>> Worker<M> {
         }
     }
 
-    /// In a debug build, asserts that the search has reached the next states of all skipped steps.
-    /// Call this once all states up to `depth` have arrived.
+    /// In a debug build, asserts that the search has reached the states in `expected`, unless it
+    /// has ended early or `depth` exceeds `max_depth`. All states up to `depth` must have arrived.
     ///
     /// # Panics
     /// If a sleep set has hidden a reachable state.

@@ -36,7 +36,8 @@ pub(crate) struct Search<M: Model> {
     key: Option<Arc<Key<M::State>>>,
     eraser: Eraser<M>,
     /// True for an actor system whose states are packed, and costly to inspect. The search then
-    /// omits the boundary test before a look-up, and leaves the hash collision check to the model.
+    /// leaves the hash collision check to the model, and tests the boundary before a look-up only
+    /// if `only_within` is set.
     pub(crate) is_packed: bool,
     /// True if a step that leaves the boundary is disabled ([`Classes::within_boundary_only`]).
     pub(super) only_within: bool,
@@ -54,7 +55,7 @@ pub(crate) trait Explore: Send + Sync {
     /// Runs the search, and returns the results of each worker.
     fn run(self: Arc<Self>, control: &Arc<Control>) -> Vec<Found>;
 
-    /// Returns the tables of interned local states and messages, if the model is an actor system.
+    /// Returns the tables of interned local states and messages, if this search has any.
     fn system(&self) -> Option<Arc<dyn System>> {
         None
     }

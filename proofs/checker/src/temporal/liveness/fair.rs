@@ -12,7 +12,7 @@ pub(super) struct Component {
 }
 
 /// Returns the fair component to report, if any. Prefers a cycle or a dead end to a state that
-/// stutters although a step is enabled, and then the component nearest to an initial state.
+/// stutters although a step is enabled, and then the component with the shortest stem.
 pub(super) fn first(graph: &Graph, claim: &Claim, region: &Region) -> Option<Component> {
     let mut search = Search::new(graph, claim, region);
     search.pending.push(region.states().collect());

@@ -25,7 +25,7 @@ pub struct Graph {
     /// For each explored state, the index of its first edge in `edges`.
     first_edges: Vec<usize>,
     edges: Vec<Edge>,
-    /// For each state, the index in `sets` of the fairness conditions that are enabled in it.
+    /// For each explored state, the index in `sets` of the fairness conditions enabled in it.
     enabled: Vec<u32>,
     /// For each state, the index in `sets` of the predicates that are true in it.
     facts: Vec<u32>,
