@@ -31,7 +31,7 @@ pub(crate) struct Reply {
     value: Option<Datum>,
     /// The field `value` of the record itself, unless it is the argument.
     flat_value: Option<Datum>,
-    /// The names of the unknown fields of the output, or `None` if the output is not a map.
+    /// The names of the output's unknown, non-zero fields, or `None` if the output is not a map.
     unread: Option<Vec<String>>,
     found: Option<bool>,
     swapped: Option<bool>,
@@ -256,7 +256,7 @@ impl Reply {
     fn refuse_ambiguity(&self) -> Result<(), String> {
         let is_stated = match self.verb.function() {
             // A `cas` request can succeed and still report a mismatch in an unrecognized word. So a
-            // success status does not settle its outcome, and `self.swapped` must be known.
+            // success status is not enough to ignore such a word: `self.swapped` must be known.
             Function::Cas => self.swapped.is_some(),
             _ => self.says(Status::Ok).is_some() || self.found.is_some(),
         };

@@ -25,7 +25,7 @@ const CALL: Names = &["call", "start", "begin", "invoke", "invoked"];
 const RETURN: Names = &["return", "ret", "end", "finish", "complete", "completed", "returned"];
 /// The suffixes that the name of a time field may have, as in `start_ns`.
 const UNITS: Names = &["", "time", "timestamp", "at", "ts", "ns", "us", "ms"];
-/// Values of a return time that mean "never returned", besides status words such as `timeout`.
+/// Words that mean "never returned" in place of a return time. `is_never` accepts others too.
 const NEVER: Names = &["never", "inf", "+inf", "##inf", "infinity", "nan", "n/a"];
 const PROCESS: Names = &["clientid", "client", "process", "thread"];
 const FUNCTION: Names = &["f", "op", "operation", "function", "method", "kind", "type"];
@@ -271,7 +271,8 @@ fn times(record: &mut Fields) -> Result<(Time, Option<Time>), String> {
     Ok((call, end))
 }
 
-/// Returns whether the value of a return time field means that the call never returned.
+/// Returns whether the value of a return time field means that the call never returned. The
+/// caller checks for the times -1 and `i64::MAX`, which mean the same.
 fn is_never(value: &Datum) -> bool {
     match value {
         Datum::Text(text) | Datum::Number(text) if !is_none(value) => {

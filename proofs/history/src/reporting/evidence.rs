@@ -8,7 +8,7 @@ use crate::interpreting::request::Request;
 use crate::interpreting::wrappers::{contents, seen};
 use crate::object::{Function, Object};
 
-/// The maximum number of reads per conflict, and of values per read, that are traced to writes.
+/// The maximum number of reads per conflict, and of values per read, that `sources` looks at.
 const TRACED: usize = 3;
 
 /// Extends `conflict` with completed writes that its last reads may have seen or, for a mutex, with

@@ -14,9 +14,8 @@ use crate::searching::explain::accesses;
 use crate::specification::Operation;
 use crate::value::Value;
 
-/// Returns whether another initial value may explain a conflict: the conflict is one operation that
-/// no write precedes, or its last read is of a register that no earlier completed operation
-/// accessed. Returns false if a failed write of the value is the likelier cause.
+/// Returns whether another initial value may explain a conflict, for example one that consists of a
+/// single read that no write precedes. Returns false if a failed write is the likelier cause.
 pub(super) fn may_show_initial_value(key: KeyReport<'_>) -> bool {
     if matches!(key.decision, Decision::Conflict(ids) if blames_failed_write(key.of, ids)) {
         return false;
@@ -40,8 +39,8 @@ pub(super) fn may_show_initial_value(key: KeyReport<'_>) -> bool {
         && accesses(&last.call, false).iter().any(is_first)
 }
 
-/// Returns a hint if a result in the conflict differs from some argument only in that one is a
-/// string and the other a number, such as `"2"` and `2`.
+/// Returns a hint if one of the conflict's last `max_answers` results differs from some argument
+/// only in that one is a string and the other a number, such as `"2"` and `2`.
 pub(super) fn text_and_number(key: KeyReport<'_>, max_answers: usize) -> Option<String> {
     let witness = key.witness();
     let mut answers =

@@ -69,8 +69,8 @@ impl Counter {
 }
 
 /// A relaxed counter that does not track which unfinished adds have taken effect. It lets a result
-/// differ from the count if the difference is within the bounds of those adds, and is a multiple of
-/// their greatest common divisor. The field is the initial count, if it is known.
+/// differ from the count only if the difference is within the bounds of those adds, and is a
+/// multiple of their greatest common divisor. The field is the initial count, if it is known.
 struct Bounds(Option<i64>);
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
