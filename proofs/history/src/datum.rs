@@ -18,7 +18,7 @@ pub(crate) enum Datum {
     Int(i64),
     /// A number that is not an `i64`, as an exact, normalized string.
     Number(Arc<str>),
-    /// A string, a keyword or a symbol.
+    /// A string, a character, a keyword or a symbol.
     Text(Arc<str>),
     List(Arc<[Datum]>),
     /// The elements of a set, sorted.

@@ -203,8 +203,8 @@ impl WalkReport {
     pub fn findings(&self) -> String {
         let is_open = |property: &&WalkedProperty| property.verdict == Finding::Undecided;
         let open = self.properties.iter().filter(is_open).count();
-        // After a violation, only count the undecided properties if there are more than two. A long
-        // list of them would hide the violation.
+        // After a violation, print only the number of undecided properties if it exceeds two. A
+        // long list of them would hide the violation.
         let counts_open = open > 2 && self.violated().is_some();
         let listed = self.properties.iter().filter(|property| !(counts_open && is_open(property)));
         let mut lines: Vec<_> = listed.map(WalkedProperty::line).collect();

@@ -78,8 +78,8 @@ pub(super) struct Walker<'r> {
     rules: &'r Rules<'r>,
     rng: Rng,
     tally: Tally,
-    /// For each `sometimes` check, the latest walk that reached it within the boundary and within
-    /// three quarters of the depth limit. Later walks may continue from there.
+    /// For each `sometimes` property of states or steps, the latest walk that reached it within the
+    /// boundary and within three quarters of the depth limit. Later walks may continue from there.
     prefixes: Vec<Option<Walk>>,
     /// The action whose next state the model is computing, so that a panic can name it.
     trying: Option<UntypedAction>,

@@ -15,8 +15,8 @@ use super::{Small, counter};
 #[derive(Clone, Copy, Debug)]
 struct Random {
     seed: u64,
-    /// Whether to drop the initial states that are outside the boundary. Stateright cannot rebuild
-    /// its paths if there is such a state.
+    /// Whether to drop the initial states that are outside the boundary. Stateright may fail to
+    /// rebuild its paths if there is such a state.
     starts_within: bool,
 }
 

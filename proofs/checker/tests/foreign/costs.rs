@@ -65,7 +65,7 @@ fn counts(initial: Fields, side: u8) -> (u64, u64) {
 #[test]
 fn only_sets_that_can_be_confused_make_the_search_format_after_every_step() {
     // The grid has 6,400 states of 16 KiB each, and 12,640 steps. The check for hash collisions
-    // formats the state after about 4,000 steps, and has then spent its budget of 64 MiB.
+    // formats the next state of each step, until about 4,000 steps have spent its 64 MiB budget.
     let loaded = Fields { load: "x".repeat(16 << 10), ..Fields::default() };
     let set = || Set::from_iter([1]);
     let plain = [BTreeSet::from([1]), BTreeSet::from([1])];

@@ -1,4 +1,4 @@
-//! Models whose only violating state is found last, and has the same hash as a harmless state.
+//! Models whose only violating state is at the greatest depth, and has a harmless state's hash.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};

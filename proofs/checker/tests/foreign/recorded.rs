@@ -17,7 +17,7 @@ fn the_model_is_explored_once() {
     let report = tree.eventually(|_, &n| n >= 1 << 15).report(&searches()[1]);
     report.assert_holds();
     // One exploration calls `next_state` twice per state, and the determinism check adds a few
-    // calls. A second exploration would need four calls per state.
+    // calls. A second exploration would raise that to four calls per state.
     assert!(STEPS.load(Relaxed) < 3 * report.outcome.distinct, "{STEPS:?}");
 }
 

@@ -7,8 +7,8 @@ use super::graph::{Graph, with_workers};
 
 #[test]
 fn max_depth_misses_no_state_within_the_limit() {
-    // State 5 is two steps away through state 1, and four through state 2, which a depth-first
-    // search tries first. Its successor 6 is within the depth limit only by the short route.
+    // State 5 is two steps away through state 1, and four through state 2, which Stateright's DFS
+    // tries first. Its successor 6 is within the depth limit only by the short route.
     let graph = Graph::new(&[(0, 1), (0, 2), (1, 5), (2, 3), (3, 4), (4, 5), (5, 6), (6, 7)]);
     let bound = Options { max_depth: Some(4), ..Options::default() };
     let ours = graph.run(&bound);
