@@ -63,7 +63,7 @@ fn values_are_equal_if_they_mean_the_same() {
     ];
     for written in classes {
         for (class, seen) in classes.iter().flat_map(|all| all.iter().map(move |one| (all, one))) {
-            // Write `seen` first, because the checker refuses to report a violation for a read
+            // Write `seen` first, because the checker may refuse to report a violation for a read
             // whose result has a different structure from every written value.
             let text = table(&format!("write {seen}; write {}; read > {seen}", written[0]));
             assert_says(&text, |_| {}, if class == written { YES } else { NO });

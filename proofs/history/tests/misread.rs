@@ -20,8 +20,8 @@ fn a_result_whose_structure_matches_no_write_is_refused() {
         ("enqueue 1; drain > [[7 1]]", SHAPE),
         ("add 1; read > [{:id 1}]", SHAPE),
         ("txn [[:w :x 1]]; txn [[:r :x nil]] > [[:r :x [1 7]]]", SHAPE),
-        // These wrong reads are reported as violations: the first wrong result is empty, or has the
-        // structure of a value that some operation wrote or tried to write.
+        // These wrong reads are reported as violations: the first wrong result is empty, or its
+        // kind, depth and field names occur in values that operations wrote or tried to write.
         ("write {:a 1}; read > {:a 2}", NO),
         ("write {1 2}; read > {3 4}", NO),
         ("write {:a 1}; write {:b 2}; read > {:a 1 :b 2}", NO),

@@ -71,7 +71,7 @@ pub(crate) fn decide_briefly(key: &Subhistory, effort: Effort<'_>) -> Decision {
 }
 
 /// Checks the keys on up to `threads` threads, until one has a violation or `effort.stop` returns
-/// true. `effort.work` is the work limit per operation of a key.
+/// true. A key with `n` operations gets the work limit `effort.work * (n + 200)`.
 fn round(keys: &[&Subhistory], threads: usize, effort: Effort<'_>) -> Vec<OnceLock<Decision>> {
     let found = vec![OnceLock::new(); keys.len()];
     let (next, refuted) = (AtomicUsize::new(0), AtomicBool::new(false));

@@ -15,8 +15,8 @@ use crate::searching::search::{Answer, Effort, run};
 use crate::specification::{Operation, Specification};
 use crate::value::Value;
 
-/// The total work limit for the searches that test the candidate conflicts of one projection (one
-/// `Trials`). No single search gets more than `TRIAL`.
+/// The total work limit for the searches with which one `Trials` tests candidate conflicts. None of
+/// these searches gets more than `TRIAL`.
 const WORK: usize = 8_000_000;
 const TRIAL: usize = 500_000;
 /// The maximum number of completed operations in a short history. In such a history, a candidate
@@ -67,7 +67,8 @@ pub(crate) fn confirm(part: &Projection, effort: Effort<'_>) -> Option<Vec<usize
 }
 
 /// Returns the values that `call` writes if `writes` is true, or else those that it reads. Each
-/// item is `[register, value]` for a transaction, and `[value]` otherwise.
+/// item is `[register, value]` for a transaction, and `[value]` otherwise. Appends, adds and lock
+/// operations have no items.
 pub(crate) fn accesses(call: &Call, writes: bool) -> Vec<&[Value]> {
     if call.function != Function::Txn {
         let value = if writes { call.stores() } else { call.expects() };
@@ -157,9 +158,9 @@ impl<'t> Trials<'t> {
             needed.map(|at| (window[at].clone(), optional[at])).unzip();
         let specification = Anywhere { observed, from_start, is_single: self.view.is_single };
         let weight = |state: &Option<Value>| state.as_ref().map_or(0, Value::weight);
-        // With several unfinished writes, first try a relaxed search in which each may take effect
-        // repeatedly. That search need not track which subset it has applied, so it is much
-        // smaller, and a violation that it finds is still real.
+        // If several operations are unfinished and all of them are writes, first try a relaxed
+        // search in which each may take effect repeatedly. That search need not track which subset
+        // it has applied, and a violation that it finds is still real.
         let open = || window.iter().filter(|one| one.end.is_none());
         let may_repeat = *object != Object::Queue
             && open().count() > 1

@@ -116,13 +116,14 @@ impl<'h> Queue<'h> {
         element.is_some_and(|it| self.enqueues.get(it).and_then(|at| self.taker[*at]) != Some(id))
     }
 
-    /// Returns whether two dequeues are parts of the same `drain` call, and `first` comes first.
+    /// Returns whether two dequeues are steps of one completed drain, and `first` comes first.
     fn drains_before(&self, first: usize, second: usize) -> bool {
         let [one, other] = [first, second].map(|id| &self.history[id]);
         first < second && one.begin == other.begin && one.end.is_some()
     }
 
-    /// Returns whether the dequeue `id` has begun, and the earlier steps of its drain are done.
+    /// Returns whether the dequeue `id` has begun and, if it is a step of a completed drain, the
+    /// earlier steps are done.
     fn is_ready(&self, id: usize) -> bool {
         let waits = id > 0 && self.drains_before(id - 1, id) && !self.is_done[id - 1];
         self.history[id].begin <= self.now && !waits
