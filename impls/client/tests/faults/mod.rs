@@ -102,8 +102,9 @@ fn leader(servers: &[Server]) -> Option<usize> {
         let mut etcdctl = Command::new("etcdctl");
         etcdctl.env("ETCDCTL_API", "3").args(["endpoint", "status", "--command-timeout=1s"]);
         let output = output(etcdctl.args(["--endpoints", &server.endpoint]));
-        // `etcdctl` 3.4 prints the endpoint, id, version, database size, and whether it leads.
-        String::from_utf8_lossy(&output.stdout).split(", ").nth(4) == Some("true")
+        // The first Boolean column says whether the member leads.
+        let columns = String::from_utf8_lossy(&output.stdout);
+        columns.split(", ").find_map(|column| column.parse().ok()) == Some(true)
     };
     servers.iter().position(leads)
 }
