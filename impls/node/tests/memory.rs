@@ -26,7 +26,8 @@ enum Payment {
     Card { digits: u64 },
 }
 
-/// Defines a version of the state. It keeps its orders under numbers or under strings.
+/// Defines a version of a state machine with two maps of orders, one with numbers as keys and one
+/// with strings.
 macro_rules! version {
     ($name:ident, $(#[$renamed:meta])? orders: $order:ident { $($fields:tt)* }) => {
         #[derive(Serialize, Deserialize)]

@@ -20,7 +20,7 @@ const TTL: u32 = 3;
 /// The time for which a worker keeps its position in the lock's queue after its user stops waiting.
 const LINGER: Duration = Duration::from_millis(250);
 
-/// A worker's need for, or hold on, the turn lock, which lets one worker list the queue at a time.
+/// A worker's status at the turn lock, which lets one worker list the queue at a time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) enum Turn {
     #[default]

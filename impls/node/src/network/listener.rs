@@ -1,7 +1,7 @@
 //! A member's port, for peers and clients.
 //!
-//! It does not use tonic's server, which would hide failed handshakes and keep silent connections
-//! open forever.
+//! It does not use tonic's server, which logs a failed handshake only at the debug level, and has
+//! no deadline for a connection that never says `Hello`.
 
 use std::convert::Infallible;
 use std::net::IpAddr;

@@ -188,7 +188,7 @@ pub(crate) enum Answer {
     // Wire version 1 knows only the variants above.
     /// A notification that the member forwarded a request to the leader at this address.
     Leader(String),
-    /// This attempt had no effect, because the member knows no leader. The text explains why.
+    /// This attempt had no effect, and the member can name no leader to ask. The text explains why.
     NoLeader(String),
     /// The member has encoded a backup, which this connection can download with `Ask::Part`.
     Backup {

@@ -152,7 +152,7 @@ impl<'a> Reader<'a> {
         Value::Object(runs)
     }
 
-    /// Consumes the contents of braces. Returns a struct or nonempty map as an object, and anything
+    /// Consumes the contents of braces. Returns fields or map entries as an object, and anything
     /// else as an array, which is sorted because a hash set prints its members in any order.
     fn fields(&mut self) -> Value {
         let (mut fields, mut members) = (Map::new(), Vec::new());

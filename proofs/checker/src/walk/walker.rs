@@ -14,7 +14,7 @@ use crate::{Fault, Untyped, UntypedAction};
 pub(super) enum Failure {
     /// A property is violated.
     Violation,
-    /// The model has panicked. The path is that of the current walk, or `None` if no walk has
+    /// The model has panicked. The path is that of the latest walk, or `None` if no walk has
     /// begun.
     Panic(Fault, Option<Trail>),
 }

@@ -208,7 +208,7 @@ impl Shapes {
         }
     }
 
-    /// Converts a value to be stored. Fails if adds or appends on this key need another type.
+    /// Converts an argument or a result. Fails if the operations on this key need another type.
     fn stored(&self, value: &Datum) -> Result<Value, &'static str> {
         match value {
             _ if self.adds && !matches!(value, Datum::Int(_)) => Err(WHOLE),

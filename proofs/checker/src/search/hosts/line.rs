@@ -24,7 +24,7 @@ pub(super) const SILENCE: Duration = Duration::from_secs(20);
 
 /// The part of a running search that heartbeats read and update.
 pub(crate) trait Status: Send + Sync {
-    /// Returns this process's number of distinct states, and whether the search has ended early.
+    /// Returns this process's number of distinct states, and whether the search was aborted.
     fn own(&self) -> (u64, bool);
 
     /// Records a heartbeat: another process has found `new` states since its last one, and may have
