@@ -1,5 +1,7 @@
 //! The unit tests of `bisim-proofs`. This program compiles only the files that have such tests,
 //! because a test build of the whole library would compile every target again.
+//!
+//! The `use` below provides what those files import from `crate` and `super`.
 
 #![allow(dead_code, reason = "the files' other users are missing")]
 

@@ -155,11 +155,8 @@ fn a_script_runs_every_ignored_test() {
 fn every_unit_test_of_the_targets_is_compiled() {
     let units = text("proofs/tests/suite/units.rs");
     for path in files("proofs/src", ".rs").iter().filter(|path| text(path).contains("#[test]")) {
-        let module = Path::new(path).file_stem().and_then(|stem| stem.to_str()).expect("UTF-8");
-        assert!(
-            units.contains(&format!("mod {module};")),
-            "add {path} to proofs/tests/suite/units.rs"
-        );
+        let attribute = format!("#[path = \"{}\"]", path.replacen("proofs", "../..", 1));
+        assert!(units.contains(&attribute), "add {path} to proofs/tests/suite/units.rs");
     }
 }
 
