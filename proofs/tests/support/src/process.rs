@@ -3,6 +3,7 @@
 use std::io::Read;
 use std::ops::{Deref, DerefMut};
 use std::os::unix::process::CommandExt as _;
+use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::{Arc, Once};
 use std::thread::{JoinHandle, sleep, spawn};
@@ -14,7 +15,8 @@ use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
 
 /// The processor time after which Linux kills a child. A busy machine does not use it up sooner.
 const PROCESSOR_TIME: Duration = Duration::from_secs(1_800);
-/// The time for which a child may use no processor before a test that waits for it fails.
+/// The time for which a child and its descendants may use no processor before a test that waits for
+/// the child fails.
 const IDLE_TIME: Duration = Duration::from_secs(120);
 
 /// A child process. It is killed with its descendants when this value is dropped, and also when the
@@ -84,7 +86,17 @@ impl Process {
     ///
     /// # Panics
     /// If the child meanwhile uses more than `work` of processor time, or stays idle for long.
-    pub fn wait_until(&mut self, work: Duration, mut holds: impl FnMut(&mut Self) -> bool) {
+    pub fn wait_until(&mut self, work: Duration, holds: impl FnMut(&mut Self) -> bool) {
+        self.wait_with_limits(work, IDLE_TIME, holds);
+    }
+
+    fn wait_with_limits(
+        &mut self,
+        work: Duration,
+        idle: Duration,
+        mut holds: impl FnMut(&mut Self) -> bool,
+    ) {
+        let mut group_used = None;
         let first = self.processor_time();
         let (mut used, mut since, mut pause) = (first, Instant::now(), Duration::from_millis(1));
         while !holds(self) {
@@ -92,8 +104,16 @@ impl Process {
             if now != used {
                 (used, since) = (now, Instant::now());
             }
+            // An idle child may be waiting for a busy descendant, as cargo waits for the compiler.
+            // Reading the time of every process is slow, so it begins only after a while.
+            if since.elapsed() > idle / 2 {
+                let group_now = self.group_processor_time();
+                if group_used.replace(group_now).is_some_and(|before| before != group_now) {
+                    (group_used, since) = (None, Instant::now());
+                }
+            }
             // Without a figure, the clock is the only bound.
-            let idle = if now.is_some() { IDLE_TIME } else { IDLE_TIME + work };
+            let idle = if now.is_some() { idle } else { idle + work };
             let worked = now.unwrap_or_default().saturating_sub(first.unwrap_or_default());
             assert!(worked <= work, "{} has worked for over {work:?}", self.line);
             assert!(since.elapsed() < idle, "{} has done nothing for {idle:?}", self.line);
@@ -129,12 +149,29 @@ impl Process {
 
     /// Returns the processor time of the child and its ended descendants, where `/proc` tells it.
     fn processor_time(&self) -> Option<Duration> {
-        let status = fs::read_to_string(format!("/proc/{}/stat", self.child.id())).ok()?;
-        // utime, stime, cutime and cstime, in hundredths of a second. The name may hold spaces.
-        let times = status.rsplit_once(") ")?.1.split(' ').skip(11).take(4);
-        let ticks: u64 = times.map(|ticks| ticks.parse::<u64>().ok()).sum::<Option<_>>()?;
-        Some(Duration::from_millis(10 * ticks))
+        let (_, time) = group_and_time(Path::new(&format!("/proc/{}", self.child.id())))?;
+        Some(time)
     }
+
+    /// Returns the processor time of the child's process group, or zero without `/proc`.
+    fn group_processor_time(&self) -> Duration {
+        let folders = fs::read_dir("/proc").into_iter().flatten().flatten();
+        let processes = folders.filter_map(|folder| group_and_time(&folder.path()));
+        processes.filter(|(group, _)| *group == self.watchdog.id()).map(|(_, time)| time).sum()
+    }
+}
+
+/// Reads a folder of `/proc`. Returns the group of its process, and the processor time of that
+/// process and its ended descendants.
+fn group_and_time(folder: &Path) -> Option<(u32, Duration)> {
+    let status = fs::read_to_string(folder.join("stat")).ok()?;
+    // The fields follow the name, which may hold spaces.
+    let fields = status.rsplit_once(") ")?.1.split(' ');
+    let group = fields.clone().nth(2)?.parse().ok()?;
+    // utime, stime, cutime and cstime, in hundredths of a second.
+    let times = fields.skip(11).take(4);
+    let ticks: u64 = times.map(|ticks| ticks.parse::<u64>().ok()).sum::<Option<_>>()?;
+    Some((group, Duration::from_millis(10 * ticks)))
 }
 
 impl Deref for Process {
@@ -188,4 +225,27 @@ fn stop_inheriting_ignored_signals() {
             }
         }
     });
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::{Command, Duration, PROCESSOR_TIME, Process};
+
+    /// Waits for a shell that is idle while its own child runs `script`.
+    fn wait_for_grandchild(script: &str) {
+        let mut shell = Command::new("/bin/sh");
+        let mut process = Process::spawn(shell.args(["-c", "sh -c \"$0\"; exit", script]));
+        process.wait_with_limits(PROCESSOR_TIME, Duration::from_secs(4), |it| !it.runs());
+    }
+
+    #[test]
+    fn a_child_that_waits_for_a_busy_descendant_is_not_idle() {
+        wait_for_grandchild("ulimit -t 5; while :; do :; done");
+    }
+
+    #[test]
+    #[should_panic = "has done nothing"]
+    fn a_child_that_waits_for_an_idle_descendant_is_idle() {
+        wait_for_grandchild("sleep 600");
+    }
 }
