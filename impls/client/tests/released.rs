@@ -1,5 +1,5 @@
-//! A program written against releases 0.1.0 and 0.1.1, on the keys that 0.1.0 left in etcd. It must
-//! compile and pass unchanged.
+//! A program written against the releases 9da70af and dadb819, on the keys that the first one left
+//! in etcd. It must compile and pass unchanged.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! A program written against the items that release 0.1.2 added to the clients of a store. It must
+//! A program written against the items that a4f660c added to the clients of a store. It must
 //! compile and pass unchanged.
 
 use bisim::lock::lease_lock;
@@ -12,13 +12,12 @@ use crate::server::{Server, filled, read, write};
 tests! {
     [ETCD]:
         a_worker_with_batches_takes_an_unseen_claim_back,
-        a_contender_is_distinguished_from_other_keys;
+        a_contender_is_told_from_other_keys;
 }
 
 const STORE: NodeId = NodeId(0);
 
-/// Runs `request` on `client` against etcd. Returns the last reply, and the kind of each call that
-/// the client has sent.
+/// Runs a request of a client on etcd. Returns the reply, and the names of the requests about keys.
 async fn drive(etcd: &Etcd, client: &mut Client, request: Request) -> (Option<Reply>, Vec<Call>) {
     let (mut next, mut last, mut calls) = (Some(Event::Request(request)), None, Vec::new());
     while let Some(event) = next.take() {
@@ -56,8 +55,7 @@ async fn a_worker_with_batches_takes_an_unseen_claim_back() {
     client.unsay();
     drive(&etcd, &mut client, Request::Stop).await;
 
-    // The first client has withdrawn its claim of task `a`. That claim must not count as an
-    // attempt, so `a` still gets attempt 1, after `b` and `c`.
+    // The claim was no attempt, so the task still has its only one.
     let mut client = Client::new(STORE, Queue::new("jobs", 1), 600);
     for id in ["b", "c", "a"] {
         let (reply, _) = drive(&etcd, &mut client, Request::Work { lease: LeaseId(8) }).await;
@@ -69,7 +67,7 @@ async fn a_worker_with_batches_takes_an_unseen_claim_back() {
     assert_eq!(queue.dead_letters(None, 10).await.unwrap()[0].reason.len(), 256);
 }
 
-async fn a_contender_is_distinguished_from_other_keys() {
+async fn a_contender_is_told_from_other_keys() {
     let (_server, etcd) = Server::start().await;
     let _guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
     write(&etcd, filled("lock/other", 1)).await;
