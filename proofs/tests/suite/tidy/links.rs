@@ -76,12 +76,15 @@ fn every_link_leads_somewhere() {
 
 #[test]
 fn every_page_of_the_manual_is_in_an_index() {
-    let readme = text("README.md");
+    let [readme, algorithms, contributing] =
+        ["README.md", "docs/algorithms.md", "docs/contributing.md"].map(text);
+    // The pages for contributors are listed above the first section. Later links are no index.
+    let (for_contributors, _) = contributing.split_once("\n## ").expect("it has sections");
     for page in files("docs", ".md") {
         let is_chapter = page.starts_with(bisim_book::CHAPTERS);
-        let index = if is_chapter { "docs/algorithms.md" } else { "docs/contributing.md" };
-        let is_listed = links(&text(index)).contains(&page.trim_start_matches("docs/"))
+        let index = if is_chapter { algorithms.as_str() } else { for_contributors };
+        let is_listed = links(index).contains(&page.trim_start_matches("docs/"))
             || links(&readme).contains(&page.as_str());
-        assert!(is_listed, "neither README.md nor {index} has a link to {page}");
+        assert!(is_listed, "add {page} to the index of README.md, or to the one for contributors");
     }
 }
