@@ -229,6 +229,23 @@ fn a_spin_is_bounded_and_a_failed_one_makes_the_thread_skip_the_next_few() {
 }
 
 #[test]
+fn a_spin_lasts_the_same_time_on_any_processor_and_ends_if_the_clock_stands_still() {
+    // Returns the length of a spin in µs, if a hint and a reading of the clock take `step_ns`.
+    let spin_micros = |step_ns| {
+        let start = std::time::Instant::now();
+        let (mut pacer, mut now) = (super::waiting::Pacer::new(start), start);
+        for _ in 0..32 {
+            pacer.pause(|| {
+                now += Duration::from_nanos(step_ns);
+                now
+            });
+        }
+        (now - start).as_nanos().div_ceil(1_000)
+    };
+    assert_eq!([20, 45, 100, 1_000, 0].map(spin_micros), [13, 13, 13, 13, 0]);
+}
+
+#[test]
 fn frequent_failures_double_the_skips_and_rare_ones_halve_them_within_limits() {
     let after = |interval| [8, 16, 32, 64].map(|skips| super::waiting::next_skips(skips, interval));
     assert_eq!(after(Duration::from_micros(200)), [16, 32, 64, 64]);

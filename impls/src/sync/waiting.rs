@@ -26,17 +26,24 @@ use super::{AtomicU32, Deadline, KIND, Kind, Waited, backend, spin_loop, wait};
 
 /// The number of polls in one spin.
 const POLLS: u32 = 32;
-/// The number of spin hints before each poll. Meanwhile the thread leaves the polled cache line to
-/// the core that works on it. At 25 ns a hint, a whole spin takes 13 µs.
+/// The time from one poll to the next, so that a whole spin takes 13 µs. Meanwhile the thread
+/// leaves the polled cache line to the core that works on it.
+const POLL_INTERVAL: Duration = Duration::from_nanos(400);
+/// The number of spin hints before each poll, if the spin cannot read a clock. The length of a hint
+/// differs several times over between processors.
 const PAUSE: u32 = 16;
+/// The most readings of the clock before one poll. This ends a spin if the clock ticks seldom.
+const MAX_CLOCK_READS: u32 = 24;
 /// The fewest spins that a thread skips after one has failed.
 const MIN_SKIPS: u32 = 8;
 /// The most spins that a thread skips after one has failed.
 const MAX_SKIPS: u32 = 64;
 /// The interval at which failed spins take about 1 % of a thread's time.
 const HARMLESS_INTERVAL: Duration = Duration::from_millis(1);
-/// Whether the target has a clock. On bare WebAssembly, [`Instant::now`] panics.
-const HAS_CLOCK: bool = !cfg!(all(target_family = "wasm", target_os = "unknown"));
+/// Whether a spin reads the clock. On bare WebAssembly, [`Instant::now`] panics, and under an
+/// explorer the real time must not change an execution.
+const HAS_CLOCK: bool =
+    matches!(KIND, Kind::Std) && !cfg!(all(target_family = "wasm", target_os = "unknown"));
 
 thread_local! {
     /// The number of spins that this thread has yet to skip.
@@ -58,14 +65,18 @@ pub(crate) fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> Option<T> {
         SKIPS_LEFT.set(left);
         return None;
     }
+    let mut pacer = HAS_CLOCK.then(|| Pacer::new(Instant::now()));
     let result = (0..POLLS).find_map(|_| {
-        (0..PAUSE).for_each(|_| spin_loop());
+        match &mut pacer {
+            Some(pacer) => pacer.pause(Instant::now),
+            None => (0..PAUSE).for_each(|_| spin_loop()),
+        }
         attempt()
     });
     let last_failure = LAST_FAILURE.take();
     // All threads and executions of an explorer would share the count, so it stays 0 there.
     if result.is_none() && KIND == Kind::Std {
-        let now = HAS_CLOCK.then(Instant::now);
+        let now = pacer.map(|pacer| pacer.now);
         let skips = match (last_failure, now) {
             (Some((time, skips)), Some(now)) => next_skips(skips, now - time),
             _ => MIN_SKIPS,
@@ -74,6 +85,32 @@ pub(crate) fn retry<T>(mut attempt: impl FnMut() -> Option<T>) -> Option<T> {
         LAST_FAILURE.set(now.map(|now| (now, skips)));
     }
     result
+}
+
+/// The schedule of one spin, which polls every [`POLL_INTERVAL`] on any processor.
+pub(super) struct Pacer {
+    /// The latest reading of the clock.
+    now: Instant,
+    /// The start of the spin, plus one interval for each pause so far.
+    poll_time: Instant,
+}
+
+impl Pacer {
+    pub(super) fn new(start: Instant) -> Self {
+        Self { now: start, poll_time: start }
+    }
+
+    /// Spins until the next poll is due. Returns at once if the thread is behind its schedule.
+    pub(super) fn pause(&mut self, mut clock: impl FnMut() -> Instant) {
+        self.poll_time += POLL_INTERVAL;
+        for _ in 0..MAX_CLOCK_READS {
+            if self.now >= self.poll_time {
+                break;
+            }
+            spin_loop();
+            self.now = clock();
+        }
+    }
 }
 
 /// Returns the number of spins to skip, if the previous spin failed too, `interval` earlier, and
