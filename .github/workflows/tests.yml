@@ -1,4 +1,4 @@
-# Runs .ci/run on Linux, and the tour on three systems, with the oldest supported Rust.
+# Runs each part of .ci/run on Linux, and the tour on three systems, with the oldest supported Rust.
 name: Tests
 on:
   push: { branches: [main] }
@@ -8,8 +8,11 @@ permissions: { contents: read }
 concurrency: { group: "tests-${{ github.ref }}", cancel-in-progress: true }
 jobs:
   run:
+    strategy:
+      fail-fast: false
+      matrix: { part: [lint, services, engines, blackbox, site, core, suite] }
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 90
     container:
       # The tests use Debian 12's etcd, z3 and Chromium. Ubuntu packages Chromium only as a snap.
       image: rust:1.95-bookworm
@@ -24,7 +27,7 @@ jobs:
         with: { node-version: "24" }
       # The checkout belongs to the host's user, and `go build` asks Git for its revision.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
   tour:
     strategy:
       fail-fast: false

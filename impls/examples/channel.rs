@@ -1,5 +1,5 @@
 //! A log that writes lines in batches: when five are there, when a thread asks for it, or when no
-//! line has come for a while. `cargo run -p bisim --example channel`
+//! line has come for a while. `cargo run --example channel`
 
 use std::thread;
 use std::time::Duration;

@@ -1,5 +1,5 @@
 //! Four counters, and the time that each takes for an addition when four threads count at once.
-//! `cargo run --release -p bisim --example counter`
+//! `cargo run --release --example counter`
 
 use std::thread;
 use std::time::Instant;

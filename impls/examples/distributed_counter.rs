@@ -1,5 +1,5 @@
 //! Three nodes count together, also while one of them is cut off. Each line is what they know.
-//! `cargo run -p bisim --example distributed_counter`
+//! `cargo run --example distributed_counter`
 
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 

@@ -1,5 +1,5 @@
 //! Tasks for two workers, of which one crashes.
-//! `cargo run -p bisim --example distributed_tasks`
+//! `cargo run --example distributed_tasks`
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol};
 use bisim::scheduler::lease_queue::{Client, Queue, Reply, Request, Status};

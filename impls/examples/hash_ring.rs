@@ -1,5 +1,5 @@
 //! Ten caches: the keys that move when one of them goes, and the requests for a hot key.
-//! `cargo run -p bisim --example hash_ring`
+//! `cargo run --example hash_ring`
 
 use std::error::Error;
 

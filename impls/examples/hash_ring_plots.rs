@@ -1,4 +1,4 @@
-//! The plots on the page of the hash ring: `cargo run -p bisim --example hash_ring_plots` writes
+//! The plots on the page of the hash ring: `cargo run --example hash_ring_plots` writes
 //! them. A test compares the committed ones with the output of this program.
 //!
 //! Everything is computed from the rings themselves: the keys that move from the empty ring to a
@@ -175,7 +175,7 @@ mod tests {
             let committed = std::fs::read_to_string(path(file)).unwrap();
             assert!(
                 committed == draw(),
-                "{file} is old: `cargo run -p bisim --example hash_ring_plots` writes it"
+                "{file} is old: `cargo run --example hash_ring_plots` writes it"
             );
         }
     }

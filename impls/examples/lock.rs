@@ -1,5 +1,5 @@
 //! A deadlock of two threads that lock two accounts in different orders, and the order that avoids
-//! it. `cargo run -p bisim --example lock`
+//! it. `cargo run --example lock`
 
 use std::sync::Barrier;
 use std::thread;

@@ -1,6 +1,6 @@
 //! Many tasks with stealing, panics and shutdowns: none is lost, none is run twice.
 //!
-//! `cargo run --release -p bisim --example many_tasks -- 10000000` runs at least so many, on two
+//! `cargo run --release --example many_tasks -- 10000000` runs at least so many, on two
 //! threads. The test of this file runs 200,000.
 
 use std::num::NonZero;

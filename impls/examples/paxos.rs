@@ -1,5 +1,5 @@
 //! Two nodes propose different colours, and all three learn the same one. Each line is a message.
-//! `cargo run -p bisim --example paxos`
+//! `cargo run --example paxos`
 
 use std::collections::VecDeque;
 use std::sync::Arc;

@@ -1,6 +1,6 @@
 //! A counter on three Raft servers, which survives the crashes of its leaders.
 //!
-//! `cargo run -p bisim --example raft` adds 1 to 10, and the leader crashes twice.
+//! `cargo run --example raft` adds 1 to 10, and the leader crashes twice.
 //! `replicas/driver.rs` is a whole driver, and `replicas/mod.rs` is the client.
 
 mod replicas;

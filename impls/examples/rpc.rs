@@ -1,6 +1,6 @@
 //! The same calls with each promise, over a network that loses messages.
 //!
-//! `cargo run -p bisim --example rpc` adds 1 ten times, so that the sum counts the executions.
+//! `cargo run --example rpc` adds 1 ten times, so that the sum counts the executions.
 //! Every fourth message is lost, and the server crashes once before its answer leaves.
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol};

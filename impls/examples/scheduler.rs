@@ -1,5 +1,5 @@
 //! An executor that splits work among its threads, and keeps the panic of a task to that task.
-//! `cargo run --release -p bisim --example scheduler`
+//! `cargo run --release --example scheduler`
 
 use std::time::Instant;
 

@@ -1,6 +1,6 @@
 //! A counter on three Zab servers, which survives the crashes of its leaders.
 //!
-//! `cargo run -p bisim --example zab` adds 1 to 10, and the leader crashes twice.
+//! `cargo run --example zab` adds 1 to 10, and the leader crashes twice.
 //! `replicas/driver.rs` is a whole driver, and `replicas/mod.rs` is the client.
 
 mod replicas;

@@ -16,7 +16,7 @@
 //! The crate `bisim-client` is such a driver for etcd, and `bisim-node` one for consensus.
 //!
 //! The folder `impls/examples` has a short program for each module, such as
-//! `cargo run -p bisim --example raft`:
+//! `cargo run --example raft`:
 //!
 //! | example | what it shows |
 //! |---|---|

@@ -229,7 +229,8 @@ impl Resolver<'_> {
 }
 
 /// The folders in which a rule's tests may stand, each with its package.
-const PACKAGES: [(&str, &str); 8] = [
+const PACKAGES: [(&str, &str); 9] = [
+    ("benches/tests", "bisim-benches"),
     ("impls/src", "bisim"),
     ("impls/tests", "bisim"),
     ("impls/examples", "bisim"),

@@ -62,7 +62,8 @@ pub(crate) struct Sources {
 
 impl Sources {
     pub(crate) fn new(root: &Path) -> Self {
-        let paths = ["models", "impls", "proofs"].into_iter().flat_map(|path| files(root, path));
+        let folders = ["models", "impls", "proofs", "benches/tests"];
+        let paths = folders.into_iter().flat_map(|path| files(root, path));
         let read = |path: String| {
             let text = fs::read_to_string(root.join(&path)).ok()?;
             Some((path, Source { text, items: None }))

@@ -56,3 +56,19 @@ fn the_workflow_uses_the_oldest_supported_rust() {
         assert!(text(path).contains(&expected), "{path}: expected `{expected}`");
     }
 }
+
+#[test]
+fn ci_tests_every_package_and_the_workflow_runs_every_part() {
+    let (script, root) = (text(".ci/run"), manifest("."));
+    let folders = |key| root["workspace"][key].as_array().unwrap();
+    for folder in folders("members").iter().filter(|it| !folders("default-members").contains(it)) {
+        let package = manifest(folder.as_str().unwrap());
+        let name = package["package"]["name"].as_str().unwrap();
+        // `bisim-family` only compiles the named tests a second way.
+        let is_tested = name == "bisim-family" || script.split_whitespace().any(|it| it == name);
+        assert!(is_tested, "add `-p {name}` to a part of .ci/run");
+    }
+    let parts = script.lines().find_map(|line| line.strip_prefix("all=(")?.strip_suffix(')'));
+    let matrix = format!("part: [{}]", parts.unwrap().replace(' ', ", "));
+    assert!(text(".github/workflows/tests.yml").contains(&matrix), "the workflow needs `{matrix}`");
+}

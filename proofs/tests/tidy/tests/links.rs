@@ -81,7 +81,7 @@ fn every_page_of_the_manual_is_in_an_index() {
     // The pages for contributors are listed above the first section. Later links are no index.
     let (for_contributors, _) = contributing.split_once("\n## ").expect("it has sections");
     for page in files("docs", ".md") {
-        let is_chapter = page.starts_with(bisim_book::CHAPTERS);
+        let is_chapter = page.starts_with("docs/algorithms/");
         let index = if is_chapter { algorithms.as_str() } else { for_contributors };
         let is_listed = links(index).contains(&page.trim_start_matches("docs/"))
             || links(&readme).contains(&page.as_str());

@@ -1,5 +1,5 @@
-//! The collision bug (rows K2 and K3 of the bug catalogue) in published crates, and its absence in
-//! ours: with a hash of 10 bits, 50 nodes of 8 virtual nodes collide often.
+//! Three published rings mishandle points that collide, and ours does not. With a hash of 10 bits,
+//! 50 nodes of 8 virtual nodes collide often.
 
 use std::hash::{BuildHasher, Hasher};
 
