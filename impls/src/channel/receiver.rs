@@ -106,6 +106,18 @@ impl<T> Receiver<T> {
     pub fn try_iter(&self) -> TryIter<'_, T> {
         TryIter { receiver: self }
     }
+
+    /// Receives all values of a closed channel in one critical section, so that no other receiver
+    /// gets a value between two of them.
+    pub(crate) fn take_remaining(&self) -> impl Iterator<Item = T> {
+        let mut state = self.shared.lock();
+        debug_assert!(state.is_closed(), "an open channel may have senders to wake");
+        let mut values = Vec::with_capacity(state.len());
+        while let Ok((value, _)) = state.recv() {
+            values.push(value);
+        }
+        values.into_iter()
+    }
 }
 
 impl<T> Clone for Receiver<T> {

@@ -2,7 +2,7 @@
 //!
 //! Clients submit tasks to a bounded queue, and one executor runs each task. A task that panics
 //! does not end its executor. A shutdown closes the queue, which is then either drained or
-//! cancelled task by task. In both cases every submitted task eventually has an outcome.
+//! cancelled. In both cases every submitted task eventually has an outcome.
 //!
 //! There is no published specification of it; the queue alone is `BlockingQueue.tla`, which the
 //! target `blocking-queue` follows.
@@ -50,6 +50,9 @@ impl TaskQueue {
         let Some(&task) = state.queue.first() else {
             return Err(Disabled("the queue is empty"));
         };
+        if state.is_cancelling() {
+            return Err(Disabled("the shutdown is cancelling the queued tasks"));
+        }
         let mut next = state.clone();
         next.queue.remove(0);
         next.executors[executor] = Executor::Running(task);
@@ -75,8 +78,8 @@ impl TaskQueue {
         Ok(State { closed: true, ..state.clone() })
     }
 
-    /// Cancels the oldest task in a closed queue. It cancels one task per step, so an executor may
-    /// still take a task in between.
+    /// Cancels the oldest task in a closed queue. The shutdown holds the queue's lock from its
+    /// first such step to its last, so no executor takes a task in between.
     fn cancel(state: &State) -> Next {
         if !state.closed {
             return Err(Disabled("the queue is open"));
@@ -111,10 +114,14 @@ impl TaskQueue {
         queued + running + usize::from(over)
     }
 
-    /// Returns weak fairness for each executor, which also means that no task runs forever.
+    /// Returns weak fairness for each executor, which also means that no task runs forever. A
+    /// shutdown need not cancel, but one that has cancelled a task goes on to the others.
     fn fairness() -> Fairness<Self> {
-        let key = |_: &Self, _: &State, action: &Action| action.executor().map(usize::from);
-        Fairness::weak("each executor", key)
+        let key = |model: &Self, state: &State, action: &Action| match action {
+            Action::Cancel if state.is_cancelling() => Some(model.executors.into()),
+            _ => action.executor().map(usize::from),
+        };
+        Fairness::weak("each executor and a cancelling shutdown", key)
     }
 }
 
@@ -216,6 +223,10 @@ impl Spec for TaskQueue {
             StateProperty::always("only a shutdown cancels", SOURCE, |_, state: &State| {
                 state.closed || !state.outcomes.contains(&Outcome::Cancelled)
             }),
+            StateProperty::always("no task behind a cancelled one runs", SOURCE, |_, s: &State| {
+                let first = s.outcomes.iter().position(|outcome| *outcome == Outcome::Cancelled);
+                first.is_none_or(|first| s.runs[first + 1..].iter().all(|runs| *runs == 0))
+            }),
         ]
     }
 
@@ -230,8 +241,9 @@ impl Spec for TaskQueue {
             Action::Take(executor) => Some(executor.into()),
             _ => None,
         });
-        let is_served =
-            |_: &Self, s: &State| s.queue.is_empty() || !s.executors.contains(&Executor::Idle);
+        let is_served = |_: &Self, s: &State| {
+            s.queue.is_empty() || s.is_cancelling() || !s.executors.contains(&Executor::Idle)
+        };
         let (tasks, executors) = (self.tasks.into(), self.executors.into());
         vec![
             TemporalProperty::each_leads_to(

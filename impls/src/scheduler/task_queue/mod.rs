@@ -225,6 +225,9 @@ impl TaskQueue {
     /// Closes the queue, and waits until every submitted task has finished or been cancelled and
     /// all executors have exited.
     ///
+    /// [`Shutdown::Cancel`] removes all queued tasks in one step. So if a task is cancelled, no
+    /// task behind it in the queue runs.
+    ///
     /// A cancellation reaches all handles before the first closure is dropped, so the destructor of
     /// one task may join another. The call drops these closures in the current thread, so their
     /// destructors must not wait for the caller. A concurrent call waits until they are dropped.
@@ -236,7 +239,7 @@ impl TaskQueue {
         if how == Shutdown::Cancel {
             let _cancelling = self.cancelling.enter();
             // Report all cancellations first: the destructor of one task may join a later one.
-            let tasks: Vec<_> = self.receiver.try_iter().map(|job| job.task).collect();
+            let tasks: Vec<_> = self.receiver.take_remaining().map(|job| job.task).collect();
             as_runner(&self.names, || tasks.iter().for_each(|task| task.cancel()));
         }
         if self.names.lock().contains(&sync::thread_id()) {

@@ -43,6 +43,13 @@ pub struct State {
     pub outcomes: Vec<Outcome>,
 }
 
+impl State {
+    /// Returns whether a shutdown has begun to cancel the queued tasks.
+    pub(super) fn is_cancelling(&self) -> bool {
+        self.outcomes.contains(&Outcome::Cancelled)
+    }
+}
+
 /// A step of the scheduler.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Action {

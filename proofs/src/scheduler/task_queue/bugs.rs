@@ -3,11 +3,11 @@
 mod steps;
 
 use bisim_models::common::{Disabled, Spec as _};
-use bisim_models::scheduler::task_queue::{Action, Executor, State, TaskQueue};
+use bisim_models::scheduler::task_queue::{Action, Executor, Outcome, State, TaskQueue};
 use bisim_shuttle::scheduler::{JoinError, Submitted, TaskQueue as Shipped};
 
 use super::QueueAlgorithm;
-use crate::evidence::{Bug, explored, known};
+use crate::evidence::{Bug, explored, explored_at, known};
 use crate::scheduler::varied::{AlwaysCancels, Variant, diverging};
 
 type Mutation = crate::checker::Mutation<TaskQueue>;
@@ -19,6 +19,7 @@ pub(super) fn bugs() -> Vec<Bug> {
         closed_before_empty(),
         one_task_too_many(),
         runs_under_the_lock(),
+        cancels_one_at_a_time(),
     ]
 }
 
@@ -104,4 +105,21 @@ fn runs_under_the_lock() -> Bug {
         .title("an executor holds the queue's lock while its task runs, so the others stay idle")
         .source("textbook")
         .killed_by([explored(model, "no task waits beside an idle executor")])
+}
+
+fn cancels_one_at_a_time() -> Bug {
+    let model = Mutation::new(|model, state, action| {
+        let Action::Take(_) = action else { return None };
+        // The executor does not see that a task has been cancelled.
+        let outcomes = vec![Outcome::Pending; state.outcomes.len()];
+        let next = model.step(&State { outcomes, ..state.clone() }, action);
+        Some(next.map(|next| State { outcomes: state.outcomes.clone(), ..next }))
+    });
+    known("scheduler/cancels-one-at-a-time", "own")
+        .title(
+            "a cancelling shutdown unlocks the queue after each task, so an executor runs a task \
+             behind a cancelled one",
+        )
+        .source("the single critical section of Receiver::take_remaining")
+        .killed_by([explored_at(model, "no task behind a cancelled one runs", &[("capacity", 2)])])
 }

@@ -35,6 +35,7 @@ impl Tie for TaskQueue {
 
     fn compare(&self, state: &State, shadow: &Shadow<'_>) -> Checked {
         shadow.equals("closed", &[], state.closed.into())?;
+        shadow.equals("cancelling", &[], state.outcomes.contains(&Outcome::Cancelled).into())?;
         shadow.agrees("submitted", |[t]| t < usize::from(state.submitted))?;
         shadow.agrees("queued", |[t]| state.queue.contains(&(t as u8)))?;
         shadow.agrees("running", |[e, t]| state.executors[e] == Executor::Running(t as u8))?;
