@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::seat::{Caller, Seat};
 use super::shared::Shared;
-use super::state::State;
+use super::state::{Readiness, State};
 use super::waiter::{Outcome, Waiter};
 use super::{Closed, Step, TryRecvError, TrySendError};
 use crate::lock::MutexGuard;
@@ -22,6 +22,13 @@ pub(super) enum Joined {
 pub(super) trait Case<R> {
     /// Which channel it is, for an order of all channels.
     fn serial(&self) -> u64;
+
+    /// Locks the case's channel.
+    fn lock(&self) -> MutexGuard<'_, dyn Readiness + '_>;
+
+    /// Returns whether the case could take place in its locked `channel`. The call must be in no
+    /// queue.
+    fn is_ready(&self, channel: &dyn Readiness) -> bool;
 
     /// Does it if it is ready.
     fn attempt(&mut self) -> bool;
@@ -70,13 +77,21 @@ impl<T, R, F: FnOnce(Result<T, Closed>) -> R> Case<R> for Receive<'_, T, F> {
         self.channel.serial
     }
 
+    fn lock(&self) -> MutexGuard<'_, dyn Readiness + '_> {
+        self.channel.lock_untyped()
+    }
+
+    fn is_ready(&self, channel: &dyn Readiness) -> bool {
+        channel.can_receive(None)
+    }
+
     fn attempt(&mut self) -> bool {
         self.recv(self.channel.lock())
     }
 
     fn join(&mut self, call: &Arc<Waiter>, case: u32, timed: bool) -> Joined {
         let mut state = self.channel.lock();
-        if !state.can_receive(call) {
+        if !state.can_receive(Some(call)) {
             self.seat = Some(state.receivers.join(Caller::Select(Arc::clone(call), case), None));
             state.note(Step::WaitToReceive { timed });
         } else if call.give_up() {
@@ -137,6 +152,14 @@ impl<T, R, F: FnOnce(Result<(), Closed>) -> R> Case<R> for Send<'_, T, F> {
         self.channel.serial
     }
 
+    fn lock(&self) -> MutexGuard<'_, dyn Readiness + '_> {
+        self.channel.lock_untyped()
+    }
+
+    fn is_ready(&self, channel: &dyn Readiness) -> bool {
+        self.slot.is_some() && channel.can_send(None)
+    }
+
     fn attempt(&mut self) -> bool {
         let Some(value) = self.slot.take() else { return false };
         self.send(self.channel.lock(), value)
@@ -145,7 +168,7 @@ impl<T, R, F: FnOnce(Result<(), Closed>) -> R> Case<R> for Send<'_, T, F> {
     fn join(&mut self, call: &Arc<Waiter>, case: u32, timed: bool) -> Joined {
         let Some(value) = self.slot.take() else { return Joined::Waits };
         let mut state = self.channel.lock();
-        if !state.can_send(call) {
+        if !state.can_send(Some(call)) {
             let caller = Caller::Select(Arc::clone(call), case);
             self.seat = Some(state.senders.join(caller, Some(value)));
             state.note(Step::WaitToSend { timed });

@@ -50,7 +50,8 @@ pub fn bounded<T>(capacity: usize) -> (Sender<T>, Receiver<T>) {
 }
 
 /// A channel without room: a send completes together with its receive, and either waits for the
-/// other.
+/// other. Two calls that do not wait never meet. Because two calls take effect in one step, the
+/// channel is not linearizable as a queue.
 ///
 /// ```
 /// let (sender, receiver) = bisim::channel::rendezvous();

@@ -110,10 +110,10 @@ impl<T> Queue<T> {
     }
 
     /// Returns whether a call other than `own` waits.
-    pub(super) fn has_other_than(&self, own: &Waiter) -> bool {
+    pub(super) fn has_other_than(&self, own: Option<&Waiter>) -> bool {
         let ring = std::iter::successors(self.waiting.first(), |&at| Some(self.places[at].after));
         let mut waiters = ring.take(self.len()).map(|at| self.places[at].seat.waiter());
-        waiters.any(|waiter| waiter.waits() && !ptr::eq(waiter, own))
+        waiters.any(|waiter| waiter.waits() && own.is_none_or(|own| !ptr::eq(waiter, own)))
     }
 }
 

@@ -1,13 +1,12 @@
 //! Several sends and receives of which exactly one takes place.
 
 use std::fmt;
-use std::ops::ControlFlow::{self, Break, Continue};
 use std::sync::Arc;
 use std::time::Duration;
 
 use super::case::{Case, Joined, Receive, Send};
 use super::waiter::Waiter;
-use super::{Closed, Receiver, Sender};
+use super::{Closed, Note, Receiver, Sender, Step};
 use crate::sync::{self, Deadline};
 
 /// Waits for the first of several sends and receives that can take place, and does that one.
@@ -62,18 +61,19 @@ use crate::sync::{self, Deadline};
 /// # Cost
 ///
 /// A select takes one lock for each case, and three for each when the thread waits. It leaves a
-/// queue in constant time, however many other calls wait there.
+/// queue in constant time, however many other calls wait there. Before it returns `None`, it
+/// locks all its channels at once, to confirm that no case is ready.
 #[must_use = "a select does nothing before it is waited for"]
 pub struct Select<'a, R> {
     cases: Vec<Box<dyn Case<R> + 'a>>,
-    /// True if any of them can ever take place.
-    is_on: bool,
+    /// The number of cases that are not off.
+    cases_on: usize,
 }
 
 impl<'a, R: 'a> Select<'a, R> {
     /// No case yet.
     pub fn new() -> Self {
-        Self { cases: Vec::new(), is_on: false }
+        Self { cases: Vec::new(), cases_on: 0 }
     }
 
     /// The case that a value is received, or that there will be none. `then` makes the result of
@@ -84,7 +84,7 @@ impl<'a, R: 'a> Select<'a, R> {
         then: impl FnOnce(Result<T, Closed>) -> R + 'a,
     ) -> Self {
         self.cases.push(Box::new(Receive::new(&receiver.shared, then)));
-        self.is_on = true;
+        self.cases_on += 1;
         self
     }
 
@@ -111,7 +111,7 @@ impl<'a, R: 'a> Select<'a, R> {
         slot: &'a mut Option<T>,
         then: impl FnOnce(Result<(), Closed>) -> R + 'a,
     ) -> Self {
-        self.is_on |= slot.is_some();
+        self.cases_on += usize::from(slot.is_some());
         self.cases.push(Box::new(Send::new(&sender.shared, slot, then)));
         self
     }
@@ -121,7 +121,10 @@ impl<'a, R: 'a> Select<'a, R> {
     /// # Panics
     /// If there is no case, or all are off: it would wait for ever.
     pub fn wait(mut self) -> R {
-        assert!(self.is_on, "all cases of a select are off: add one, or wait with a timeout");
+        assert!(
+            self.cases_on > 0,
+            "all cases of a select are off: add one, or wait with a timeout"
+        );
         let chosen = self.choose(Some(Deadline::NEVER));
         self.finish(chosen.expect("a wait without a deadline ends with a case"))
     }
@@ -134,7 +137,8 @@ impl<'a, R: 'a> Select<'a, R> {
         chosen.map(|case| self.finish(case))
     }
 
-    /// A case that can take place at this moment; `None`, Go's default, if none can.
+    /// Performs a ready case without waiting. Returns `None`, Go's default, only if there was a
+    /// moment during the call at which no case was ready.
     pub fn try_now(mut self) -> Option<R> {
         let chosen = self.choose(None);
         chosen.map(|case| self.finish(case))
@@ -149,16 +153,44 @@ impl<'a, R: 'a> Select<'a, R> {
         if let Some(case) = self.attempt() {
             return Some(case);
         }
-        let deadline = deadline?;
-        loop {
-            if let Break(chosen) = self.wait_in_queues(deadline) {
-                return chosen;
-            }
-            if deadline.has_passed() {
-                // The call has left the queues, so no other thread could serve it meanwhile.
-                return self.attempt();
+        match deadline {
+            // The attempt has tested the only case in one step.
+            None if self.cases_on <= 1 => return None,
+            None => {}
+            Some(deadline) => loop {
+                if let Some(case) = self.wait_in_queues(deadline) {
+                    return Some(case);
+                }
+                if deadline.has_passed() {
+                    break;
+                }
+            },
+        }
+        // The cases were tested one after the other, so one may have been ready at every moment.
+        // This loop repeats only if another thread makes a ready case unready before the attempt.
+        while self.has_ready_case() {
+            if let Some(case) = self.attempt() {
+                return Some(case);
             }
         }
+        None
+    }
+
+    /// Returns whether a case is ready. Each channel stays locked until all are tested, so `false`
+    /// holds for all cases at the same moment.
+    fn has_ready_case(&mut self) -> bool {
+        // All selects lock in this order, and each channel once, so they cannot deadlock.
+        self.cases.sort_unstable_by_key(|case| case.serial());
+        let mut guards = Vec::with_capacity(self.cases.len());
+        for cases in self.cases.chunk_by(|one, other| one.serial() == other.serial()) {
+            let channel = cases[0].lock();
+            if cases.iter().any(|case| case.is_ready(&*channel)) {
+                return true;
+            }
+            guards.push(channel);
+        }
+        sync::note(|| Note { step: Step::Expire, seen: None });
+        false
     }
 
     /// Performs one of the ready cases, if there is one.
@@ -170,18 +202,18 @@ impl<'a, R: 'a> Select<'a, R> {
         self.cases.iter_mut().position(|case| case.attempt())
     }
 
-    /// Waits in all queues until a case completes. Breaks with that case, or with `None` if the
-    /// deadline passes. Continues if a ready case's partner went away.
-    fn wait_in_queues(&mut self, deadline: Deadline) -> ControlFlow<Option<usize>> {
+    /// Waits in all queues until a case completes. Returns that case, or `None` if the deadline
+    /// passes or a ready case's partner went away.
+    fn wait_in_queues(&mut self, deadline: Deadline) -> Option<usize> {
         let call = Arc::new(Waiter::new());
         let ended = match self.join(&call, !deadline.is_never()) {
             Some((case, true)) => {
                 self.leave(Some(case));
-                return Break(Some(case));
+                return Some(case);
             }
             Some((_, false)) => {
                 self.leave(None);
-                return Continue(());
+                return None;
             }
             None => {
                 let ended = call.sleep(deadline);
@@ -189,9 +221,9 @@ impl<'a, R: 'a> Select<'a, R> {
             }
         };
         self.leave(ended.map(|(case, _)| case));
-        let Some((case, outcome)) = ended else { return Break(None) };
+        let (case, outcome) = ended?;
         self.cases[case].complete(outcome);
-        Break(Some(case))
+        Some(case)
     }
 
     /// Joins each channel's queue, but stops at a case that is ready. Returns that case, and
@@ -229,17 +261,27 @@ impl<R> fmt::Debug for Select<'_, R> {
 mod tests {
     use super::{Arc, Case, Duration, Joined, Select, Sender, Waiter};
     use crate::channel::bounded;
+    use crate::channel::state::Readiness;
     use crate::channel::waiter::Outcome;
+    use crate::lock::MutexGuard;
 
     const TIMEOUT: Duration = Duration::from_millis(1);
 
-    /// A case that looks ready, but loses its partner. Meanwhile a value arrives on another channel
+    /// A case that looks ready, but loses its partner. Meanwhile a value arrives for another case
     /// and the deadline passes.
     struct LosesPartner(Sender<u8>);
 
     impl Case<u8> for LosesPartner {
         fn serial(&self) -> u64 {
-            0
+            self.0.shared.serial
+        }
+
+        fn lock(&self) -> MutexGuard<'_, dyn Readiness + '_> {
+            self.0.shared.lock_untyped()
+        }
+
+        fn is_ready(&self, _: &dyn Readiness) -> bool {
+            false
         }
 
         fn attempt(&mut self) -> bool {

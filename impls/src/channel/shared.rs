@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::queue::{Queue, Sleeper};
 use super::seat::{Caller, Seat};
-use super::state::State;
+use super::state::{Readiness, State};
 use super::waiter::{Outcome, Waiter};
 use super::{Note, Step};
 use super::{RecvTimeoutError, SendTimeoutError, TryRecvError, TrySendError};
@@ -27,6 +27,11 @@ impl<T> Shared<T> {
     #[inline]
     pub(super) fn lock(&self) -> MutexGuard<'_, State<T>> {
         self.state.lock()
+    }
+
+    /// Locks the channel, and returns a guard whose type does not depend on `T`.
+    pub(super) fn lock_untyped(&self) -> MutexGuard<'_, dyn Readiness + '_> {
+        Mutex::<dyn Readiness>::lock(&self.state)
     }
 
     #[inline]

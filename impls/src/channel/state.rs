@@ -130,17 +130,6 @@ impl<T> State<T> {
         std::mem::replace(&mut self.buffer, Buffer::new())
     }
 
-    /// Returns whether a send would not wait. The own call, which may wait here in another case,
-    /// does not count.
-    pub(super) fn can_send(&self, own: &Waiter) -> bool {
-        self.closed || self.has_room() || self.receivers.has_other_than(own)
-    }
-
-    /// Returns whether a receive would not wait.
-    pub(super) fn can_receive(&self, own: &Waiter) -> bool {
-        self.closed || self.buffer.len() > 0 || self.senders.has_other_than(own)
-    }
-
     /// Reports a step to an explorer.
     pub(super) fn note(&self, step: Step) {
         sync::note(|| Note { step, seen: Some(self.seen()) });
@@ -153,5 +142,25 @@ impl<T> State<T> {
             receivers: self.receivers.len(),
             closed: self.closed,
         }
+    }
+}
+
+/// The tests of whether a channel is ready, without the type of its values. The caller's `own`
+/// call, which may wait in the channel with another case, does not count as a partner.
+pub(super) trait Readiness {
+    /// Returns whether a send would not wait.
+    fn can_send(&self, own: Option<&Waiter>) -> bool;
+
+    /// Returns whether a receive would not wait.
+    fn can_receive(&self, own: Option<&Waiter>) -> bool;
+}
+
+impl<T> Readiness for State<T> {
+    fn can_send(&self, own: Option<&Waiter>) -> bool {
+        self.closed || self.has_room() || self.receivers.has_other_than(own)
+    }
+
+    fn can_receive(&self, own: Option<&Waiter>) -> bool {
+        self.closed || self.buffer.len() > 0 || self.senders.has_other_than(own)
     }
 }

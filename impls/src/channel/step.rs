@@ -33,7 +33,7 @@ pub enum Step {
     },
     /// The channel is closed, which ends all waits.
     Close,
-    /// The deadline of a waiting thread has passed.
+    /// The deadline of a waiting thread has passed, or a select ends because no case is ready.
     Expire,
     /// A thread whose wait another thread has ended goes on.
     Return,
@@ -53,7 +53,7 @@ pub struct Seen {
     pub closed: bool,
 }
 
-/// A step, and the channel after it. `Return` is a step of a thread alone and sees nothing.
+/// A step, and the channel after it. `Return` and the `Expire` of a select see no channel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct Note {

@@ -7,6 +7,7 @@
 //! A call tries its cases, and then joins their queues. From then on another thread may serve it,
 //! which takes it out of all queues in one step. To take a case itself or to time out, the call
 //! must first withdraw from all queues, which also is one step. Only one of the two happens.
+//! A call gives up in a step that locks all its channels and finds no case ready.
 //!
 //! Each thread begins with both handles of each channel. The thread that drops the last handle of
 //! a kind closes the channel.
@@ -192,11 +193,13 @@ fn withdraw(state: &State, thread: u8) -> Next {
     Ok(next)
 }
 
+/// A call ends without a case. It tests all its cases in this one step.
 fn give_up(state: &State, thread: u8) -> Next {
     let call = call(state, thread)?;
     require(call.patience != Patience::Forever, "the call has no deadline")?;
     require(call.untried.is_empty(), "the call has not tried every case")?;
     require(!state.waits(thread), "the thread has not withdrawn")?;
+    require(!call.cases.iter().any(|case| state.is_ready(thread, case)), "a case is ready")?;
     let mut next = state.clone();
     next.end(thread, Outcome::Nothing);
     Ok(next)

@@ -1,4 +1,4 @@
-//! The steps of a thread: a critical section of one channel, or a change of one call's word.
+//! The steps of a thread: a critical section, or a change of one call's word.
 
 use serde::{Deserialize, Serialize};
 

@@ -164,6 +164,17 @@ impl Spec for Select {
                     })
                 },
             ),
+            StepProperty::always(
+                "a call gives up only while no case is ready",
+                GO,
+                |_, s: &State, _, n: &State| {
+                    (0..).zip(&s.threads).all(|(thread, was)| {
+                        let Pc::Selecting(call) = was.pc else { return true };
+                        n.outcome(thread) != Some(Outcome::Nothing)
+                            || !call.cases.iter().any(|case| s.is_ready(thread, case))
+                    })
+                },
+            ),
         ]
     }
 

@@ -14,7 +14,13 @@ use crate::threads::{SampledMutant, Shuttle};
 type Mutation = crate::checker::Mutation<Select>;
 
 pub(super) fn bugs() -> Vec<Bug> {
-    vec![met_while_timing_out(), second_case(), first_case_only(), uncounted_drop()]
+    vec![
+        met_while_timing_out(),
+        second_case(),
+        first_case_only(),
+        uncounted_drop(),
+        default_beside_ready_case(),
+    ]
 }
 
 /// A wrong way to make a call on the shipped channels.
@@ -129,6 +135,41 @@ fn first_case_only() -> Bug {
         .title("a non-blocking select takes the default branch after trying only its first case")
         .source("Go specification, Select statements: default")
         .killed_by([code::<FirstCaseOnly>()])
+}
+
+/// Tries each case of a `select` that does not wait, and gives up without testing them together.
+struct OneCaseAtATime;
+
+impl Variant for OneCaseAtATime {
+    fn call(handles: &mut ShuttleHandles, call: Call, value: &Token) -> Outcome {
+        let Call::Select(cases, Patience::Never) = call else { return handles.call(call, value) };
+        let attempt = |case| handles.call(Call::Plain(case, Patience::Never), value);
+        cases.iter().map(attempt).find(|it| *it != Outcome::Nothing).unwrap_or(Outcome::Nothing)
+    }
+}
+
+/// A call with several cases gives up once it has found each of them not ready, at any time.
+fn default_beside_ready_case() -> Bug {
+    let model = Mutation::new(|_, state, action| {
+        let Action::GiveUp { thread } = *action else { return None };
+        let Pc::Selecting(call) = state.thread(thread).pc else { return None };
+        let has_tried_several = call.cases.iter().count() > 1 && call.untried.is_empty();
+        (call.patience == Patience::Never && has_tried_several).then(|| {
+            let mut next = state.clone();
+            next.threads[usize::from(thread)].pc = Pc::Done(Outcome::Nothing);
+            Ok(next)
+        })
+    });
+    known("channel/default-beside-ready-case", "own")
+        .title(
+            "a non-blocking select tests its cases one at a time, so it can take the default \
+             branch although a case is ready",
+        )
+        .source("Go specification, Select statements: default")
+        .killed_by([
+            explored(model, "a call gives up only while no case is ready"),
+            code::<OneCaseAtATime>(),
+        ])
 }
 
 /// Leaks a sender instead of dropping it.

@@ -169,8 +169,15 @@ impl Progress {
             WaitToSend { .. } => Some(Action::Join { thread, case: send }),
             WaitToReceive { .. } => Some(Action::Join { thread, case: receive }),
             Close => Some(Action::Close { thread, channel }),
-            Expire | Return => None,
+            Expire => Some(Action::GiveUp { thread }),
+            Return => None,
         }
+    }
+
+    /// Returns whether the call has one case and does not wait. Such a call gives up in the
+    /// critical section that finds the case not ready.
+    fn tries_once(self) -> bool {
+        matches!(self.call.selection(), Some((cases, Patience::Never)) if cases.iter().count() == 1)
     }
 }
 
@@ -194,7 +201,9 @@ impl Mapping<Selecting> for SelectMapping {
             },
             SelectStep::Channel(noted) => progress.in_section(at, noted.step),
         };
-        Ok(action.into_iter().collect())
+        let gives_up = matches!(action, Some(Action::Pass { .. })) && progress.tries_once();
+        let give_up = gives_up.then_some(Action::GiveUp { thread: at.number() });
+        Ok(action.into_iter().chain(give_up).collect())
     }
 
     fn agrees(&mut self, at: &Place<'_>, step: &SelectStep) -> Result<(), String> {
@@ -224,6 +233,8 @@ impl Mapping<Selecting> for SelectMapping {
         let last = match call {
             // No lock is taken when the channel itself is gone.
             Call::Upgrade(channel) if sections == 0 => Some(Action::Upgrade { thread, channel }),
+            _ if at.state.outcome(thread) == outcome => None,
+            // A call without cases gives up without a critical section.
             _ => (outcome == Some(Outcome::Nothing)).then_some(Action::GiveUp { thread }),
         };
         last.into_iter().chain([Action::Return { thread }]).collect()
