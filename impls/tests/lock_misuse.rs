@@ -6,7 +6,8 @@ use std::thread;
 use std::time::Duration;
 
 use bisim::lock::{
-    ActorLock, Mutex, RawMutex, RawRwLock, RawTicketLock, RwLock, TicketLock, TokenLock,
+    ActorLock, Mutex, RawMutex, RawRwLock, RawTicketLock, RwLock, Semaphore, TicketLock, TokenLock,
+    WaitGroup,
 };
 
 /// Long enough for a thread to begin to wait. Nothing fails if it was not.
@@ -126,4 +127,26 @@ fn a_panic_under_each_lock_leaves_it_free() {
     assert!(panics.is_err());
     assert!(mutex.try_lock().is_some() && lock.try_write().is_some());
     assert!(ticket.try_lock().is_some() && token.acquire().is_some());
+}
+
+/// Each statement must draw a warning, or this test does not compile.
+#[test]
+#[deny(unfulfilled_lint_expectations)]
+fn an_attempt_whose_result_is_ignored_draws_a_warning() {
+    macro_rules! warns {
+        ($($attempt:expr),*) => {$(
+            #[expect(unused_must_use)]
+            $attempt;
+        )*};
+    }
+    let (mutex, rw_lock, tokens) = (Mutex::new(()), RwLock::new(()), TokenLock::new());
+    warns!(mutex.try_lock(), mutex.try_lock_for(A_WHILE), TicketLock::new(()).try_lock());
+    warns!(rw_lock.try_read(), rw_lock.try_read_for(A_WHILE));
+    warns!(rw_lock.try_write(), rw_lock.try_write_for(A_WHILE));
+    warns!(tokens.acquire(), tokens.wait_for(A_WHILE), WaitGroup::new().wait_for(A_WHILE));
+    warns!(RawMutex::new().try_lock(), RawTicketLock::new().try_lock());
+    warns!(RawRwLock::new().try_read(), RawRwLock::new().try_write());
+    let semaphore = Semaphore::new(2);
+    warns!(semaphore.try_acquire(), semaphore.acquire_for(A_WHILE), semaphore.try_release());
+    assert!(mutex.try_lock().is_some(), "an ignored guard releases its lock");
 }

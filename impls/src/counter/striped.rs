@@ -60,8 +60,8 @@ impl StripedCounter {
         self.stripes[place() % STRIPES].0.fetch_add(summand, Relaxed);
     }
 
-    /// Returns the sum of all stripes. It is not an atomic snapshot; see [what a sum
-    /// guarantees](Self#what-a-sum-guarantees).
+    /// Returns the sum of all stripes. It is not an atomic snapshot, and so not linearizable; see
+    /// [what a sum guarantees](Self#what-a-sum-guarantees).
     pub fn sum(&self) -> u64 {
         let values = self.stripes.iter().map(|stripe| stripe.0.load(Relaxed));
         values.fold(0, u64::wrapping_add)

@@ -103,6 +103,7 @@ fn serve(asked: &Receiver<Request>) {
 impl LockClient {
     /// Tries to acquire the lock, without waiting for it to become free. Returns `true` on success,
     /// and `false` if any client already holds it, including this one.
+    #[must_use = "the lock is granted only if this returns `true`"]
     pub fn acquire(&self) -> bool {
         self.ask(Request::Acquire)
     }

@@ -76,6 +76,7 @@ impl<T: ?Sized> Mutex<T> {
 
     /// Tries to acquire the lock without blocking. Returns `None` if it is held.
     #[inline]
+    #[must_use = "the lock is released at once if the guard is not kept"]
     pub fn try_lock(&self) -> Option<MutexGuard<'_, T>> {
         self.raw.try_lock().then(|| MutexGuard::new(self))
     }
@@ -96,6 +97,7 @@ impl<T: ?Sized> Mutex<T> {
     /// assert!(mutex.try_lock_for(timeout).is_some());
     /// ```
     #[inline]
+    #[must_use = "the lock is released at once if the guard is not kept"]
     pub fn try_lock_for(&self, timeout: Duration) -> Option<MutexGuard<'_, T>> {
         self.raw.try_lock_for(timeout).then(|| MutexGuard::new(self))
     }

@@ -57,12 +57,14 @@ impl RawMutex {
 
     /// Tries to acquire the lock without blocking. Returns `true` on success.
     #[inline]
+    #[must_use = "the lock is held only if this returns `true`"]
     pub fn try_lock(&self) -> bool {
         self.acquire()
     }
 
     /// Tries to acquire the lock, blocking for at most `timeout`. Returns `true` on success.
     #[inline]
+    #[must_use = "the lock is held only if this returns `true`"]
     pub fn try_lock_for(&self, timeout: Duration) -> bool {
         self.acquire() || (!timeout.is_zero() && self.lock_contended(Deadline::after(timeout)))
     }

@@ -59,6 +59,7 @@ impl RawRwLock {
     /// Tries to acquire a read lock without blocking. Returns `false` if a writer holds the lock or
     /// is waiting for it.
     #[inline]
+    #[must_use = "the lock is held only if this returns `true`"]
     pub fn try_read(&self) -> bool {
         self.read_from(self.state.load(Relaxed))
     }
@@ -90,6 +91,7 @@ impl RawRwLock {
 
     /// Tries to acquire a read lock, blocking for at most `timeout`. Returns `true` on success.
     #[inline]
+    #[must_use = "the lock is held only if this returns `true`"]
     pub fn try_read_for(&self, timeout: Duration) -> bool {
         self.try_read() || (!timeout.is_zero() && self.read_contended(Deadline::after(timeout)))
     }
@@ -114,6 +116,7 @@ impl RawRwLock {
     /// Tries to acquire the write lock without blocking. Returns `true` on success. It may overtake
     /// waiting writers.
     #[inline]
+    #[must_use = "the lock is held only if this returns `true`"]
     pub fn try_write(&self) -> bool {
         // Guess that the lock is free and has no waiters. A load before the compare-and-swap would
         // fetch the cache line twice.
@@ -144,6 +147,7 @@ impl RawRwLock {
 
     /// Tries to acquire the write lock, blocking for at most `timeout`. Returns `true` on success.
     #[inline]
+    #[must_use = "the lock is held only if this returns `true`"]
     pub fn try_write_for(&self, timeout: Duration) -> bool {
         self.try_write() || (!timeout.is_zero() && self.write_contended(Deadline::after(timeout)))
     }

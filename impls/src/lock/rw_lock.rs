@@ -27,6 +27,9 @@ use crate::sync::{self, UnsafeCell};
 /// timed out, so a stream of readers cannot starve it. In exchange, a stream of writers can starve
 /// readers. There is no order among writers or among readers.
 ///
+/// So the lock is not linearizable while a writer waits: [`try_read`](Self::try_read) can fail
+/// because of a writer that then times out, and never holds the lock.
+///
 /// # Do not read twice
 ///
 /// A thread that holds a read lock must not call [`read`](Self::read) again. If a writer starts to
@@ -86,6 +89,7 @@ impl<T: ?Sized> RwLock<T> {
     /// Tries to acquire a read lock without blocking. Returns `None` if a writer holds the lock or
     /// is waiting for it.
     #[inline]
+    #[must_use = "the lock is released at once if the guard is not kept"]
     pub fn try_read(&self) -> Option<RwLockReadGuard<'_, T>> {
         self.raw.try_read().then(|| RwLockReadGuard::new(self))
     }
@@ -95,6 +99,7 @@ impl<T: ?Sized> RwLock<T> {
     /// A zero timeout acts like [`try_read`](Self::try_read). A timeout that overflows the clock
     /// never expires.
     #[inline]
+    #[must_use = "the lock is released at once if the guard is not kept"]
     pub fn try_read_for(&self, timeout: Duration) -> Option<RwLockReadGuard<'_, T>> {
         self.raw.try_read_for(timeout).then(|| RwLockReadGuard::new(self))
     }
@@ -120,6 +125,7 @@ impl<T: ?Sized> RwLock<T> {
     /// assert_eq!(*lock.read(), 2);
     /// ```
     #[inline]
+    #[must_use = "the lock is released at once if the guard is not kept"]
     pub fn try_write(&self) -> Option<RwLockWriteGuard<'_, T>> {
         self.raw.try_write().then(|| RwLockWriteGuard::new(self))
     }
@@ -127,6 +133,7 @@ impl<T: ?Sized> RwLock<T> {
     /// Tries to acquire the write lock, blocking for at most `timeout`. Returns `None` on timeout.
     /// See [`try_read_for`](Self::try_read_for) for zero and very long timeouts.
     #[inline]
+    #[must_use = "the lock is released at once if the guard is not kept"]
     pub fn try_write_for(&self, timeout: Duration) -> Option<RwLockWriteGuard<'_, T>> {
         self.raw.try_write_for(timeout).then(|| RwLockWriteGuard::new(self))
     }

@@ -82,11 +82,13 @@ impl Semaphore {
     /// Tries to acquire a permit, blocking for at most `timeout`. Returns `true` on success.
     ///
     /// A zero timeout acts like [`try_acquire`](Self::try_acquire).
+    #[must_use = "a permit is taken only if this returns `true`"]
     pub fn acquire_for(&self, timeout: Duration) -> bool {
         self.try_acquire() || (!timeout.is_zero() && self.acquire_until(Deadline::after(timeout)))
     }
 
     /// Tries to acquire a permit without blocking. Returns `true` on success.
+    #[must_use = "a permit is taken only if this returns `true`"]
     pub fn try_acquire(&self) -> bool {
         // Guess that there is one permit. If not, the failed compare-and-swap returns the word.
         let mut word = 1;
@@ -151,6 +153,7 @@ impl Semaphore {
 
     /// Like [`release`](Self::release), but returns `false` instead of panicking if
     /// [`MOST_PERMITS`](Self::MOST_PERMITS) permits are already free.
+    #[must_use = "a permit is added only if this returns `true`"]
     pub fn try_release(&self) -> bool {
         let mut word = 0;
         while let Err(now) = self.word.compare_exchange(word, word + 1, Release, Relaxed) {

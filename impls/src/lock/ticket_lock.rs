@@ -59,6 +59,7 @@ impl RawTicketLock {
 
     /// Tries to acquire the lock without waiting. Returns `true` on success.
     #[inline]
+    #[must_use = "the lock is held only if this returns `true`"]
     pub fn try_lock(&self) -> bool {
         // Acquire: pairs with the Release in `unlock`.
         self.try_draw(self.serving.load(Acquire))
@@ -160,6 +161,7 @@ impl<T: ?Sized> TicketLock<T> {
     /// Tries to acquire the lock without waiting. Returns `None` if another thread holds it or is
     /// waiting for it.
     #[inline]
+    #[must_use = "the lock is released at once if the guard is not kept"]
     pub fn try_lock(&self) -> Option<TicketGuard<'_, T>> {
         let guard = || TicketGuard { lock: self, stays_on_its_thread: PhantomData };
         self.raw.try_lock().then(guard)

@@ -44,6 +44,7 @@ impl TokenLock {
     }
 
     /// Tries to acquire the lock without blocking. Returns `None` if it is held.
+    #[must_use = "the lock is released at once if the token is not kept"]
     pub fn acquire(&self) -> Option<Token<'_>> {
         // Create the token only on success: dropping one frees the lock.
         self.put.try_send(()).is_ok().then(|| Token { lock: self })
@@ -56,6 +57,7 @@ impl TokenLock {
     }
 
     /// Tries to acquire the lock, blocking for at most `timeout`. Returns `None` on timeout.
+    #[must_use = "the lock is released at once if the token is not kept"]
     pub fn wait_for(&self, timeout: Duration) -> Option<Token<'_>> {
         self.put.send_timeout((), timeout).is_ok().then(|| Token { lock: self })
     }

@@ -152,6 +152,7 @@ impl WaitGroup {
 
     /// Blocks until the count is zero, for at most `timeout`. Returns `false` on timeout. A timeout
     /// that overflows the clock never expires.
+    #[must_use = "the work is done only if this returns `true`"]
     pub fn wait_for(&self, timeout: Duration) -> bool {
         self.wait_until(Deadline::after(timeout))
     }

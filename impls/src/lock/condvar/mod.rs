@@ -45,6 +45,8 @@ use waiter::Waiter;
 ///   notification. [`wait_while_for`](Self::wait_while_for) and
 ///   [`wait_while_until`](Self::wait_while_until) wait repeatedly, so they may consume
 ///   notifications and still report a timeout.
+/// - A wait is not linearizable as one operation. It releases the lock, is notified and reacquires
+///   the lock in separate steps, between which other threads run.
 /// - A spurious wake-up does not end a wait. Wait in a loop anyway, because another thread may
 ///   change the data before the notified thread reacquires the lock.
 /// - A notification happens before the end of the wait that receives it.

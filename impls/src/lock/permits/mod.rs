@@ -40,6 +40,9 @@ use raw::RawPermits;
 /// even though enough permits are free for them. The queue is behind a [`Mutex`](super::Mutex), so
 /// requests that compete for that mutex may join in any order.
 ///
+/// So the calls are not linearizable while a request is queued: [`try_acquire`](Self::try_acquire)
+/// can fail although enough permits are free.
+///
 /// A thread that holds permits and waits for more can therefore deadlock with another waiter.
 /// Acquire all the permits that you need in one request.
 ///

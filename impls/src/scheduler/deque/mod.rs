@@ -75,6 +75,7 @@ pub enum Steal<P> {
     /// The deque was empty.
     Empty,
     /// Another thread took the task first. The deque may hold more, so a retry may succeed.
+    /// This result is not linearizable: no sequential deque gives it.
     Lost,
 }
 
@@ -238,6 +239,7 @@ impl<P: Pointer> Deque<P> {
 
 impl<P: Pointer> Stealer<P> {
     /// Tries to steal the oldest task.
+    #[must_use = "a stolen task is dropped if the result is not kept"]
     pub fn steal(&self) -> Steal<P> {
         let shared = &*self.shared;
         // Acquire: pairs with the exchanges of `top`. The loads below see all earlier pushes.
@@ -263,8 +265,8 @@ impl<P: Pointer> Stealer<P> {
         Steal::Task(unsafe { P::from_raw(task) })
     }
 
-    /// Returns whether the deque appears empty. On its own this is only a hint. Between two fences
-    /// it is as reliable as the emptiness test in `steal`.
+    /// Returns whether the deque appears empty. On its own this is only a hint, and is not
+    /// linearizable. Between two fences it is as reliable as the emptiness test in `steal`.
     pub fn is_empty(&self) -> bool {
         let top = self.shared.top.0.load(Acquire);
         distance(top, self.shared.bottom.0.load(Acquire)) <= 0

@@ -89,8 +89,9 @@ pub use sleep::Sleep;
 ///
 /// # Order
 ///
-/// Tasks start in no guaranteed order. A worker takes its newest task first, and other workers
-/// steal its oldest. But tasks that keep spawning others cannot starve the rest:
+/// Tasks start in no guaranteed order, so the executor is not a linearizable queue. A worker takes
+/// its newest task first, and other workers steal its oldest. But tasks that keep spawning others
+/// cannot starve the rest:
 ///
 /// - From the moment when a task is the oldest in a worker's deque, that worker starts at most 128
 ///   other spawned tasks before it. It then continues with the next oldest, up to 64 of them, until

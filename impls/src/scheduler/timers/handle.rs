@@ -31,7 +31,9 @@ use crate::sync::discard;
 /// # The end of a task
 ///
 /// A task ends when it is [cancelled](Self::cancel), when it panics, or, if it is not periodic,
-/// after its run. The executor then drops the closure, and [`join`](Self::join) returns.
+/// after its run. A periodic task that is cancelled during a run ends only when that run does. The
+/// closure is then dropped. After that, [`is_finished`](Self::is_finished) is `true` and
+/// [`join`](Self::join) returns.
 ///
 /// A shutdown of either kind cancels all timers, even those that are due, and so does dropping the
 /// executor. It waits for runs in progress, but not for any deadline. A closure that owns an `Arc`
@@ -79,7 +81,8 @@ impl<R> Timer<R> {
         self.timers.cancel(self.key)
     }
 
-    /// Returns whether the task has ended.
+    /// Returns whether the task has ended and its closure has been dropped. After a
+    /// [`cancel`](Self::cancel) during a run, it stays `false` until that run ends.
     pub fn is_finished(&self) -> bool {
         self.outcome.result.lock().is_some()
     }
