@@ -17,6 +17,7 @@
 
 mod apply;
 mod calls;
+mod candidacy;
 mod checkpoints;
 mod core_io;
 mod donor;
@@ -336,6 +337,7 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.broadcast_status(out);
         self.tick_fetch();
         self.tick_leadership(out);
+        self.tick_candidacy(out);
         self.tick_change(out);
         self.tick_reads(out);
     }

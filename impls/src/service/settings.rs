@@ -56,8 +56,8 @@ impl Settings {
 pub const ELECTION_TICKS: u32 = 10;
 
 /// The timeout of a slow request, in ticks. It applies to a stalled read while the leader is
-/// reachable, to a leadership transfer while the successor campaigns, and to a reconfiguration that
-/// waits for a silent voter.
+/// reachable, to a leadership transfer while the successor campaigns, to a reconfiguration that
+/// waits for a silent voter, and at first to a prospective leader that waits for its disk.
 pub(super) const PATIENCE_TICKS: u32 = 5 * ELECTION_TICKS;
 
 /// The timers of a member. The driver chooses the length of a tick, such as 100 ms.

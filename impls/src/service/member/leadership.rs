@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use super::candidacy::Candidacy;
 use super::{Member, Server};
 use crate::consensus::{Term, Timeout};
 use crate::protocol::{Event, NodeId, Out};
@@ -21,6 +22,9 @@ pub(super) struct Election {
     granted: Option<Vec<NodeId>>,
     /// The configuration's first leader, and the ticks that it has left to campaign.
     expected: Option<(NodeId, u32)>,
+    /// The patience of this member as a prospective leader.
+    #[serde(default)]
+    pub(super) candidacy: Candidacy,
 }
 
 impl Election {
@@ -39,6 +43,8 @@ impl Election {
     pub(super) fn note_timer(&mut self, timeout: Timeout, runs: bool) {
         if timeout == Timeout::Election {
             (self.waited, self.granted) = (runs.then_some(0), None);
+        } else if timeout == Timeout::Heartbeat {
+            self.candidacy.note_heartbeat_timer(runs);
         }
     }
 }
@@ -103,6 +109,8 @@ impl<C: Core, M: Machine> Server<C, M> {
             out.arm(Timer::Core(timeout));
             self.send_to_voters(&Body::PreVote(self.number()), out);
             self.count_pre_vote(self.me, out);
+        } else if timeout == Timeout::Election && self.extend_candidacy() {
+            out.arm(Timer::Core(timeout));
         } else if let Some((timer, _)) = C::timers().find(|(_, purpose)| *purpose == timeout) {
             self.give_core(Event::Fired(timer), out);
         }

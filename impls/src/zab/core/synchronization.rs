@@ -14,6 +14,7 @@ use crate::zab::{
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// The leader is the first to take over its history. From now on it needs no timeout, however
     /// long a transfer takes: a quorum is connected, and each follower answers or loses its link.
+    /// If this write hangs, the driver must break the links, as `service::Member` does.
     pub(super) fn begin_synchronization(&mut self) {
         let accepted = self.server.epochs().accepted;
         let record = self.epochs(Epochs { accepted, current: accepted });
