@@ -24,7 +24,7 @@ impl<S: Simulated> World<S> {
         let observed = self.observer.is_some().then(|| event.clone());
         let before = self.observer.as_mut().zip(scene(&self.hosts, node, Some(&event)));
         let before = before.map_or(Ok(()), |(observer, scene)| observer.arriving(&scene));
-        let react = || self.hosts[node].react(event, self.mutation.as_ref());
+        let react = || self.hosts[node].react(&self.subject, event, self.mutation.as_ref());
         let (reaction, spent) = Clock::time(self.now, || guarded(react));
         // The event on which a node panics is the last line of the transcript.
         let panic = reaction.as_ref().err().cloned();
@@ -106,6 +106,10 @@ impl<S: Simulated> World<S> {
                     Some(writing) => host.disk_free_at.max(self.now + sync) + writing,
                     None => host.disk_free_at.max(self.now) + sync,
                 };
+                match host.undelayed_writes.checked_sub(1) {
+                    Some(rest) => host.undelayed_writes = rest,
+                    None => host.disk_free_at = host.disk_free_at.max(self.now + host.write_delay),
+                }
                 host.pending.push_back(Pending { id, record, behind, waiting: Vec::new() });
                 let (life, later) = (host.life, host.disk_free_at - self.now);
                 self.schedule(later, What::Written { node, life, id });

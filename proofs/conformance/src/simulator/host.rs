@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Taken, WriteId};
 
-use super::Micros;
+use super::{Micros, Simulated};
 use crate::cluster::{Checked, Machines, NodeMutation, Reaction, Scene, handle, write};
 
 /// A write that is not durable yet, with all that waits for it.
@@ -41,6 +41,10 @@ pub(super) struct Host<P: Checked> {
     pub(super) busy_until: u64,
     /// The time at which the disk will have done all its writes.
     pub(super) disk_free_at: u64,
+    /// The least duration of a write, once `undelayed_writes` is 0.
+    pub(super) write_delay: Micros,
+    /// The number of further writes that are exempt from `write_delay`.
+    pub(super) undelayed_writes: u64,
     /// The speed of its clock, in thousandths.
     pub(super) clock: u64,
     /// The messages to it that the network holds back, each with its sender.
@@ -59,6 +63,8 @@ impl<P: Checked> Host<P> {
             paused_until: 0,
             busy_until: 0,
             disk_free_at: 0,
+            write_delay: 0,
+            undelayed_writes: 0,
             clock,
             held: BTreeMap::new(),
             buffer: Effects::new(),
@@ -114,12 +120,16 @@ impl<P: Checked> Host<P> {
     /// Gives the node an event; nothing happens if it does not run.
     pub(super) fn react(
         &mut self,
+        subject: &impl Simulated<Node = P>,
         event: Event<P>,
         mutation: Option<&NodeMutation<P>>,
     ) -> Reaction<P> {
         let mut all = (Vec::new(), Vec::new());
         let Some(node) = &mut self.node else { return all };
-        let Some(lies) = mutation else { return handle(node, event, None, &mut self.buffer) };
+        let Some(lies) = mutation else {
+            subject.give_event(node, event, &mut self.buffer);
+            return (self.buffer.drain().collect(), std::mem::take(self.buffer.steps_mut()));
+        };
         for event in lies.given(node, event) {
             let (effects, steps) = handle(node, event, mutation, &mut self.buffer);
             all.0.extend(effects);

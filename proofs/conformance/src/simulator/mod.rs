@@ -28,7 +28,7 @@ mod world;
 use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use bisim::protocol::{NodeId, Protocol};
+use bisim::protocol::{Event, NodeId, Out, Protocol};
 
 use crate::cluster::{Checked, NodeMutation, Situation};
 use crate::heartbeat;
@@ -101,6 +101,17 @@ pub trait Simulated {
     /// Creates the node `id` for a start or restart, before it receives `Event::Recover`. `life` is
     /// 0 at the first start, and greater at each restart.
     fn node(&self, id: NodeId, life: u64) -> Self::Node;
+
+    /// Gives an event to a node without a seeded bug. The default calls [`Protocol::handle`].
+    /// Override it to make the further calls that the node expects from its driver.
+    fn give_event(
+        &self,
+        node: &mut Self::Node,
+        event: Event<Self::Node>,
+        out: &mut impl Out<Self::Node>,
+    ) {
+        node.handle(event, out);
+    }
 
     /// Returns the range from which the duration of `timer` is drawn, in microseconds.
     fn timer(timer: &<Self::Node as Protocol>::Timer) -> RangeInclusive<Micros>;

@@ -105,6 +105,21 @@ impl<S: Simulated> Script<S> {
         self.0.network.delay = latency..=latency;
     }
 
+    /// Makes each write of the node `id` take at least `delay` microseconds, except for the next
+    /// `exempt` writes. The writes in flight complete now. With `Micros::MAX` the disk hangs, until
+    /// a later call sets another delay.
+    pub fn delay_writes(&mut self, id: NodeId, exempt: u64, delay: Micros) {
+        let node = id.0 as usize;
+        let host = &mut self.0.hosts[node];
+        // The cap leaves room to add other times without an overflow.
+        (host.undelayed_writes, host.write_delay) = (exempt, delay.min(Micros::MAX / 2));
+        host.disk_free_at = self.0.now;
+        if let Some(last) = host.pending.back() {
+            let written = What::Written { node, life: host.life, id: last.id };
+            self.0.schedule(0, written);
+        }
+    }
+
     /// Crashes the node `id`. Its writes that are not durable yet may be lost.
     pub fn crash(&mut self, id: NodeId) -> Result<(), String> {
         self.0.crash(id.0 as usize, None)

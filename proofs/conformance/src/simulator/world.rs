@@ -57,7 +57,7 @@ pub(super) struct World<S: Simulated> {
     patience: Micros,
     pub(super) second_phase: Healed,
     pub(super) rng: Rng,
-    subject: S,
+    pub(super) subject: S,
     pub(super) now: Micros,
     queue: BinaryHeap<Reverse<Scheduled<S::Node>>>,
     pub(super) scheduled: u64,
