@@ -155,7 +155,11 @@ fn tests(target: &Target) -> Vec<String> {
     let services = services::all().into_iter().filter(|_| target.folder == "service");
     kinds
         .map(|kind| format!("{}::{kind}", target.name()))
-        .chain(services.map(|(name, _)| format!("{name}::simulated")))
+        .chain(
+            services.flat_map(|(name, _)| {
+                [format!("{name}::simulated"), format!("{name}::progresses")]
+            }),
+        )
         .map(|name| name.replace('-', "_"))
         .collect()
 }

@@ -43,6 +43,9 @@ impl Target {
     /// exists, the target's entry names the shared scenarios, or the model.
     pub(crate) fn files_of_test(&self, test: &str) -> Vec<String> {
         let modules: &[_] = match test.split_once("::").unwrap_or_default() {
+            (_, "progresses") => {
+                return vec!["proofs/tests/properties/suite/progress/scenarios.rs".to_owned()];
+            }
             (subject, _) if subject.ends_with("_service") => {
                 return vec!["proofs/src/shared/simulation/services.rs".to_owned()];
             }

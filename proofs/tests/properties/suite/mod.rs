@@ -13,6 +13,7 @@ mod implemented;
 mod last_attempts;
 mod mutants;
 mod process;
+mod progress;
 mod retires_ids;
 mod sampling;
 mod tests;
@@ -25,6 +26,7 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
+use bisim::service::{MultiPaxos, Raft, Zab};
 use bisim_models::common::Preset;
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{Evidence, Target};
@@ -73,6 +75,9 @@ pub(crate) fn run(command: Command) -> ExitCode {
                 implemented::simulated(simulate, sampling)
             });
         }
+        suite.add_progress::<Raft>();
+        suite.add_progress::<Zab>();
+        suite.add_progress::<MultiPaxos>();
     }
     tests::add(&mut suite, targets);
     if let Some(wanted) = process::wanted() {
@@ -151,6 +156,17 @@ impl Suite {
         if !long.is_empty() {
             self.add(family, name, "long_mutants", move || mutants::killed(target, &long));
         }
+    }
+
+    fn add_progress<C: progress::Tested>(&mut self) {
+        let (first, seeds) = self.sampling.or(0, progress::SEEDS);
+        self.add("service", &format!("{}-service", C::NAME), "progresses", move || {
+            for seed in (first..=u64::MAX).take(seeds as usize) {
+                let failure = |why| Failure::from(why).with_variables(sampling::variables(seed, 1));
+                progress::check::<C>(seed).map_err(failure)?;
+            }
+            Ok(Completion::Completed)
+        });
     }
 
     /// Adds the test `subject::kind`. A long one is ignored, and `.ci/deep named` runs it.

@@ -5,34 +5,13 @@ use std::collections::VecDeque;
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol};
 use bisim::service::{
-    Bytes, Core, Journal, Machine, Member, Membership, MultiPaxos, Raft, Refusal, Reply, Request,
-    RequestId, Settings, Zab,
+    Core, Journal, Member, Membership, MultiPaxos, Raft, Refusal, Reply, Request, RequestId,
+    Settings, Zab,
 };
+use bisim_proofs::simulation::service::Table;
 use libtest_mimic::Completion;
 
 use super::Checked;
-
-/// A state machine without state.
-#[derive(Clone, Default)]
-struct Empty;
-
-impl Machine for Empty {
-    fn apply(&mut self, _: &Bytes) -> Bytes {
-        Bytes::new()
-    }
-
-    fn query(&self, _: &Bytes) -> Bytes {
-        Bytes::new()
-    }
-
-    fn snapshot(&self) -> Vec<Bytes> {
-        Vec::new()
-    }
-
-    fn restore(_: &[Bytes]) -> Option<Self> {
-        Some(Self)
-    }
-}
 
 pub(super) fn check() -> Checked {
     let expected = [
@@ -57,8 +36,8 @@ fn replies<C: Core>() -> Vec<Reply> {
     let change = |id, from, members| {
         Event::Request(Request::Reconfigure { id: RequestId(id), from, members })
     };
-    let mut member = Member::<C, Empty>::founding(NodeId(0), with(1), Settings::default());
-    let (mut effects, mut replies) = (Effects::<_>::new(), Vec::new());
+    let mut member = Member::<C, Table>::founding(NodeId(0), with(1), Settings::default());
+    let (mut effects, mut replies) = (Effects::<_, Vec<_>>::new(), Vec::new());
     let changes = [change(1, 1, alone.clone()), change(2, 2, with(1)), change(3, 2, with(2))];
     for event in [Event::Recover(Journal::default())].into_iter().chain(changes) {
         let mut events = VecDeque::from([event]);
