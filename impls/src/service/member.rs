@@ -337,7 +337,7 @@ impl<C: Core, M: Machine> Server<C, M> {
         self.broadcast_status(out);
         self.tick_fetch();
         self.tick_leadership(out);
-        self.tick_candidacy(out);
+        self.tick_candidacy();
         self.tick_change(out);
         self.tick_reads(out);
     }

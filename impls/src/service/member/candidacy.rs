@@ -9,17 +9,13 @@
 
 use alloc::vec::Vec;
 
-use serde::{Deserialize, Serialize};
-
 use super::{Member, Server};
 use crate::protocol::Out;
 use crate::service::settings::PATIENCE_TICKS;
 use crate::service::{Core, Machine};
 
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Candidacy {
-    /// True while the core's heartbeat timer runs. Zab starts it when it begins to campaign.
-    invites: bool,
     /// The ticks for which the campaign has waited since the disk last completed a write.
     stalled_ticks: u32,
     /// The number of campaigns that the member has abandoned since the core last knew a leader.
@@ -27,11 +23,8 @@ pub(super) struct Candidacy {
 }
 
 impl Candidacy {
-    pub(super) fn note_heartbeat_timer(&mut self, runs: bool) {
-        self.invites = runs;
-    }
-
-    pub(super) fn note_durable_write(&mut self) {
+    /// Restarts the wait, because a write has become durable or the campaign has ended.
+    pub(super) fn restart_wait(&mut self) {
         self.stalled_ticks = 0;
     }
 
@@ -47,21 +40,25 @@ impl Candidacy {
 }
 
 impl<C: Core, M: Machine> Server<C, M> {
-    /// Resigns if the core has no timeout of its own, and has waited too long for this member's
-    /// disk. A wait for followers does not count, because a transfer may take any time.
-    pub(super) fn tick_candidacy(&mut self, out: &mut impl Out<Member<C, M>>) {
-        let Some(core) = self.core.as_ref().filter(|_| C::LINKS) else { return };
+    /// Resets the member's patience once the core knows a leader.
+    pub(super) fn tick_candidacy(&mut self) {
+        if self.core.as_ref().is_some_and(|core| core.leader().is_some()) {
+            self.election.candidacy = Candidacy::default();
+        }
+    }
+
+    /// Handles the core's heartbeat timer, which fires once a tick while Zab campaigns. Resigns if
+    /// the core has no timeout of its own, and has waited too long for this member's disk. A wait
+    /// for followers does not count then, because a transfer may take any time.
+    pub(super) fn review_candidacy(&mut self, out: &mut impl Out<Member<C, M>>) {
+        if !C::LINKS || self.core.as_ref().is_none_or(|core| core.leader().is_some()) {
+            return;
+        }
         let is_timed = self.election.is_timed();
         let candidacy = &mut self.election.candidacy;
         let waits =
             if is_timed { candidacy.resignations > 0 } else { !self.outbox.of_core.is_empty() };
-        if core.leader().is_some() {
-            (candidacy.stalled_ticks, candidacy.resignations) = (0, 0);
-        } else if candidacy.invites && waits {
-            candidacy.stalled_ticks = candidacy.stalled_ticks.saturating_add(1);
-        } else {
-            candidacy.stalled_ticks = 0;
-        }
+        candidacy.stalled_ticks = if waits { candidacy.stalled_ticks.saturating_add(1) } else { 0 };
         if !is_timed && candidacy.expire() {
             let others: Vec<_> = self.members().voters().filter(|id| *id != self.me).collect();
             others.into_iter().for_each(|id| self.break_link(id, out));
@@ -72,6 +69,6 @@ impl<C: Core, M: Machine> Server<C, M> {
     /// resignation all disks may be slow, and no campaign would then fit into one timeout.
     pub(super) fn extend_candidacy(&mut self) -> bool {
         let candidacy = &mut self.election.candidacy;
-        candidacy.invites && candidacy.resignations > 0 && !candidacy.expire()
+        candidacy.resignations > 0 && !candidacy.expire()
     }
 }

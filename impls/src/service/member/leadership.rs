@@ -22,8 +22,9 @@ pub(super) struct Election {
     granted: Option<Vec<NodeId>>,
     /// The configuration's first leader, and the ticks that it has left to campaign.
     expected: Option<(NodeId, u32)>,
-    /// The patience of this member as a prospective leader.
-    #[serde(default)]
+    /// The patience of this member as a prospective leader. It is not serialized, because stored
+    /// traces compare the serde form of a member. A deserialized member starts to wait anew.
+    #[serde(skip)]
     pub(super) candidacy: Candidacy,
 }
 
@@ -43,8 +44,8 @@ impl Election {
     pub(super) fn note_timer(&mut self, timeout: Timeout, runs: bool) {
         if timeout == Timeout::Election {
             (self.waited, self.granted) = (runs.then_some(0), None);
-        } else if timeout == Timeout::Heartbeat {
-            self.candidacy.note_heartbeat_timer(runs);
+        } else if timeout == Timeout::Heartbeat && !runs {
+            self.candidacy.restart_wait();
         }
     }
 }
@@ -113,6 +114,9 @@ impl<C: Core, M: Machine> Server<C, M> {
             out.arm(Timer::Core(timeout));
         } else if let Some((timer, _)) = C::timers().find(|(_, purpose)| *purpose == timeout) {
             self.give_core(Event::Fired(timer), out);
+            if timeout == Timeout::Heartbeat {
+                self.review_candidacy(out);
+            }
         }
     }
 

@@ -82,7 +82,7 @@ impl<C: Core, M: Machine> Server<C, M> {
     /// Handles a record that has become durable. If that completes any of the consensus core's
     /// writes, reports the latest of them to the core.
     pub(super) fn durable(&mut self, record: &Record<C::Hard>, out: &mut impl Out<Member<C, M>>) {
-        self.election.candidacy.note_durable_write();
+        self.election.candidacy.restart_wait();
         let outbox = &mut self.outbox;
         let had_started = outbox.stored >= self.state.base;
         (outbox.durable, outbox.stored) = (record.serial, record.stored());
