@@ -31,8 +31,8 @@ impl From<&Range> for proto::RangeRequest {
             keys_only: false,
             count_only: false,
             sort_order: match direction {
-                // Key order is the default. An explicit order makes etcd load the whole range
-                // before it applies the limit.
+                // Key order is the default. Before version 3.7, asking for it explicitly can make
+                // etcd load the whole range before it applies the limit.
                 Direction::Ascending if by == By::Key => 0,
                 Direction::Ascending => 1,
                 Direction::Descending => 2,

@@ -21,6 +21,7 @@ type Stream = Answers<WatchRequest, WatchResponse>;
 /// A stream of the changes to a key or a range of keys in etcd, in revision order and without gaps.
 /// Created by [`Etcd::watch`].
 #[derive(Debug)]
+#[must_use = "dropping a `Watch` cancels it, so keep it in a variable"]
 pub struct Watch {
     etcd: Etcd,
     lane: Lane,

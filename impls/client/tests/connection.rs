@@ -63,7 +63,7 @@ async fn a_lock_outlives_the_loss_of_a_member() {
     // then continues in the background.
     let released = guard.release().await;
     assert!(matches!(released, Ok(()) | Err(Error::Unanswered(_))), "{released:?}");
-    soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap();
+    drop(soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap());
 }
 
 /// Returns the next `number` changes, and reconnects if the connection is lost.

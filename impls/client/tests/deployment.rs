@@ -116,7 +116,7 @@ async fn long_an_outage_is_reported_with_its_cause_and_ends() {
     until(async || queue.submit("a", "").await.is_ok()).await;
     assert_eq!(counter.add(1).await, Ok(2));
     assert_eq!(soon(job).await.unwrap(), Ok("a".into()));
-    soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap();
+    drop(soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap());
 }
 
 async fn long_a_lease_lasts_as_long_as_etcd_has_granted() {
@@ -147,5 +147,5 @@ async fn running_clients_report_a_restore() {
     assert!(says_so(Counter::new(&etcd, "count").add(1).await.unwrap_err()));
     // The clients that failed after the restore must have left no key that blocks the lock.
     let etcd = Etcd::connect([&server.endpoint]).await.unwrap();
-    soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap();
+    drop(soon(Lock::new(&etcd, "lock", 600).acquire()).await.unwrap());
 }

@@ -1,6 +1,7 @@
 //! The examples, each on a new etcd.
 
-use bisim::store::{Bytes, Keys};
+use bisim::store::{Bytes, Keys, Revision};
+use bisim_client::{Error, Etcd, Lock, Queue};
 
 use crate::server::{Server, read};
 
@@ -40,4 +41,18 @@ async fn the_queue_has_the_results() {
     let results = read(&etcd, Keys::prefix(&"example/squares/result/".into())).await;
     let results: Vec<_> = results.iter().map(|kv| kv.value.to_string()).collect();
     assert_eq!(results, ["1", "4", "9", "invalid digit found in string"]);
+}
+
+/// Compiles only if the compiler warns of each value that is dropped at once.
+#[deny(unfulfilled_lint_expectations)]
+async fn _an_unused_guard_is_a_warning(etcd: Etcd, lock: Lock, queue: Queue) -> Result<(), Error> {
+    #[expect(unused_must_use, reason = "it releases the lock")]
+    lock.acquire().await?;
+    #[expect(unused_must_use, reason = "it stops the worker")]
+    queue.worker();
+    #[expect(unused_must_use, reason = "it fails the attempt")]
+    queue.worker().next().await?;
+    #[expect(unused_must_use, reason = "it cancels the watch")]
+    etcd.watch(&"key".into(), Revision(0)).await?;
+    Ok(())
 }

@@ -22,6 +22,7 @@ macro_rules! tests {
     };
 }
 
+mod backoff;
 mod connection;
 mod cost;
 mod counter;
@@ -52,6 +53,7 @@ fn main() -> std::process::ExitCode {
         return std::process::ExitCode::SUCCESS;
     }
     let modules = [
+        backoff::tests(),
         connection::tests(),
         cost::tests(),
         counter::tests(),

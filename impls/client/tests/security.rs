@@ -1,10 +1,12 @@
 //! TLS and passwords, on a real etcd.
 
 use std::path::Path;
+use std::process::Command;
 use std::{fs, process};
 
 use bisim::store::{Keys, Operation, Revision};
 use bisim_client::{Counter, Error, Etcd, Lock, Options};
+use bisim_test_support::output;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 
 use crate::deployment::{proxy, use_everything};
@@ -119,8 +121,11 @@ async fn a_user_logs_in_again_when_the_token_is_void() {
     let shown = format!("{etcd:?} {guard:?} {watch:?}");
     assert!(!shown.contains("secret") && shown.contains("Sensitive"), "{shown}");
     write(&etcd, Operation::DeleteRange(Keys::prefix(&"app/".into()))).await;
-    let (_proxy, proxied) = soon(proxy(&server, anna)).await;
-    use_everything(&proxied).await;
+    // With passwords, the proxies of etcd 3.5.30 and 3.7.1 cannot renew a lease.
+    if output(Command::new("etcd").arg("--version")).stdout.starts_with(b"etcd Version: 3.4.") {
+        let (_proxy, proxied) = soon(proxy(&server, anna)).await;
+        use_everything(&proxied).await;
+    }
 
     let wrong = Options::new().with_user("anna", "secret?");
     for (options, cause) in [(wrong, "authentication failed"), (Options::new(), "with_user")] {

@@ -88,6 +88,7 @@ impl Place {
 /// Dropping the guard releases the lock in the background, which requires that the runtime keeps
 /// running briefly. [`Guard::release`] waits for the release.
 #[derive(Debug)]
+#[must_use = "dropping a `Guard` releases the lock, so keep it in a variable"]
 pub struct Guard {
     token: Token,
     /// The key `NAME.fence`, which records the greatest fencing token that has written.

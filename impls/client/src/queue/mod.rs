@@ -8,6 +8,7 @@
 mod binding;
 mod ended;
 mod layout;
+mod pause;
 mod tasks;
 mod turn;
 mod worker;

@@ -10,6 +10,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::binding::Participant;
+use super::pause::Pause;
 use super::tasks::Queue;
 use super::turn;
 use crate::Error;
@@ -20,6 +21,7 @@ use crate::user::{User, new_name, until};
 /// Dropping the worker returns its task to the queue and revokes its lease in the background, which
 /// requires that the runtime keeps running briefly. [`Worker::stop`] waits for both.
 #[derive(Debug)]
+#[must_use = "a `Worker` claims tasks only when you call `next`"]
 pub struct Worker {
     queue: Queue,
     user: User<Participant>,
@@ -28,6 +30,7 @@ pub struct Worker {
     /// The background task that acquires the lock `NAME/.turn` when this worker must list the
     /// queue.
     turns: JoinHandle<()>,
+    pause: Pause,
 }
 
 impl Queue {
@@ -40,11 +43,24 @@ impl Queue {
         let user = self.user(Duration::from_secs(self.ttl.into()), is_wanted.subscribe());
         let (name, turn) = (format!("{}/.turn", self.layout.name), user.binding.turn.clone());
         let turns = turn::keep(self.etcd.clone(), name, self.ttl, turn, is_wanted.subscribe());
-        Worker { queue: self.clone(), user, is_wanted, turns: tokio::spawn(turns) }
+        let turns = tokio::spawn(turns);
+        Worker { queue: self.clone(), user, is_wanted, turns, pause: Pause::default() }
     }
 }
 
 impl Worker {
+    /// Makes the worker pause after a failed job, before [`Worker::next`] claims another task.
+    ///
+    /// The pause starts at `first`, and doubles with each further failure, up to `longest`. A job
+    /// whose [`Job::complete`] returns `Ok` resets it. Every other job counts as a failure, even a
+    /// dropped one. Cancelling `next` neither shortens nor extends the pause.
+    ///
+    /// The pause delays only this worker. A task has no delay of its own, so another worker may
+    /// retry it at once.
+    pub fn with_backoff(self, first: Duration, longest: Duration) -> Self {
+        Self { pause: Pause::new(first, longest), ..self }
+    }
+
     /// Waits until a task is available, claims it, and returns it.
     ///
     /// This method is cancel safe. The worker starts a claim only while a call is waiting. If a
@@ -67,7 +83,7 @@ impl Worker {
             claimed => claimed?,
         };
         self.user.binding.delivered.store(task.token.0.0, Ordering::Relaxed);
-        Ok(Job { worker: self, task, is_over: false })
+        Ok(Job { worker: self, task, is_over: false, is_completed: false })
     }
 
     async fn claim(&mut self) -> Result<Task, Error> {
@@ -82,7 +98,11 @@ impl Worker {
                 // etcd did not confirm the last task's completion or failure. Restarting revokes
                 // the lease, which deletes the task's claim.
                 Some(Ok(Reply::Refused(_)) | Err(_)) => self.restart().await,
-                _ => self.user.tell(Request::Work { lease: LeaseId(new_name()) }),
+                _ => {
+                    // The client is idle here, so the pause holds neither a claim nor the turn lock.
+                    self.pause.wait().await;
+                    self.user.tell(Request::Work { lease: LeaseId(new_name()) });
+                }
             }
         }
     }
@@ -90,7 +110,8 @@ impl Worker {
     /// Replaces this worker with a new one, and waits for the old one to stop. Ignores a failure to
     /// stop, because the old leases then expire by themselves.
     async fn restart(&mut self) {
-        let _failed = std::mem::replace(self, self.queue.worker()).stop().await;
+        let new = Self { pause: self.pause, ..self.queue.worker() };
+        let _failed = std::mem::replace(self, new).stop().await;
     }
 
     /// Stops the worker, and waits until it has released its task and its leases. The process may
@@ -126,10 +147,13 @@ impl Drop for Wanted {
 /// End the attempt with [`Job::complete`] or [`Job::fail`]. Dropping the job counts as a failed
 /// attempt.
 #[derive(Debug)]
+#[must_use = "dropping a `Job` fails its attempt, so call `complete` or `fail`"]
 pub struct Job<'w> {
     worker: &'w mut Worker,
     task: Task,
     is_over: bool,
+    /// True if `complete` has succeeded.
+    is_completed: bool,
 }
 
 impl Deref for Job<'_> {
@@ -159,24 +183,29 @@ impl Job<'_> {
     /// - [`Error::Unanswered`] if a response was lost and etcd rejects the retry, so the outcome is
     ///   unknown.
     pub async fn complete(
-        self,
+        mut self,
         result: impl Into<Bytes>,
         effect: Vec<Operation>,
     ) -> Result<Status, Error> {
-        self.end(Request::Complete { result: result.into(), effect }).await
+        self.end(Request::Complete { result: result.into(), effect })
+            .await
+            .inspect(|_| self.is_completed = true)
     }
 
     /// Ends this attempt as a failure, so that the task can be retried, and returns the task's
     /// status. If this was the last attempt, the task is dead-lettered with `reason`. A reason of
     /// up to 256 bytes always fits etcd's request size limit.
     ///
+    /// The task is available again at once. Without [`Worker::with_backoff`], the worker does not
+    /// pause either, so an outage of a few seconds can use up the attempts of every waiting task.
+    ///
     /// # Errors
     /// The same as for [`Job::complete`].
-    pub async fn fail(self, reason: impl Into<Bytes>) -> Result<Status, Error> {
+    pub async fn fail(mut self, reason: impl Into<Bytes>) -> Result<Status, Error> {
         self.end(Request::Fail { reason: reason.into() }).await
     }
 
-    async fn end(mut self, request: Request) -> Result<Status, Error> {
+    async fn end(&mut self, request: Request) -> Result<Status, Error> {
         self.is_over = true;
         let error = match self.worker.user.ask(request).await {
             Ok(Reply::Status(status)) => return Ok(status),
@@ -194,6 +223,7 @@ impl Job<'_> {
 
 impl Drop for Job<'_> {
     fn drop(&mut self) {
+        self.worker.pause.record(!self.is_completed);
         if !self.is_over {
             self.worker.user.tell(Request::Fail { reason: "the worker has dropped it".into() });
         }
