@@ -1,6 +1,6 @@
 //! The connection to an etcd cluster, which executes the requests of `bisim::store`.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{self, Arc, PoisonError, Weak};
@@ -79,7 +79,7 @@ impl Etcd {
     /// later, the client fails over to the next one.
     ///
     /// Each item of `endpoints` is `host:port`, an `http` or `https` URL, or a comma-separated list
-    /// of these.
+    /// of these. A host name with several addresses counts as a list of them.
     ///
     /// # Errors
     /// [`Error::Address`] if an endpoint is malformed, [`Error::Unanswered`] if none responds, or
@@ -111,25 +111,22 @@ impl Etcd {
         };
         let etcd = Self { shared: Arc::new(shared), deadline: DEADLINE, is_strict: false };
         let mut failure = Error::Unanswered("no endpoint was given; pass at least one".into());
-        let mut turns = VecDeque::from_iter(0..etcd.shared.transport.members());
-        while let Some(turn) = turns.pop_front() {
+        let (transport, mut turn) = (&etcd.shared.transport, 0);
+        while turn < transport.turns_per_round() {
             match etcd.greet(turn).await {
                 Ok(()) => return Ok(etcd),
                 // Keep an earlier refusal: it is more informative than a member that is down.
                 Err(_) if matches!(failure, Error::Refused(_)) => {}
                 Err(why) => failure = why.with_advice(),
             }
-            if etcd.shared.transport.skip_silent_address(turn) {
-                turns.push_back(turn);
-            }
+            // A refusal or a failed login causes no failover by itself.
+            transport.fail_over(turn);
+            turn = *transport.turns.borrow();
         }
         Err(failure)
     }
 
     async fn greet(&self, turn: usize) -> Result<(), Error> {
-        // Select this endpoint explicitly. A server that is not etcd may have refused the previous
-        // attempt, and a refusal causes no failover.
-        self.shared.transport.turns.send_replace(turn);
         self.shared.transport.log_in(turn).await.map_err(|status| Error::from(&status))?;
         self.probe().await
     }

@@ -10,6 +10,7 @@ mod driver;
 mod election;
 mod error;
 mod etcd;
+mod host;
 mod link;
 mod lock;
 mod options;

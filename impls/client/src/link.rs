@@ -6,7 +6,6 @@
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -30,15 +29,23 @@ pub(crate) const SILENCE: Duration = Duration::from_secs(10);
 pub(crate) struct Link {
     endpoint: Endpoint,
     /// All links to one endpoint share their dialer.
-    pub(crate) dialer: Arc<Dialer>,
+    dialer: Dialer,
     channel: watch::Sender<Channel>,
+    heard: watch::Sender<Heard>,
+}
+
+/// The latest activity of a link.
+#[derive(Debug)]
+struct Heard {
     /// The last time at which bytes arrived.
-    heard: watch::Sender<Instant>,
+    at: Instant,
+    /// The address to dial first. Each new connection sets it to the address that has accepted.
+    address: Option<SocketAddr>,
 }
 
 impl Link {
-    pub(crate) fn new(endpoint: Endpoint, dialer: Arc<Dialer>) -> Self {
-        let heard = watch::Sender::new(Instant::now());
+    pub(crate) fn new(endpoint: Endpoint, dialer: Dialer, address: Option<SocketAddr>) -> Self {
+        let heard = watch::Sender::new(Heard { at: Instant::now(), address });
         let channel = watch::Sender::new(connect(&endpoint, dialer.clone(), heard.clone()));
         Self { endpoint, dialer, channel, heard }
     }
@@ -54,14 +61,18 @@ impl Link {
     }
 
     /// Replaces the channel, so that the next request opens a new connection. Returns the new one.
-    pub(crate) fn reopen(&self) -> Channel {
+    fn reopen(&self) -> Channel {
         let channel = connect(&self.endpoint, self.dialer.clone(), self.heard.clone());
         self.channel.send_replace(channel.clone());
         channel
     }
 
+    pub(crate) fn address(&self) -> Option<SocketAddr> {
+        self.heard.borrow().address
+    }
+
     pub(crate) fn silent_for(&self) -> Duration {
-        self.heard.borrow().elapsed()
+        self.heard.borrow().at.elapsed()
     }
 
     /// Waits for at least `time`, and until the connection has been silent for that long.
@@ -81,15 +92,16 @@ impl Link {
     }
 }
 
-fn connect(endpoint: &Endpoint, dialer: Arc<Dialer>, heard: watch::Sender<Instant>) -> Channel {
+fn connect(endpoint: &Endpoint, dialer: Dialer, heard: watch::Sender<Heard>) -> Channel {
     endpoint.connect_with_connector_lazy(service_fn(move |uri| {
         let (dialer, heard) = (dialer.clone(), heard.clone());
         async move {
-            let (socket, address) = dialer.dial(&uri).await?;
+            let first = heard.borrow().address;
+            let socket = dialer.dial(&uri, first).await?;
+            heard.send_modify(|heard| heard.address = socket.peer_addr().ok().or(first));
             _ = socket.set_nodelay(true);
             let (reader, writer) = socket.into_split();
-            let listener = Listener { reader, heard, dialed: Some((dialer, address)) };
-            io::Result::Ok(TokioIo::new(join(listener, writer)))
+            io::Result::Ok(TokioIo::new(join(Listener { reader, heard }, writer)))
         }
     }))
 }
@@ -97,9 +109,7 @@ fn connect(endpoint: &Endpoint, dialer: Arc<Dialer>, heard: watch::Sender<Instan
 /// The read half of a socket, which records the time of each read.
 struct Listener {
     reader: OwnedReadHalf,
-    heard: watch::Sender<Instant>,
-    /// The dialer and the address of this connection, until its first byte arrives.
-    dialed: Option<(Arc<Dialer>, SocketAddr)>,
+    heard: watch::Sender<Heard>,
 }
 
 impl AsyncRead for Listener {
@@ -109,9 +119,6 @@ impl AsyncRead for Listener {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let read = Pin::new(&mut self.reader).poll_read(context, buffer);
-        if let Some((dialer, address)) = self.dialed.take_if(|_| !buffer.filled().is_empty()) {
-            dialer.set_silent(address, false);
-        }
-        read.map_ok(|()| _ = self.heard.send_replace(Instant::now()))
+        read.map_ok(|()| self.heard.send_modify(|heard| heard.at = Instant::now()))
     }
 }

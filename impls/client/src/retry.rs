@@ -69,7 +69,7 @@ impl<'a> Call<'a> {
     /// attempt may have been applied.
     pub(crate) async fn send(&mut self, etcd: &Etcd) -> Outcome {
         let mut backoff = Backoff::up_to(etcd.deadline);
-        let members = etcd.shared.transport.members();
+        let has_others = etcd.shared.transport.turns_per_round() > 1;
         loop {
             let is_first = !self.is_in_doubt;
             match (self.send_copy(etcd).await, self.request) {
@@ -78,7 +78,7 @@ impl<'a> Call<'a> {
                     return Err(unknown(why));
                 }
                 // Limits can differ by member, so another may have applied an earlier attempt.
-                (Ok(Err(why @ (TooLarge | TooManyOperations))), _) if !is_first && members > 1 => {
+                (Ok(Err(why @ (TooLarge | TooManyOperations))), _) if !is_first && has_others => {
                     return Err(unknown(why));
                 }
                 (Ok(Err(store::Error::LeaseNotFound)), Request::LeaseRevoke(_)) if is_first => {

@@ -1,6 +1,6 @@
 //! gRPC calls to the members of a cluster, with failover and login.
 
-use std::sync::Arc;
+use std::sync::{self, Arc, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use prost::Message;
@@ -10,23 +10,20 @@ use tokio_stream::StreamExt;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::client::Grpc;
 use tonic::metadata::AsciiMetadataValue;
-use tonic::transport::Endpoint;
 use tonic::{Status, Streaming};
 use tonic_prost::ProstCodec;
 
 use crate::error::{is_full, is_learner, needs_login};
-use crate::link::{Link, SILENCE};
+use crate::host::Host;
+use crate::link::Link;
 use crate::{Error, Options, proto};
 
 /// The default time for which a request waits on a silent connection. It also limits the wait for a
 /// new connection or a ping. It equals `etcdctl`'s default command timeout.
 pub(crate) const DEADLINE: Duration = Duration::from_secs(5);
-/// The flow-control window of a connection, in bytes: the largest that HTTP/2 allows. Unread
-/// streams could use up a smaller window, and block the other streams.
-const WINDOW: u32 = (1 << 31) - 1;
 
 /// A kind of traffic. Each has its own TCP connection, so that none waits behind another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Lane {
     Requests,
     Renewals,
@@ -59,10 +56,8 @@ type Token = Arc<Option<AsciiMetadataValue>>;
 /// The members of a cluster. All calls go to one of them until it fails.
 #[derive(Debug)]
 pub(crate) struct Transport {
-    /// For each endpoint, one link for each [`Lane`].
-    members: Vec<[Link; 4]>,
-    /// The index of the current endpoint, modulo the number of members. Each failover adds 1, and
-    /// `Etcd::connect` sets it to each endpoint that it tries.
+    hosts: Vec<sync::Mutex<Host>>,
+    /// The number of failovers. Modulo the number of hosts, it is the index of the current one.
     pub(crate) turns: watch::Sender<usize>,
     options: Options,
     token: watch::Sender<Token>,
@@ -74,19 +69,10 @@ impl Transport {
         if let Some((_, host)) = endpoints.iter().find_map(|list| list.rsplit_once('@')) {
             return Err(Error::Address(format!("***@{host} (see Options::with_user)")));
         }
-        let links = |endpoint: Endpoint| {
-            let plain = endpoint.connect_timeout(DEADLINE).initial_connection_window_size(WINDOW);
-            let tested =
-                plain.clone().keep_alive_timeout(DEADLINE).http2_keep_alive_interval(SILENCE);
-            let dialer = Arc::default();
-            // The request lane sends no pings, which could time out behind a large request.
-            [plain, tested.clone(), tested.clone(), tested]
-                .map(|endpoint| Link::new(endpoint, Arc::clone(&dialer)))
-        };
         let addresses = endpoints.iter().flat_map(|list| list.split(','));
-        let members = addresses.map(|address| options.endpoint(address.trim()).map(links));
+        let hosts = addresses.map(|it| Ok(Host::new(options.endpoint(it.trim())?).into()));
         Ok(Self {
-            members: members.collect::<Result<_, _>>()?,
+            hosts: hosts.collect::<Result<_, Error>>()?,
             turns: watch::Sender::default(),
             options,
             token: watch::Sender::default(),
@@ -94,8 +80,10 @@ impl Transport {
         })
     }
 
-    pub(crate) fn members(&self) -> usize {
-        self.members.len()
+    /// Returns the number of turns that it takes to try every known address of every endpoint.
+    pub(crate) fn turns_per_round(&self) -> usize {
+        let counts = (0..self.hosts.len()).map(|turn| self.host(turn).address_count());
+        self.hosts.len() * counts.max().unwrap_or(0)
     }
 
     /// Returns the time since the current member last sent anything on the request lane.
@@ -103,15 +91,25 @@ impl Transport {
         self.link(*self.turns.borrow(), Lane::Requests).silent_for()
     }
 
-    /// Reopens the request connection to endpoint `turn`, if nothing has arrived on it and the host
-    /// name has an untried address. Returns whether it did.
-    pub(crate) fn skip_silent_address(&self, turn: usize) -> bool {
-        let link = self.link(turn, Lane::Requests);
-        link.dialer.take_alternative().then(|| link.reopen()).is_some()
+    /// Ends `turn`, unless a concurrent request has already done so. The next endpoint comes before
+    /// this endpoint's next address, which may belong to the same machine.
+    pub(crate) fn fail_over(&self, turn: usize) {
+        self.turns.send_if_modified(|now| {
+            let is_first = *now == turn;
+            if is_first {
+                self.host(turn).select_next_address();
+                *now = turn.wrapping_add(1);
+            }
+            is_first
+        });
     }
 
-    fn link(&self, turn: usize, lane: Lane) -> &Link {
-        &self.members[turn % self.members.len()][lane as usize]
+    fn host(&self, turn: usize) -> MutexGuard<'_, Host> {
+        self.hosts[turn % self.hosts.len()].lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn link(&self, turn: usize, lane: Lane) -> Arc<Link> {
+        self.host(turn).link(lane)
     }
 
     /// Waits until `limit` expires on `link`, and returns the timeout error. Also replaces the
@@ -139,28 +137,22 @@ impl Transport {
         R: Message + Default + 'static,
     {
         let mut failure = Status::unavailable("no endpoint was given; pass at least one");
-        for _ in &self.members {
+        for _ in 0..self.turns_per_round() {
             let turn = *self.turns.borrow();
+            let link = self.link(turn, lane);
             let answer = Box::pin(self.send_as_user(turn, (lane, method), &message));
             let answer = tokio::select! {
                 biased;
                 answer = answer => answer,
-                late = Self::expiry(self.link(turn, lane), limit) => Err(late),
+                late = Self::expiry(&link, limit) => Err(late),
             };
-            failure = match answer {
-                Ok(answer) => return Ok(answer),
-                Err(status) => status,
-            };
-            if matches!(Error::from(&failure), Error::Unanswered(why) if !is_full(&why)) {
-                // Fail over, unless a concurrent request has already done so.
-                self.turns.send_if_modified(|now| {
-                    let is_first = *now == turn;
-                    *now = now.wrapping_add(is_first.into());
-                    is_first
-                });
+            match answer.as_ref().map_err(Error::from) {
+                Err(Error::Unanswered(why)) if !is_full(&why) => self.fail_over(turn),
+                _ => self.host(turn).select_address_of(&link, lane),
             }
-            if !is_learner(&failure) {
-                break;
+            match answer {
+                Err(status) if is_learner(&status) => failure = status,
+                answer => return answer,
             }
         }
         Err(failure)

@@ -97,8 +97,8 @@ impl Watch {
             };
             let mut turns = self.etcd.shared.transport.turns.subscribe();
             let mut restored = self.etcd.shared.restored.subscribe();
-            let members = self.etcd.shared.transport.members();
-            let has_moved = |now: &usize| now % members != self.turn % members;
+            let has_others = self.etcd.shared.transport.turns_per_round() > 1;
+            let has_moved = |now: &usize| has_others && *now != self.turn;
             let message = tokio::select! {
                 message = stream.stream.message() => message,
                 _ = turns.wait_for(has_moved), if self.lane == Lane::Signals => Ok(None),

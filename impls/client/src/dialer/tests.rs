@@ -1,15 +1,30 @@
-//! Tests of host names that resolve to several addresses, some of which do not respond.
+//! Tests of failover among scripted members, given as a list or as the addresses of one name.
+
+use std::collections::BTreeSet;
+use std::sync::Mutex;
 
 use tokio::net::{TcpListener, TcpSocket};
+use tokio::sync::watch;
 use tokio::time::timeout;
-use tonic::Status;
+use tonic::{Code, Status};
 
 use super::*;
+use crate::transport::Lane;
 use crate::{Error, Etcd};
 
 /// Replaces DNS in tests: returns the addresses in a URI of the form `localhost:1/ADDRESS/ADDRESS`.
+/// Every lookup of a name after the first returns them in reverse, as a DNS server may.
 pub(super) fn addresses_of(uri: &Uri) -> Option<Vec<SocketAddr>> {
-    uri.path().split('/').skip(1).map(|address| address.parse().ok()).collect()
+    static SEEN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+    let mut parts = Vec::from_iter(uri.path().split('/').skip(1));
+    if !SEEN.lock().unwrap().insert(uri.to_string()) {
+        parts.reverse();
+    }
+    parts.iter().map(|address| address.parse().ok()).collect()
+}
+
+fn list_of(addresses: &[SocketAddr]) -> String {
+    Vec::from_iter(addresses.iter().map(SocketAddr::to_string)).join(",")
 }
 
 fn name_for(addresses: &[SocketAddr]) -> String {
@@ -28,28 +43,111 @@ async fn silent(is_full: bool) -> (SocketAddr, TcpListener) {
     (address, listener)
 }
 
-/// Denies every request. [`Etcd::connect`] treats a denial as the response of a healthy etcd.
-async fn serve(listener: TcpListener) {
-    while let Ok((socket, _)) = listener.accept().await {
-        tokio::spawn(async move {
-            let Ok(mut connection) = h2::server::handshake(socket).await else { return };
-            let mut requests = Vec::new();
-            while let Some(Ok((request, mut respond))) = connection.accept().await {
-                let denial = Status::permission_denied("etcdserver: permission denied");
-                _ = respond.send_response(denial.into_http(), true);
-                requests.push(request);
-            }
-        });
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+enum Health {
+    /// Denies every request, and names its own address. [`Etcd::connect`] accepts a denial.
+    #[default]
+    Healthy,
+    /// Closes its listener and its connections.
+    Killed,
+    /// Accepts connections, and sends nothing.
+    Frozen,
+    /// Responds that it has no leader.
+    CutOff,
+}
+
+async fn serve(listener: TcpListener, health: watch::Sender<Health>) {
+    let (mut changes, mut connections) = (health.subscribe(), JoinSet::new());
+    loop {
+        tokio::select! {
+            biased;
+            _ = changes.wait_for(|now| *now == Health::Killed) => return,
+            new = listener.accept() => connections.spawn(respond(new.unwrap().0, health.subscribe())),
+        };
     }
 }
 
+async fn respond(socket: TcpStream, mut health: watch::Receiver<Health>) -> Option<()> {
+    let denial = format!("permission denied by {}", socket.local_addr().ok()?);
+    let is_running = |now: &Health| matches!(now, Health::Healthy | Health::CutOff);
+    health.wait_for(is_running).await.ok()?;
+    let (mut connection, mut requests) = (h2::server::handshake(socket).await.ok()?, Vec::new());
+    loop {
+        let (request, mut response) = connection.accept().await?.ok()?;
+        let status = match *health.wait_for(is_running).await.ok()? {
+            Health::Healthy => Status::permission_denied(&denial),
+            _ => Status::unavailable("etcdserver: no leader"),
+        };
+        _ = response.send_response(status.into_http(), true);
+        requests.push(request);
+    }
+}
+
+async fn member() -> (SocketAddr, watch::Sender<Health>) {
+    let ((address, listener), health) = (silent(false).await, watch::Sender::default());
+    tokio::spawn(serve(listener, health.clone()));
+    (address, health)
+}
+
+/// Sends a request on three lanes at once, so that their dials are concurrent. Returns the healthy
+/// member that has responded to each.
+async fn responders(etcd: &Etcd) -> [Option<SocketAddr>; 3] {
+    let ask = async |lane| {
+        let call = etcd.shared.transport.call::<(), ()>((lane, "KV/Range"), (), etcd.limit());
+        let status = call.await.err().filter(|it| it.code() == Code::PermissionDenied)?;
+        status.message().rsplit(' ').next()?.parse().ok()
+    };
+    tokio::join!(ask(Lane::Requests), ask(Lane::Renewals), ask(Lane::Watches)).into()
+}
+
+/// Gives member `faulty` its `fault`, before the client connects or while the member `is_in_use`.
+/// The client must then use the next healthy member, and may fail only one round of requests.
+async fn survive(form: fn(&[SocketAddr]) -> String, fault: Health, faulty: usize, is_in_use: bool) {
+    let (addresses, health): (Vec<_>, Vec<_>) =
+        [member().await, member().await, member().await].into_iter().unzip();
+    let case = format!("{}: {faulty} is {fault:?}, in use: {is_in_use}", form(&addresses));
+    let set =
+        |members: &[watch::Sender<_>], to| members.iter().for_each(|it| _ = it.send_replace(to));
+    if is_in_use {
+        set(&health[..faulty], Health::CutOff);
+    } else {
+        health[faulty].send_replace(fault);
+    }
+    let etcd = Etcd::connect([form(&addresses)]).await.expect(&case);
+    if is_in_use {
+        set(&health, Health::Healthy);
+        assert_eq!(responders(&etcd).await, [Some(addresses[faulty]); 3], "{case}");
+        health[faulty].send_replace(fault);
+        responders(&etcd).await;
+    }
+    let next = if is_in_use || faulty == 0 { (faulty + 1) % 3 } else { 0 };
+    assert_eq!(responders(&etcd).await, [Some(addresses[next]); 3], "{case}");
+}
+
 #[tokio::test]
-async fn the_client_skips_unreachable_hosts_and_frozen_processes() {
-    let [(down, _down), (frozen, _frozen)] = [silent(true).await, silent(false).await];
-    let (healthy, listener) = silent(false).await;
-    tokio::spawn(serve(listener));
-    Etcd::connect([name_for(&[down, healthy])]).await.unwrap();
-    Etcd::connect([name_for(&[frozen, healthy])]).await.unwrap();
+async fn a_name_and_a_list_both_survive_each_fault_of_each_member() {
+    let mut cases = JoinSet::new();
+    for form in [name_for, list_of] {
+        for fault in [Health::Killed, Health::Frozen, Health::CutOff] {
+            for faulty in 0..3 {
+                cases.spawn(survive(form, fault, faulty, false));
+                cases.spawn(survive(form, fault, faulty, true));
+            }
+        }
+    }
+    cases.join_all().await;
+}
+
+#[tokio::test]
+async fn the_client_skips_an_unreachable_host_and_later_returns_to_it() {
+    let ((first, listener), (second, health)) = (silent(true).await, member().await);
+    let etcd = Etcd::connect([name_for(&[first, second])]).await.unwrap();
+    assert_eq!((responders(&etcd).await, etcd.last_failure()), ([Some(second); 3], None));
+    tokio::spawn(serve(listener, watch::Sender::default()));
+    health.send_replace(Health::CutOff);
+    assert_eq!(responders(&etcd).await, [None; 3]);
+    // The short backlog of `first` may drop one of the three connections.
+    assert!(responders(&etcd).await.contains(&Some(first)));
 }
 
 #[tokio::test]
@@ -59,14 +157,14 @@ async fn a_slow_address_keeps_its_time_beside_silent_ones() {
     // second, and by then the listener accepts connections.
     tokio::spawn(async {
         sleep(2 * HEAD_START).await;
-        serve(listener).await;
+        serve(listener, watch::Sender::default()).await;
     });
     Etcd::connect([name_for(&[slow, down, down, down, down, down, down])]).await.unwrap();
 }
 
 #[tokio::test]
 async fn the_client_gives_up_after_every_address_has_closed_its_connection() {
-    let (mut addresses, accepted) = (Vec::new(), tokio::sync::watch::Sender::new(Vec::new()));
+    let (mut addresses, accepted) = (Vec::new(), watch::Sender::new(Vec::new()));
     for _ in 0..3 {
         let ((address, listener), accepted) = (silent(false).await, accepted.clone());
         addresses.push(address);
