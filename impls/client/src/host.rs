@@ -18,8 +18,8 @@ const WINDOW: u32 = (1 << 31) - 1;
 pub(crate) struct Host {
     endpoint: Endpoint,
     dialer: Dialer,
-    /// The address in use; `None` stands for the name's first. Only the outcome of a request changes
-    /// it, so concurrent dials all start at the same address.
+    /// The address in use; `None` stands for the name's first. Only the outcome of a request
+    /// changes it, so concurrent dials all start at the same address.
     current: Option<SocketAddr>,
     /// The links used so far. They stay open after a failover: a request whose deadline is shorter
     /// than a handshake could otherwise never succeed again.

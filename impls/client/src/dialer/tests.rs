@@ -62,7 +62,9 @@ async fn serve(listener: TcpListener, health: watch::Sender<Health>) {
         tokio::select! {
             biased;
             _ = changes.wait_for(|now| *now == Health::Killed) => return,
-            new = listener.accept() => connections.spawn(respond(new.unwrap().0, health.subscribe())),
+            Ok((socket, _)) = listener.accept() => {
+                connections.spawn(respond(socket, health.subscribe()))
+            }
         };
     }
 }

@@ -99,7 +99,7 @@ impl Worker {
                 // the lease, which deletes the task's claim.
                 Some(Ok(Reply::Refused(_)) | Err(_)) => self.restart().await,
                 _ => {
-                    // The client is idle here, so the pause holds neither a claim nor the turn lock.
+                    // The client is idle here: it holds neither a claim nor the turn lock.
                     self.pause.wait().await;
                     self.user.tell(Request::Work { lease: LeaseId(new_name()) });
                 }
