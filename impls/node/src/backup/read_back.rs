@@ -1,7 +1,7 @@
 //! The check that the program which writes a backup can also read it.
 
 use std::any::type_name;
-use std::thread;
+use std::{io, thread};
 
 use bytes::Bytes;
 use tokio::sync::oneshot;
@@ -16,6 +16,25 @@ use crate::{ErrorKind, StateMachine};
 /// Decoding runs on its own thread, because it must neither block a runtime nor overflow the
 /// caller's stack. This check does not detect fields that decoding silently drops.
 pub(crate) fn read_back<M: StateMachine>(state: Bytes) -> oneshot::Receiver<String> {
+    // The decoder fails once it has used a member's stack. But serde decodes a flattened, untagged
+    // or internally tagged value from a buffer, where the decoder cannot stop it. The larger stack
+    // is a margin for that recursion, which can still overflow it. The second size is for a
+    // process with little address space.
+    let started = start::<M>(state.clone(), 8 * STACK).or_else(|_| start::<M>(state, 2 * STACK));
+    started.unwrap_or_else(|why| {
+        let (warn, warning) = oneshot::channel();
+        _ = warn.send(format!(
+            "the program could not start a thread to read the backup back ({why}): verify the \
+             backup with a restore"
+        ));
+        warning
+    })
+}
+
+fn start<M: StateMachine>(
+    state: Bytes,
+    stack_bytes: usize,
+) -> io::Result<oneshot::Receiver<String>> {
     let (warn, warning) = oneshot::channel();
     let check = move || {
         let decoded = guarded(|| decode_within_stack::<M>(&state, STACK).map(drop));
@@ -28,14 +47,6 @@ pub(crate) fn read_back<M: StateMachine>(state: Bytes) -> oneshot::Receiver<Stri
             _ = warn.send(line.to_string());
         }
     };
-    // The thread gets twice a member's stack. A state that nests too deeply for a member then fails
-    // to decode before it can overflow this thread's stack.
-    let builder = thread::Builder::new().name("bisim-backup".into()).stack_size(2 * STACK);
-    let Err(why) = builder.spawn(check) else { return warning };
-    let (warn, warning) = oneshot::channel();
-    _ = warn.send(format!(
-        "the program could not start a thread to read the backup back ({why}): verify the backup \
-         with a restore"
-    ));
-    warning
+    thread::Builder::new().name("bisim-backup".into()).stack_size(stack_bytes).spawn(check)?;
+    Ok(warning)
 }

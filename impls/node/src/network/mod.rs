@@ -17,10 +17,12 @@ mod security;
 mod stream;
 pub(crate) mod wire;
 
+use std::net::SocketAddr;
+use std::sync::OnceLock;
 use std::time::Duration;
 
 use hyper::http::uri::PathAndQuery;
-use tonic::transport::Endpoint;
+use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 pub(crate) use activity::{Activity, Stall};
@@ -63,7 +65,9 @@ pub(crate) async fn dial(
 ) -> Result<(Inbox, Roster), Error> {
     security.check(address)?;
     let unavailable = |cause: &str| explain(address, &Status::unavailable(cause));
-    let attempt = |socket| async move {
+    // A failed handshake explains more than the closed ports of the name's other addresses.
+    let failed_handshake = &OnceLock::new();
+    let attempt = |socket: SocketAddr| async move {
         let endpoint = security
             .endpoint(address, socket)?
             .http2_keep_alive_interval(SILENCE)
@@ -71,7 +75,17 @@ pub(crate) async fn dial(
             .keep_alive_while_idle(true)
             .initial_stream_window_size(WINDOW)
             .initial_connection_window_size(WINDOW);
-        handshake(endpoint, hello, me).await.map_err(|why| explain(address, &why))
+        let result = match endpoint.connect().await {
+            Ok(channel) => handshake(channel, hello, me).await,
+            Err(why) if is_tcp_failure(&why) => return Err(unavailable(&root_cause(&why))),
+            Err(why) => Err(Status::unavailable(root_cause(&why))),
+        };
+        result.map_err(|why| {
+            failed_handshake.get_or_init(|| {
+                format!("the handshake with {socket} failed: {}", root_cause(&why))
+            });
+            explain(address, &why)
+        })
     };
     let deadline = tokio::time::Instant::now() + patience;
     let connect = async {
@@ -80,20 +94,28 @@ pub(crate) async fn dial(
             .await
     };
     let connected = tokio::time::timeout_at(deadline, connect).await;
-    connected.unwrap_or_else(|_| Err(unavailable("the handshake timed out")))
+    match (connected, failed_handshake.get()) {
+        (Ok(Err(why)), Some(cause)) if why.kind() == Unavailable => Err(unavailable(cause)),
+        (Ok(result), _) => result,
+        (Err(_), _) => Err(unavailable("the handshake timed out")),
+    }
+}
+
+/// Returns whether no TCP connection was made. hyper's error type is private, so only its text,
+/// such as "tcp connect error", distinguishes that from a failure of TLS.
+fn is_tcp_failure(error: &dyn std::error::Error) -> bool {
+    error.to_string().starts_with("tcp ") || error.source().is_some_and(is_tcp_failure)
 }
 
 async fn handshake(
-    endpoint: Endpoint,
+    channel: Channel,
     hello: &Hello,
     me: Process,
 ) -> Result<(Inbox, Roster), Status> {
     let peer = if let Hello::Peer { to, .. } = hello { Some(*to) } else { None };
     let (queue, pieces) = outgoing(peer.is_some(), wire::encode(&(hello, me)));
-    let broken = |why| Status::unavailable(root_cause(&why));
-    let channel = endpoint.connect().await.map_err(broken)?;
     let mut grpc = tonic::client::Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE);
-    grpc.ready().await.map_err(broken)?;
+    grpc.ready().await.map_err(|why| Status::unavailable(root_cause(&why)))?;
     let request = tonic::Request::new(pieces);
     let response = grpc.streaming(request, PathAndQuery::from_static(METHOD), Raw).await?;
     let mut incoming = response.into_inner();

@@ -285,3 +285,28 @@ fn a_panic_or_a_state_that_is_too_deep_becomes_the_warning_of_a_backup() {
     assert_eq!(read_chain(30_000), None);
     assert!(read_chain(20_000_000).unwrap().contains("nested too deeply"));
 }
+
+#[test]
+fn a_long_chain_inside_a_flatten_is_read_back() {
+    #[derive(Default, Serialize, Deserialize)]
+    struct Link {
+        lines: [String; 20],
+        amount: u64,
+        next: Option<Box<Link>>,
+    }
+
+    #[derive(Default, Serialize, Deserialize)]
+    struct Flat {
+        #[serde(flatten)]
+        chain: Link,
+    }
+
+    let encode = || {
+        let prepend = |next, amount| Link { amount, next: Some(Box::new(next)), ..Link::default() };
+        let chain = (0..20_000).fold(Link::default(), prepend);
+        crate::encoding::encode(&[], &[Flat { chain }]).unwrap()
+    };
+    let member = std::thread::Builder::new().stack_size(machine::STACK);
+    let state = member.spawn(encode).unwrap().join().unwrap();
+    assert_eq!(backup::read_back::<List<Flat>>(state.into()).blocking_recv().ok(), None);
+}

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Mutex;
 
-use tokio::io::copy_bidirectional;
+use tokio::io::{AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::runtime::{Builder, Runtime};
 use tokio::time::{sleep, timeout};
@@ -74,6 +74,22 @@ async fn a_slow_address_keeps_its_time_beside_silent_ones() {
     });
     let name = name_for(&[slow, down, down, down, down, down]);
     soon(async || cluster.client.status_of(&name).await.is_ok()).await;
+}
+
+#[tokio::test]
+async fn closed_addresses_do_not_hide_a_failed_handshake() {
+    let (foreign, listener) = silent(false).await;
+    tokio::spawn(async move {
+        while let Ok((mut socket, _)) = listener.accept().await {
+            _ = socket.write_all(b"HTTP/1.1 400 Bad Request\r\n\r\n").await;
+        }
+    });
+    let closed = ports::free_address().unwrap().parse().unwrap();
+    for sockets in [[foreign, closed, closed], [closed, foreign, closed]] {
+        let names = [name_for(&sockets)];
+        let words = format!("the handshake with {foreign} failed");
+        fails(client_of(&names).status_of(&names[0]).await, ErrorKind::Unavailable, &words);
+    }
 }
 
 fn runtime() -> Runtime {
