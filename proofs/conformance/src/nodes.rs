@@ -257,6 +257,7 @@ impl<M: NodeMapping> Scheduled for Nodes<M> {
     const KINDS: &'static [(&'static str, u32)] = &kinds(M::Network::ARE_LINKS);
     const LONGEST: usize = M::LONGEST;
 
+    #[inline]
     fn kind_of(action: &ClusterAction<M::Node>) -> usize {
         kind_of(action)
     }
@@ -300,6 +301,7 @@ pub const fn kinds(are_links: bool) -> [(&'static str, u32); 9] {
 }
 
 /// Returns the kind of `action`, as an index into the array that [`kinds`] returns.
+#[inline]
 pub fn kind_of<P: Checked>(action: &ClusterAction<P>) -> usize {
     match action {
         ClusterAction::Network(Move::Deliver(_) | Move::Tell { .. }) => 0,

@@ -22,7 +22,9 @@ trait AnyModel: Send + Sync {
     fn copy_state(&self, state: &dyn Any) -> Option<Untyped>;
     fn copy_action(&self, action: &dyn Any) -> Option<UntypedAction>;
     fn init_states(&self) -> Vec<Untyped>;
-    fn actions(&self, state: &Untyped, actions: &mut Vec<UntypedAction>);
+    /// Writes the actions of `state` to `slots`, from the index `first` on, and returns their
+    /// number. Reuses the memory of the actions that it overwrites, which must be of this model.
+    fn actions(&self, state: &Untyped, slots: &mut Vec<UntypedAction>, first: usize) -> usize;
     fn next_state(&self, last: &Untyped, action: &UntypedAction) -> Option<Untyped>;
     fn within_boundary(&self, state: &Untyped) -> bool;
     fn properties(&self) -> Vec<(Expectation, &'static str)>;
@@ -74,13 +76,23 @@ where
         self.model.init_states().into_iter().map(|state| self.state(state, 0)).collect()
     }
 
-    fn actions(&self, state: &Untyped, actions: &mut Vec<UntypedAction>) {
-        let mut typed = Vec::new();
+    fn actions(&self, state: &Untyped, slots: &mut Vec<UntypedAction>, first: usize) -> usize {
+        let mut typed = Vec::with_capacity(slots.len() - first);
         self.model.actions(state.get(), &mut typed);
         if let Some(mutation) = &self.mutation {
             mutation.offer(&self.model, state.get(), state.memory, &mut typed);
         }
-        actions.extend(typed.into_iter().map(|action| self.action(action)));
+        let (count, mut typed) = (typed.len(), typed.into_iter());
+        for slot in &mut slots[first..] {
+            let Some(action) = typed.next() else { break };
+            slot.class = (self.class_of)(&action);
+            match slot.get_mut() {
+                Some(old) => *old = action,
+                None => *slot = self.action(action),
+            }
+        }
+        slots.extend(typed.map(|action| self.action(action)));
+        count
     }
 
     fn next_state(&self, last: &Untyped, action: &UntypedAction) -> Option<Untyped> {
@@ -233,6 +245,18 @@ impl UntypedModel {
         self.model.copy_action(action).expect("a model is given its own actions")
     }
 
+    /// Lists the actions of `state` at the start of `buffer`, and returns that part. A caller that
+    /// passes the same buffer each time saves an allocation for each action.
+    pub(crate) fn actions_in<'b>(
+        &self,
+        state: &Untyped,
+        buffer: &'b mut Vec<UntypedAction>,
+    ) -> &'b mut [UntypedAction] {
+        crate::heartbeat::beat();
+        let count = self.model.actions(state, buffer, 0);
+        &mut buffer[..count]
+    }
+
     /// Compares two states that have the same fingerprint, and returns `false` on a hash collision.
     /// Returns `true` if the model's settings provide no comparison.
     pub(crate) fn same(&self, a: &Untyped, b: &Untyped) -> bool {
@@ -316,7 +340,8 @@ impl Model for UntypedModel {
 
     fn actions(&self, state: &Untyped, actions: &mut Vec<UntypedAction>) {
         crate::heartbeat::beat();
-        self.model.actions(state, actions);
+        let first = actions.len();
+        self.model.actions(state, actions, first);
     }
 
     fn next_state(&self, last: &Untyped, action: UntypedAction) -> Option<Untyped> {

@@ -135,8 +135,9 @@ impl<'r> Walker<'r> {
         self.check(walk, false);
         let mut moves = self.rules.is_within(&walk.path);
         let depth = self.rules.options.depth as usize;
+        let mut buffer = Vec::new();
         while moves && walk.path.steps.len() + 1 < depth && self.goes_on() {
-            moves = self.step(walk, &mut swarm);
+            moves = self.step(walk, &mut swarm, &mut buffer);
         }
         if self.goes_on() {
             self.check(walk, true);
@@ -162,13 +163,20 @@ impl<'r> Walker<'r> {
 
     /// Tries the enabled actions in a weighted random order until a step stays within the boundary.
     /// Returns whether it extended the walk. A step that leaves the boundary is checked and undone.
-    fn step(&mut self, walk: &mut Walk, swarm: &mut Swarm) -> bool {
+    fn step(
+        &mut self,
+        walk: &mut Walk,
+        swarm: &mut Swarm,
+        buffer: &mut Vec<UntypedAction>,
+    ) -> bool {
         let rules = self.rules;
-        let mut actions = rules.offered(walk.path.last());
-        let mut weights = swarm.weights(rules, walk.path.last(), &actions, &mut self.rng);
+        let actions = rules.model.actions_in(walk.path.last(), buffer);
+        let mut weights = swarm.weights(rules, walk.path.last(), actions, &mut self.rng);
         while let Some(index) = pick(&weights, &mut self.rng).filter(|_| self.goes_on()) {
             weights.swap_remove(index);
-            let action = self.trying.insert(actions.swap_remove(index));
+            let action = self.trying.insert(actions[index].clone());
+            // The untried actions stay at the front, each at the index of its weight.
+            actions.swap(index, weights.len());
             let next = rules.model.next_state(walk.path.last(), action.clone());
             let Some((action, next)) = self.trying.take().zip(next) else { continue };
             let class = action.class();

@@ -160,10 +160,11 @@ impl<M: Value + Ord> Network<M> for Bag<M> {
     }
 
     fn offer(&self, moves: &mut Vec<Move<M>>) {
-        let mut distinct = self.0.clone();
+        let mut distinct: Vec<_> = self.0.iter().collect();
         distinct.dedup();
+        moves.reserve(4 * distinct.len());
         for make in [Move::Deliver, Move::Duplicate, Move::Copy, Move::Drop] {
-            moves.extend(distinct.iter().cloned().map(make));
+            moves.extend(distinct.iter().map(|&envelope| make(envelope.clone())));
         }
     }
 

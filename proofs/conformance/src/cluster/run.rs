@@ -148,11 +148,11 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
             network.make(of).ok()?;
             let site = state.sites.get(node.0 as usize)?;
             let outcome = self.at_site(*node, site, &Local::Disconnected(*peer))?;
-            let state = ClusterState { network, counted, ..state.clone() };
+            let state = state.with_network(network, counted);
             return Some(self.after(state, *node, &outcome));
         }
         let Some(Envelope { from, to, message }) = network.make(of).ok()? else {
-            let state = ClusterState { network, counted, ..state.clone() };
+            let state = state.with_network(network, counted);
             let lost = match of {
                 Move::Drop(envelope) => vec![envelope.clone()],
                 _ => Vec::new(),
@@ -164,7 +164,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         if outcome.is_nothing() && network == state.network {
             return None;
         }
-        let state = ClusterState { network, counted, ..state.clone() };
+        let state = state.with_network(network, counted);
         Some(self.after(state, to, &outcome))
     }
 
@@ -181,8 +181,8 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         }
         ended.iter().for_each(|peer| state.network.end_link(node, *peer));
         for envelope in messages {
-            let copy = Move::Duplicate(envelope.clone());
-            if !self.keeps_messages || state.network.make(&copy).is_err() {
+            let copy = || Move::Duplicate(envelope.clone());
+            if !self.keeps_messages || state.network.make(&copy()).is_err() {
                 state.network.send(envelope.clone());
             }
         }
@@ -200,6 +200,18 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
 }
 
 impl<P: Checked, N> ClusterState<P, N> {
+    /// Clones the state without its network, which is often its largest part.
+    fn with_network(&self, network: N, counted: u32) -> Self {
+        Self {
+            sites: self.sites.clone(),
+            network,
+            crashes_left: self.crashes_left,
+            counted,
+            replies: self.replies.clone(),
+            taken: self.taken.clone(),
+        }
+    }
+
     fn reply(&mut self, reply: P::Reply) {
         if let Err(at) = self.replies.binary_search(&reply) {
             self.replies.insert(at, reply);

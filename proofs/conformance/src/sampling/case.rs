@@ -23,6 +23,8 @@ pub(super) struct Case<'r, R: Scheduled> {
     swarm: Swarm<R::Node>,
     /// The actions that the current state offers.
     offered: Vec<ConcreteAction<R>>,
+    /// For each kind of action, the indices of its actions in `offered`, in ascending order.
+    offered_by_kind: Vec<Vec<usize>>,
     pub(super) walk: Walk<'r, R>,
     /// The number of actions of each kind, without those of the prefix.
     pub(super) kinds: Vec<u64>,
@@ -47,10 +49,24 @@ impl<'r, R: Scheduled> Case<'r, R> {
             walk.resume(state.clone(), actions.clone());
             swarm.held.clone_from(held);
         }
-        let mut offered = Vec::new();
-        refinement.concrete().actions(walk.state(), &mut offered);
+        let (offered, offered_by_kind) = (Vec::new(), vec![Vec::new(); R::KINDS.len()]);
         let (kinds, reached) = (vec![0; R::KINDS.len()], situations.iter().map(|_| None).collect());
-        Ok(Self { refinement, situations, swarm, offered, walk, kinds, reached })
+        let mut case =
+            Self { refinement, situations, swarm, offered, offered_by_kind, walk, kinds, reached };
+        case.list_actions();
+        Ok(case)
+    }
+
+    /// Lists the actions of the current state. An action of an unlisted kind is never chosen.
+    fn list_actions(&mut self) {
+        self.offered.clear();
+        self.offered_by_kind.iter_mut().for_each(Vec::clear);
+        self.refinement.concrete().actions(self.walk.state(), &mut self.offered);
+        for (index, action) in self.offered.iter().enumerate() {
+            if let Some(indices) = self.offered_by_kind.get_mut(R::kind_of(action)) {
+                indices.push(index);
+            }
+        }
     }
 
     /// Makes so many choices, or stops at the first check that fails.
@@ -71,8 +87,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
 
     /// Takes an action of the chosen kind, if the case allows one that changes the state.
     fn follow(&mut self, Choice { kind, which }: Choice) -> Result<(), (Failure, String)> {
-        let is_of_kind = |index: &usize| R::kind_of(&self.offered[*index]) == kind;
-        let mut candidates: Vec<_> = (0..self.offered.len()).filter(is_of_kind).collect();
+        let mut candidates = self.offered_by_kind[kind].clone();
         let mut tries = 0;
         while tries < Self::TRIES && !candidates.is_empty() {
             let index = candidates.swap_remove(usize::from(which) % candidates.len());
@@ -108,8 +123,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
                 self.swarm.aim_at(node);
             }
         }
-        self.offered.clear();
-        self.refinement.concrete().actions(self.walk.state(), &mut self.offered);
+        self.list_actions();
         Ok(true)
     }
 }

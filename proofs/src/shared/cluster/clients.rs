@@ -160,6 +160,7 @@ pub fn store_of<'n, C>(nodes: &[&'n Role<C, Server>]) -> Result<&'n Store, Strin
 ///
 /// # Panics
 /// Panics if `number` does not fit in a `u8`, which means that the cluster's bounds are too large.
+#[inline]
 pub fn small(number: impl TryInto<u8, Error: Debug>) -> u8 {
     number.try_into().expect("a scope bounds the numbers")
 }

@@ -227,7 +227,11 @@ fn slot(at: LogIndex) -> model::Slot {
 /// The last vote in each slot.
 pub(super) fn votes(log: &Log<u64>, slots: model::Slot) -> Vec<Vote> {
     let vote = |at| log.get(at).map(|entry| (small(entry.term.0), value(entry.command)));
-    (1..=u64::from(slots)).map(|at| vote(LogIndex(at))).collect()
+    let mut votes = vec![None; slots.into()];
+    for at in 0..log.last_index().0.min(slots.into()) {
+        votes[at as usize] = vote(LogIndex(at + 1));
+    }
+    votes
 }
 
 pub(super) fn message(step: &Step<u64>, slots: model::Slot) -> Option<model::Message> {
