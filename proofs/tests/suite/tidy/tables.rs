@@ -12,7 +12,7 @@ use bisim_proofs::theorems::theorems;
 use super::book::chapters;
 use super::{root, text};
 
-const COMMAND: &str = "BLESS=1 cargo test -p bisim-proofs-tests tidy";
+const COMMAND: &str = "BLESS=1 cargo test --release -p bisim-proofs-tests tidy";
 
 /// Compares the end of a page, from its marker on, with the generated lines.
 fn is_current(page: &str, lines: &[String]) {
