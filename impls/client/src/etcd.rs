@@ -113,14 +113,16 @@ impl Etcd {
         let mut failure = Error::Unanswered("no endpoint was given; pass at least one".into());
         let (transport, mut turn) = (&etcd.shared.transport, 0);
         while turn < transport.turns_per_round() {
-            match etcd.greet(turn).await {
-                Ok(()) => return Ok(etcd),
-                // Keep an earlier refusal: it is more informative than a member that is down.
-                Err(_) if matches!(failure, Error::Refused(_)) => {}
-                Err(why) => failure = why.with_advice(),
+            if transport.is_untried(turn) {
+                match etcd.greet(turn).await {
+                    Ok(()) => return Ok(etcd),
+                    // Keep an earlier refusal: it is more informative than a member that is down.
+                    Err(_) if matches!(failure, Error::Refused(_)) => {}
+                    Err(why) => failure = why.with_advice(),
+                }
             }
             // A refusal or a failed login causes no failover by itself.
-            transport.fail_over(turn);
+            transport.fail_over(turn, Lane::Requests);
             turn = *transport.turns.borrow();
         }
         Err(failure)

@@ -18,8 +18,8 @@ const WINDOW: u32 = (1 << 31) - 1;
 pub(crate) struct Host {
     endpoint: Endpoint,
     dialer: Dialer,
-    /// The address in use; `None` stands for the name's first. Only the outcome of a request
-    /// changes it, so concurrent dials all start at the same address.
+    /// The address in use; `None` until one has accepted a connection. Only the outcome of a
+    /// request changes it, so concurrent dials all start at the same address.
     current: Option<SocketAddr>,
     /// The links used so far. They stay open after a failover: a request whose deadline is shorter
     /// than a handshake could otherwise never succeed again.
@@ -35,6 +35,12 @@ impl Host {
     /// Returns the number of known addresses, or 1 before the name has been resolved.
     pub(crate) fn address_count(&self) -> usize {
         self.dialer.addresses.borrow().len().max(1)
+    }
+
+    /// Returns whether some address is untried after `attempts` failed attempts to connect. A dial
+    /// that no address has accepted has tried them all.
+    pub(crate) fn has_untried_address(&self, attempts: usize) -> bool {
+        attempts == 0 || (self.current.is_some() && attempts < self.address_count())
     }
 
     /// Returns the link for `lane` to the current address.
@@ -53,18 +59,26 @@ impl Host {
     /// Selects the address that has just responded on `link`, unless that link is no longer in use.
     /// The address differs from the current one if it has won the race of a dial.
     pub(crate) fn select_address_of(&mut self, link: &Arc<Link>, lane: Lane) {
-        if self.links.get(&(self.current, lane)).is_some_and(|it| Arc::ptr_eq(it, link)) {
+        // If DNS returns another address each time, the lanes would keep displacing each other.
+        let is_known = |address| self.dialer.addresses.borrow().contains(&address);
+        let has_raced =
+            self.current.is_none_or(|now| is_known(now) && link.address().is_some_and(is_known));
+        if has_raced
+            && self.links.get(&(self.current, lane)).is_some_and(|it| Arc::ptr_eq(it, link))
+        {
             self.links.remove(&(self.current, lane));
             self.current = link.address();
             self.links.insert((self.current, lane), Arc::clone(link));
         }
     }
 
-    /// Selects the address after the current one. Also drops each link whose address the name has
-    /// lost, or that has connected to another address than its own.
-    pub(crate) fn select_next_address(&mut self) {
+    /// Selects the address after the one that has failed on `lane`. Also drops each link whose
+    /// address the name has lost, or that has connected to another address than its own.
+    pub(crate) fn select_next_address(&mut self, lane: Lane) {
+        let link = self.links.get(&(self.current, lane));
+        let Some(failed) = link.map_or(self.current, |link| link.address()) else { return };
         let known = self.dialer.addresses.borrow();
-        let mut rest = known.iter().skip_while(|it| self.current.is_some_and(|now| now != **it));
+        let mut rest = known.iter().skip_while(|it| **it != failed);
         self.current = rest.nth(1).or(known.first()).copied();
         self.links.retain(|(own, _), link| {
             *own == link.address() && own.is_none_or(|own| known.contains(&own))

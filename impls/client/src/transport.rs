@@ -86,18 +86,23 @@ impl Transport {
         self.hosts.len() * counts.max().unwrap_or(0)
     }
 
+    /// Returns whether `turn` would try an address that the turns before it have not.
+    pub(crate) fn is_untried(&self, turn: usize) -> bool {
+        self.host(turn).has_untried_address(turn / self.hosts.len())
+    }
+
     /// Returns the time since the current member last sent anything on the request lane.
     pub(crate) fn silent_for(&self) -> Duration {
         self.link(*self.turns.borrow(), Lane::Requests).silent_for()
     }
 
-    /// Ends `turn`, unless a concurrent request has already done so. The next endpoint comes before
-    /// this endpoint's next address, which may belong to the same machine.
-    pub(crate) fn fail_over(&self, turn: usize) {
+    /// Ends `turn` after a failure on `lane`, unless a concurrent request has done so. The next
+    /// endpoint comes before this endpoint's next address, which may belong to the same machine.
+    pub(crate) fn fail_over(&self, turn: usize, lane: Lane) {
         self.turns.send_if_modified(|now| {
             let is_first = *now == turn;
             if is_first {
-                self.host(turn).select_next_address();
+                self.host(turn).select_next_address(lane);
                 *now = turn.wrapping_add(1);
             }
             is_first
@@ -147,7 +152,7 @@ impl Transport {
                 late = Self::expiry(&link, limit) => Err(late),
             };
             match answer.as_ref().map_err(Error::from) {
-                Err(Error::Unanswered(why)) if !is_full(&why) => self.fail_over(turn),
+                Err(Error::Unanswered(why)) if !is_full(&why) => self.fail_over(turn, lane),
                 _ => self.host(turn).select_address_of(&link, lane),
             }
             match answer {

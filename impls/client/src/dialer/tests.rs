@@ -9,8 +9,8 @@ use tokio::time::timeout;
 use tonic::{Code, Status};
 
 use super::*;
-use crate::transport::Lane;
-use crate::{Error, Etcd};
+use crate::transport::{Lane, Limit, Transport};
+use crate::{Error, Etcd, Options};
 
 /// Replaces DNS in tests: returns the addresses in a URI of the form `localhost:1/ADDRESS/ADDRESS`.
 /// Every lookup of a name after the first returns them in reverse, as a DNS server may.
@@ -179,4 +179,21 @@ async fn the_client_gives_up_after_every_address_has_closed_its_connection() {
     let result = Etcd::connect([name_for(&addresses)]).await;
     assert!(matches!(result, Err(Error::Unanswered(_))), "{result:?}");
     assert!(addresses.iter().all(|address| accepted.borrow().contains(address)));
+}
+
+#[tokio::test]
+async fn a_member_that_wins_a_dial_and_then_fails_is_not_tried_again() {
+    let ((down, _down), (cut_off, health)) = (silent(true).await, member().await);
+    health.send_replace(Health::CutOff);
+    let etcd = Etcd::connect([name_for(&[down, cut_off, member().await.0])]).await.unwrap();
+    assert!(*etcd.shared.transport.turns.borrow() <= 1);
+}
+
+#[tokio::test]
+async fn a_dial_that_no_address_accepts_has_tried_them_all() {
+    let [(one, _one), (other, _other)] = [silent(true).await, silent(true).await];
+    let transport = Transport::new(&[name_for(&[one, other])], Options::default()).unwrap();
+    let limit = Limit::Total(2 * HEAD_START);
+    transport.call::<(), ()>((Lane::Requests, "KV/Range"), (), limit).await.unwrap_err();
+    assert!(transport.is_untried(0) && !transport.is_untried(1));
 }
