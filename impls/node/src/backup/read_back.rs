@@ -1,7 +1,7 @@
 //! The check that the program which writes a backup can also read it.
 
 use std::any::type_name;
-use std::{io, thread};
+use std::{hint, io, thread};
 
 use bytes::Bytes;
 use tokio::sync::oneshot;
@@ -18,9 +18,11 @@ use crate::{ErrorKind, StateMachine};
 pub(crate) fn read_back<M: StateMachine>(state: Bytes) -> oneshot::Receiver<String> {
     // The decoder fails once it has used a member's stack. But serde decodes a flattened, untagged
     // or internally tagged value from a buffer, where the decoder cannot stop it. The larger stack
-    // is a margin for that recursion, which can still overflow it. The second size is for a
-    // process with little address space.
-    let started = start::<M>(state.clone(), 8 * STACK).or_else(|_| start::<M>(state, 2 * STACK));
+    // is a margin for that recursion, which can still overflow it. A process with little address
+    // space gets a smaller margin, because the decoded state needs room too.
+    let wanted_bytes = state.len().saturating_mul(32).saturating_add(16 * STACK);
+    let has_room = hint::black_box(&mut Vec::<u8>::new()).try_reserve(wanted_bytes).is_ok();
+    let started = start::<M>(state, if has_room { 8 * STACK } else { 2 * STACK });
     started.unwrap_or_else(|why| {
         let (warn, warning) = oneshot::channel();
         _ = warn.send(format!(
