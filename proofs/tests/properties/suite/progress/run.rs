@@ -128,6 +128,19 @@ impl<C: Tested> Run<C> {
         require(reply.is_some(), format!("{ask:?} has no reply after {} ms", time / 1_000))
     }
 
+    /// Like [`replies`](Self::replies), but the client repeats its request to `node` in each tick.
+    pub(super) fn replies_to_retries(&mut self, node: NodeId, id: usize, time: Micros) -> Outcome {
+        let end = self.script.now() + time;
+        while self.requests[id].1.is_none() && self.script.now() < end {
+            self.resend(node, id)?;
+            self.pass(TICK)?;
+        }
+        let (ask, reply) = &self.requests[id];
+        require(reply.is_some(), format!("retries put off the reply to {ask:?}"))?;
+        // A retry that has crossed the reply starts the request anew, and must time out too.
+        self.pass(time)
+    }
+
     /// Demands that a request succeeds within `time`, without a retry.
     pub(super) fn succeeds(&mut self, id: usize, time: Micros) -> Outcome {
         self.replies(id, time)?;

@@ -140,6 +140,26 @@ impl<C: Tested> Run<C> {
         self.demand(self.leader(), Transfer(absent), TIMEOUT)
     }
 
+    /// A state transfer completes although its donors take new snapshots faster than they send one.
+    pub(super) fn catch_up_under_load(&mut self) -> Outcome {
+        let absent = self.follower();
+        // With large messages, a snapshot has only one chunk.
+        if self.message_bytes > 1_000 {
+            return Ok(());
+        }
+        self.isolate(absent);
+        self.fill(64)?;
+        self.script.heal();
+        self.script.set_latency(TICK / 4);
+        let (goal, end) = (self.foremost().applied(), self.script.now() + EVENTUALLY);
+        while self.script.node(absent).is_some_and(|it| it.applied() < goal) {
+            require(self.script.now() < end, format_args!("{absent} never gets a snapshot"))?;
+            self.send(self.leader(), Write(self.message_bytes))?;
+            self.pass(TICK / 20)?;
+        }
+        Ok(())
+    }
+
     /// A member loses its links. It still replies to a read and a transfer, and the others serve.
     pub(super) fn isolated_member(&mut self) -> Outcome {
         let (members, leader, successor) = (self.members(), self.leader(), self.follower());
@@ -157,19 +177,24 @@ impl<C: Tested> Run<C> {
         if self.tolerates_a_failure() { self.serves(EVENTUALLY) } else { Ok(()) }
     }
 
-    /// The leader gives up a transfer to a crashed voter, and a change that adds one.
+    /// The leader gives up a transfer to a crashed voter, and a change that adds one, even if
+    /// their client keeps retrying.
     pub(super) fn unreachable_voter(&mut self) -> Outcome {
         let (leader, successor, spare) = (self.leader(), self.follower(), self.spare());
+        let gives_up = |run: &mut Self, id| match run.rng.permille(500) {
+            true => run.replies_to_retries(leader, id, 7 * TIMEOUT),
+            false => run.replies(id, 7 * TIMEOUT),
+        };
         self.crash(spare)?;
         let change = self.send(leader, Change(self.membership().with_voter(spare, "")))?;
         self.fill(1)?;
-        self.replies(change, 7 * TIMEOUT)?;
+        gives_up(self, change)?;
         if self.tolerates_a_failure() {
             self.crash(successor)?;
             let commands = self.rng.below(2);
             self.fill(commands)?;
             let transfer = self.send(leader, Transfer(successor))?;
-            self.replies(transfer, 7 * TIMEOUT)?;
+            gives_up(self, transfer)?;
         }
         self.serves(EVENTUALLY)
     }
