@@ -54,6 +54,8 @@ fn a_write_that_begins_after_the_read_is_named() {
         ("add 2; read > #{1 2}; add 2; add 1", "add 1"),
         ("write 1; write 2; read > 1; write 1", ""),
         ("write 1; read > nil; write nil", ""),
+        (r#"append "a"; append "b"; get > "a"; put "a""#, ""),
+        (r#"append "b"; get > "a"; put "a""#, r#"put "a""#),
         ("read > 1; write 1> fail", ""),
     ] {
         assert_note(operations, "only after it was read", row);

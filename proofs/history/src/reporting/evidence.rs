@@ -49,12 +49,21 @@ pub(super) fn failed_write<'k>(key: &'k Subhistory, conflict: &[usize]) -> Optio
 }
 
 /// Returns the first write of a value that a conflict has read, if it begins after that read has
-/// ended. The initial value needs no write.
+/// ended. The initial value needs no write, nor does one that an append or an add may have made.
 pub(super) fn later_write<'k>(key: &'k Subhistory, conflict: &[usize]) -> Option<&'k Request> {
     let initial: BTreeSet<_> = contents(key.object, &key.initial.0).iter().collect();
     last_reads(key, conflict).find_map(|read| {
         let mut values: BTreeSet<_> = accesses(key.object, read, false).into_iter().collect();
         values.retain(|access| access.last().is_some_and(|value| !initial.contains(value)));
+        for update in key.requests.iter().filter(|it| may_precede(it, read) && !it.has_failed()) {
+            let suffix = update.input.text().unwrap_or_default();
+            let has_suffix = |value: &Datum| value.text().is_some_and(|it| it.ends_with(suffix));
+            match update.function() {
+                Function::Append => values.retain(|access| !access.iter().any(has_suffix)),
+                Function::Add | Function::AddAndGet if key.object != Object::Set => return None,
+                _ => {}
+            }
+        }
         key.requests.iter().filter(|write| !write.has_failed()).find(|write| {
             let written = accesses(key.object, write, true);
             let is_first = written.iter().filter(|value| values.remove(*value)).count() > 0;
