@@ -144,7 +144,7 @@ impl BlockingQueue {
                 next.wait_set = next.wait_set.without(notified.into());
                 Ok(next)
             }
-            Some(_) => Err(Disabled("the thread to be notified does not wait")),
+            Some(_) => Err(Disabled("the notified thread does not wait for this change")),
         }
     }
 

@@ -96,6 +96,13 @@ pub trait Spec: Model<State: Value, Action: Value> + Send + Sync + 'static {
     /// The initial states.
     fn initial(&self) -> Vec<Self::State>;
 
+    /// Returns the states of [`initial`](Spec::initial) one at a time, in the same order. A model
+    /// with millions of them overrides this, so that a search can stop at a limit without them all.
+    #[doc(hidden)]
+    fn initial_lazily(&self) -> Box<dyn Iterator<Item = Self::State> + '_> {
+        Box::new(self.init_states().into_iter())
+    }
+
     /// Pushes every action that may be enabled in `state`; some of them may turn out disabled.
     fn candidates(&self, state: &Self::State, actions: &mut Vec<Self::Action>);
 

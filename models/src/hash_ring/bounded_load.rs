@@ -222,11 +222,14 @@ impl Spec for BoundedLoad {
     }
 
     fn initial(&self) -> Vec<State> {
+        self.initial_lazily().collect()
+    }
+
+    fn initial_lazily(&self) -> Box<dyn Iterator<Item = State> + '_> {
         let heaviest = self.weights.iter().max().map_or(1, |weight| usize::from(*weight));
         let bins = usize::from(self.bins) * heaviest * usize::from(self.virtual_nodes);
-        assignments(self.slots, bins + usize::from(self.balls))
-            .map(|slots| self.empty(slots[..bins].into(), slots[bins..].into()))
-            .collect()
+        let all = assignments(self.slots, bins + usize::from(self.balls));
+        Box::new(all.map(move |slots| self.empty(slots[..bins].into(), slots[bins..].into())))
     }
 
     fn candidates(&self, _: &State, actions: &mut Vec<Action>) {

@@ -237,9 +237,13 @@ impl Spec for HashRing {
     }
 
     fn initial(&self) -> Vec<State> {
+        self.initial_lazily().collect()
+    }
+
+    fn initial_lazily(&self) -> Box<dyn Iterator<Item = State> + '_> {
         let weights: u8 = self.heaviest.iter().sum();
         let points = usize::from(weights) * usize::from(self.virtual_nodes);
-        assignments(self.slots, points).map(|slots| self.empty(slots)).collect()
+        Box::new(assignments(self.slots, points).map(|slots| self.empty(slots)))
     }
 
     fn candidates(&self, state: &State, actions: &mut Vec<Action>) {

@@ -137,6 +137,10 @@ impl Spec for RaftElections {
     }
 
     fn initial(&self) -> Vec<State> {
+        self.initial_lazily().collect()
+    }
+
+    fn initial_lazily(&self) -> Box<dyn Iterator<Item = State> + '_> {
         self.initial_states()
     }
 

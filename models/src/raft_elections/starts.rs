@@ -45,8 +45,13 @@ impl Network {
         let mut orders = combinations(&vec![ids; servers]).collect::<Vec<Vec<_>>>();
         orders.retain(|order| order.iter().copied().collect::<SmallSet>().len() == servers);
         let is_first = |network: &Links| {
-            let renamed = |order: &[usize]| links(&|a, b| network[order[a]].contains(order[b]));
-            orders.iter().all(|order| *network <= renamed(order))
+            orders.iter().all(|order| {
+                // Lazy rows let most comparisons end at the first server.
+                let row = |&from: &usize| -> SmallSet {
+                    (0..servers).filter(|&to| network[from].contains(order[to])).collect()
+                };
+                network.iter().copied().le(order.iter().map(row))
+            })
         };
         let is_allowed = |network: &Links| {
             self == Self::OneWay || *network == links(&|from, to| network[to].contains(from))
@@ -58,17 +63,15 @@ impl Network {
 }
 
 impl RaftElections {
-    pub(super) fn initial_states(&self) -> Vec<State> {
+    pub(super) fn initial_states(&self) -> Box<dyn Iterator<Item = State> + '_> {
         let count = self.ids().len();
-        let (networks, starts) = match self.timing {
-            Timing::None => (Network::Complete, &[smallvec![Server::default(); count]][..]),
-            Timing::InOrder | Timing::AnyOrder => (self.network, self.starts()),
-        };
-        let mut states = Vec::new();
-        for links in networks.instances(count) {
-            states.extend(starts.iter().map(|it| State::new(it.clone(), links.clone())));
+        if self.timing == Timing::None {
+            let empty = move |links| State::new(smallvec![Server::default(); count], links);
+            return Box::new(Network::Complete.instances(count).into_iter().map(empty));
         }
-        states
+        Box::new(self.network.instances(count).into_iter().flat_map(|links| {
+            self.starts().iter().map(move |it| State::new(it.clone(), links.clone()))
+        }))
     }
 
     /// Returns whether a search on a stable network starts with these servers.

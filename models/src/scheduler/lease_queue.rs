@@ -49,7 +49,7 @@ impl LeaseQueue {
                 next.msgs.insert(Message::Claimed { worker, run: Run { task, attempt } });
                 Ok(next)
             }
-            _ => Err(Disabled("the task does not wait for a worker")),
+            _ => Err(Disabled("the task is not waiting, or has no attempt left")),
         }
     }
 
@@ -82,7 +82,7 @@ impl LeaseQueue {
             return Err(Disabled("no worker has completed this attempt"));
         }
         if state.tasks[usize::from(run.task)].attempts() != run.attempt {
-            return Err(Disabled("it is not the last attempt"));
+            return Err(Disabled("the attempt is superseded, or the task has ended"));
         }
         Ok(state.completed(run.task))
     }
@@ -92,7 +92,9 @@ impl LeaseQueue {
             return Err(Disabled("no worker has given this attempt up"));
         }
         match state.tasks[usize::from(run.task)] {
-            task if task.attempts() != run.attempt => Err(Disabled("it is not the last attempt")),
+            task if task.attempts() != run.attempt => {
+                Err(Disabled("the attempt is superseded, or the task has ended"))
+            }
             _ if run.attempt == self.max_attempts => Ok(state.with(run.task, Task::Dead)),
             _ => Self::expire(state, run.task),
         }

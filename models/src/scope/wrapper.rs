@@ -96,6 +96,10 @@ impl<S: Scopes> Spec for Scoped<S> {
         self.model.initial()
     }
 
+    fn initial_lazily(&self) -> Box<dyn Iterator<Item = S::State> + '_> {
+        self.model.initial_lazily()
+    }
+
     #[inline]
     fn candidates(&self, state: &S::State, actions: &mut Vec<S::Action>) {
         self.model.candidates(state, actions);

@@ -100,7 +100,7 @@ impl Rpc {
         let caller = &state.clients[usize::from(id.client)];
         let Waiting { first, bound, .. } = caller.waiting[place];
         if !state.msgs.contains(&Message::Refusal { id, bound, epoch }) {
-            return Err(Disabled("there is no such refusal"));
+            return Err(Disabled("the server has not refused the call"));
         }
         if binds != (bound == 0) {
             return Err(Disabled("the call was meant for an epoch, or for none"));

@@ -35,6 +35,7 @@ pub struct Classes<M: Model> {
     pub(crate) names: Vec<&'static str>,
     pub(crate) of: fn(&M::Action) -> usize,
     pub(crate) step: Step<M>,
+    pub(crate) initial: Initial<M>,
     pub(crate) to_json: (ToJson<M::State>, ToJson<M::Action>),
     pub(crate) hash_action: HashInto<M::Action>,
     /// Compares two actions, which sleep sets need. Only `of_spec` sets it.
@@ -111,6 +112,9 @@ pub(crate) type Step<M> = fn(
     &mut Draft<<M as Model>::State>,
 ) -> bool;
 
+/// Returns the initial states of a model, and creates each on demand if the model can.
+pub(crate) type Initial<M> = fn(&M) -> Box<dyn Iterator<Item = <M as Model>::State> + '_>;
+
 impl<M: Model> Clone for Classes<M> {
     fn clone(&self) -> Self {
         Self {
@@ -144,6 +148,7 @@ impl<M: Model> Classes<M> {
             names,
             of,
             step,
+            initial: |model| Box::new(model.init_states().into_iter()),
             to_json: (state_from_debug, from_debug),
             hash_action: |action, hasher| hasher.write_u64(form::digest(action)),
             same_action: None,
@@ -195,6 +200,7 @@ impl<M: Model> Classes<M> {
             names,
             of: M::class_of,
             step,
+            initial: M::initial_lazily,
             to_json: (to_value, to_value),
             hash_action: by_hash,
             same_action: Some(PartialEq::eq),

@@ -129,6 +129,12 @@ impl Instance {
         self
     }
 
+    /// Returns whether the model has a property named `name` at these parameter values.
+    #[doc(hidden)]
+    pub fn has_property(&self, name: &str) -> bool {
+        self.properties.iter().any(|known| known.name == name)
+    }
+
     pub(crate) fn following(mut self, strategy: Strategy) -> Self {
         self.prepared.strategy = strategy;
         self

@@ -11,7 +11,7 @@ use stateright::{Expectation, Model, Property};
 
 use crate::identity::fingerprint::fingerprint;
 use crate::identity::{Comparison, Identity, Key, by_hash};
-use crate::model::classes::OrbitKey;
+use crate::model::classes::{Initial, OrbitKey};
 use crate::model::indexed::{Conditions, conditions_by_index, within_limit};
 use crate::model::value::{HashInto, ToJson};
 use crate::{Classes, Mutation, PlainAction, Untyped, UntypedAction};
@@ -21,7 +21,7 @@ trait AnyModel: Send + Sync {
     fn as_any(&self) -> &dyn Any;
     fn copy_state(&self, state: &dyn Any) -> Option<Untyped>;
     fn copy_action(&self, action: &dyn Any) -> Option<UntypedAction>;
-    fn init_states(&self) -> Vec<Untyped>;
+    fn initial(&self) -> Box<dyn Iterator<Item = Untyped> + '_>;
     /// Writes the actions of `state` to `slots`, from the index `first` on, and returns their
     /// number. Reuses the memory of the actions that it overwrites, which must be of this model.
     fn actions(&self, state: &Untyped, slots: &mut Vec<UntypedAction>, first: usize) -> usize;
@@ -36,6 +36,7 @@ trait AnyModel: Send + Sync {
 /// A model with its concrete types, and an optional seeded bug.
 struct Typed<M: Model> {
     model: Arc<M>,
+    initial: Initial<M>,
     class_of: fn(&M::Action) -> usize,
     to_json: (ToJson<M::State>, ToJson<M::Action>),
     hash_action: HashInto<M::Action>,
@@ -72,8 +73,8 @@ where
         Some(self.action(action.downcast_ref::<M::Action>()?.clone()))
     }
 
-    fn init_states(&self) -> Vec<Untyped> {
-        self.model.init_states().into_iter().map(|state| self.state(state, 0)).collect()
+    fn initial(&self) -> Box<dyn Iterator<Item = Untyped> + '_> {
+        Box::new((self.initial)(&self.model).map(|state| self.state(state, 0)))
     }
 
     fn actions(&self, state: &Untyped, slots: &mut Vec<UntypedAction>, first: usize) -> usize {
@@ -185,7 +186,7 @@ impl UntypedModel {
         let steps = classes.steps.iter().map(untyped_step).collect();
         let temporal = classes.temporal.iter().map(untyped_temporal).collect();
         let untyped = Classes::new(classes.names.clone(), UntypedAction::class).trusting_hash();
-        let untyped = Classes { steps, temporal, ..untyped };
+        let untyped = Classes { steps, temporal, initial: Self::initial, ..untyped };
         let untyped = match classes.is_final.clone() {
             None => Classes { is_final: None, defers_deadlock: classes.defers_deadlock, ..untyped },
             Some(is_final) => untyped.with_final(move |model: &Self, state: &Untyped| {
@@ -208,6 +209,7 @@ impl UntypedModel {
         let count = properties.len();
         let model = Arc::new(Typed {
             model,
+            initial: classes.initial,
             class_of,
             to_json,
             hash_action,
@@ -233,6 +235,11 @@ impl UntypedModel {
     /// Returns a copy of the model that keeps only the property named `property`, if it has one.
     pub(crate) fn judged_by(&self, property: &'static str) -> Self {
         Self { only: Some(property), ..self.clone() }
+    }
+
+    /// Returns the initial states, and creates each on demand if the model can.
+    pub(crate) fn initial(&self) -> Box<dyn Iterator<Item = Untyped> + '_> {
+        Box::new(self.model.initial().filter(|state| self.has(state)))
     }
 
     /// Clones a state of the model's concrete type into an `Untyped`.
@@ -335,7 +342,7 @@ impl Model for UntypedModel {
     type Action = UntypedAction;
 
     fn init_states(&self) -> Vec<Untyped> {
-        self.model.init_states().into_iter().filter(|state| self.has(state)).collect()
+        self.initial().collect()
     }
 
     fn actions(&self, state: &Untyped, actions: &mut Vec<UntypedAction>) {

@@ -5,6 +5,7 @@ mod browse;
 mod change;
 mod check;
 mod debug;
+mod departure;
 mod findings;
 mod in_flight;
 mod input;

@@ -126,7 +126,7 @@ pub fn walk<M>(
 where
     M: Model<State: Hash, Action: Clone>,
 {
-    try_walk(model, along, key).unwrap_or_else(|part| {
+    try_walk(model, model.init_states(), along, key).unwrap_or_else(|part| {
         let steps = part.map_or(0, |part| part.steps.len());
         panic!("the model is not deterministic: it repeats only {steps} steps of an earlier path")
     })
@@ -135,9 +135,10 @@ where
 type PathOf<M> = Path<<M as Model>::State, <M as Model>::Action>;
 
 /// Like [`walk`], but does not panic if the model has no such path. The error is the prefix that
-/// the model can take, or `None` if it lacks the initial state.
+/// the model can take, or `None` if `initial` lacks the first state.
 pub(crate) fn try_walk<M>(
     model: &M,
+    initial: impl IntoIterator<Item = M::State>,
     along: impl IntoIterator<Item = u64>,
     key: &dyn Fn(&M::State) -> u64,
 ) -> Result<PathOf<M>, Option<PathOf<M>>>
@@ -146,7 +147,7 @@ where
 {
     let mut along = along.into_iter();
     let first = along.next().expect("a path has a state");
-    let initial = model.init_states().into_iter().find(|state| key(state) == first).ok_or(None)?;
+    let initial = initial.into_iter().find(|state| key(state) == first).ok_or(None)?;
     let mut path = Path { initial, steps: Vec::new() };
     for to in along {
         match step_to(model, path.last(), to, key, |_, _| true) {

@@ -19,7 +19,7 @@ pub(crate) fn along(
     fingerprints: Vec<u64>,
     key: &Key<Untyped>,
 ) -> Result<UntypedPath, Failure> {
-    guarded(|| try_walk(model, fingerprints, key))?.map_err(|part| {
+    guarded(|| try_walk(model, model.initial(), fingerprints, key))?.map_err(|part| {
         Fault::nondeterminism(if part.is_some() { OTHER_STEPS } else { OTHER_START }).at(part)
     })
 }

@@ -133,8 +133,12 @@ impl<'m> Builder<'m> {
     /// Builds the graph by exploring the model within the bounds.
     pub(super) fn build(&mut self, options: &Options) -> Result<(), Failure> {
         let begin = || {
-            for state in self.model.init_states() {
-                self.visit(fingerprint(&state), state, None);
+            for state in self.model.initial() {
+                let is_within = self.model.within_boundary(&state);
+                let is_full = self.visit(fingerprint(&state), state, None).is_none() && is_within;
+                if is_full {
+                    break;
+                }
             }
         };
         guarded(begin)?;

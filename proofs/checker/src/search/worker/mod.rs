@@ -139,8 +139,11 @@ impl<M: Model<State: Plain, Action: PlainAction>> Work for Worker<M> {
         if self.index > 0 {
             return;
         }
-        let states = self.search.model.init_states();
-        for state in states {
+        let model = Arc::clone(&self.search.model);
+        for state in (self.search.initial)(&model) {
+            if self.control.ended() {
+                break;
+            }
             if self.search.only_within && !self.search.model.within_boundary(&state) {
                 continue;
             }

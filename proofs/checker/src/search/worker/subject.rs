@@ -8,7 +8,7 @@ use stateright::{Expectation, Model, Property};
 use super::run;
 use crate::identity::{Key, fingerprint_by};
 use crate::model::actors::System;
-use crate::model::classes::{IsFinal, OrbitKey, Represent, Same, Step};
+use crate::model::classes::{Initial, IsFinal, OrbitKey, Represent, Same, Step};
 use crate::model::value::HashInto;
 use crate::search::control::Control;
 use crate::search::found::Found;
@@ -24,6 +24,7 @@ pub(crate) struct Search<M: Model> {
     pub(super) goals: Vec<Property<M>>,
     pub(crate) steps: Vec<StepProperty<M>>,
     pub(super) is_final: Option<Arc<IsFinal<M>>>,
+    pub(super) initial: Initial<M>,
     pub(super) step: Step<M>,
     pub(super) class_of: fn(&M::Action) -> usize,
     pub(super) hash_action: HashInto<M::Action>,
@@ -85,6 +86,7 @@ impl<M: Model> Search<M> {
             steps: classes.steps.clone(),
             is_final: classes.is_final.clone(),
             model,
+            initial: classes.initial,
             step: classes.step,
             class_of: classes.of,
             hash_action: classes.hash_action,
