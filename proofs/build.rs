@@ -1,4 +1,4 @@
-//! Embeds the baselines, so that an installed command compares them without a checkout.
+//! Embeds the baselines and the rules, so that an installed command needs no checkout for them.
 //! `bisim-family` runs this script too.
 
 use std::path::Path;
@@ -17,6 +17,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     let baselines = baselines(&proofs.join("baselines"))?;
     let out = env::var("OUT_DIR")?;
+    if is_whole {
+        fs::write(Path::new(&out).join("rules.rs"), format!("&{:?}", rules()?))?;
+    }
     Ok(fs::write(Path::new(&out).join("baselines.rs"), format!("&{baselines:?}"))?)
 }
 
@@ -33,4 +36,20 @@ fn baselines(folder: &Path) -> io::Result<Vec<(String, String)>> {
     }
     baselines.sort();
     Ok(baselines)
+}
+
+/// Returns the name of each target with the text of `src/FAMILY/TARGET/rules.toml`, sorted by name.
+fn rules() -> io::Result<Vec<(String, String)>> {
+    let families = fs::read_dir("src")?.flatten().flat_map(|family| fs::read_dir(family.path()));
+    let mut rules = Vec::new();
+    for folder in families.flatten().flatten() {
+        let path = folder.path().join("rules.toml");
+        if path.is_file() {
+            println!("cargo::rerun-if-changed={}", path.display());
+            let target = folder.file_name().to_string_lossy().replace('_', "-");
+            rules.push((target, fs::read_to_string(path)?));
+        }
+    }
+    rules.sort();
+    Ok(rules)
 }

@@ -2,6 +2,7 @@
 //! bugs.
 
 use bisim_models::common::Params;
+use serde_json::Value;
 
 #[doc(hidden)]
 pub use super::default_checks::DefaultChecks;
@@ -9,6 +10,7 @@ use super::entries;
 use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;
 use crate::report::Trace;
+use crate::shared::entry::Entry;
 
 /// Returns the target's model with its scopes (named sets of bounds) and its situations (rare
 /// states that a check should reach). Returns `None` if the target defines no scopes.
@@ -26,9 +28,23 @@ pub fn targets() -> Vec<Target> {
 /// target has no wording for it.
 #[doc(hidden)]
 pub fn in_words(target: &str, trace: &Trace) -> Option<Trace> {
-    let mut worded = entries().filter(|entry| entry.words.is_some() || entry.rewording.is_some());
-    let entry = worded.find(|entry| (entry.target)().name() == target)?;
+    let entry = worded(target)?;
     entry.rewording.map_or_else(|| entry.words?.reword(trace), |reword| reword(trace))
+}
+
+/// Describes the last state of a counterexample of the named target's model, in words if the target
+/// has them.
+pub(crate) fn ending(target: &str, params: &Params, state: Value) -> String {
+    if let Some(words) = worded(target).and_then(|entry| entry.words) {
+        return (words.ending)(params, &state).join("; ");
+    }
+    let alone = Trace::new(Vec::new(), state, Vec::new());
+    in_words(target, &alone).unwrap_or(alone).beginning()
+}
+
+fn worded(target: &str) -> Option<&'static Entry> {
+    let mut worded = entries().filter(|entry| entry.words.is_some() || entry.rewording.is_some());
+    worded.find(|entry| (entry.target)().name() == target)
 }
 
 /// Returns the assumptions of a check of the named target's model. Most models have none.

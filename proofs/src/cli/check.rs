@@ -1,6 +1,7 @@
 //! `bisim check`.
 
 mod findings;
+mod harm;
 mod mutants;
 mod plan;
 mod quick;
@@ -21,10 +22,12 @@ use super::exit::Exit;
 use super::interrupt::until;
 use super::pages;
 use super::select::{self, Folders};
-use crate::checker::{Cut, Hosts, Options};
+use crate::checker::{Cut, Hosts, Options, Verdict};
 use crate::report::{Picture, count, counted, line};
 pub(super) use findings::second_opinion;
 use findings::{Findings, document, print};
+use harm::Harm;
+pub(super) use harm::HarmSearch;
 use plan::Plan;
 pub(super) use quick::quick_scope;
 
@@ -116,17 +119,28 @@ fn search(
     options: &Options,
     is_late: &dyn Fn() -> bool,
 ) -> Result<Checked, String> {
-    let (report, mut findings) = Findings::of_search(plan, options, args.bless)?;
+    let (mut report, mut findings) = Findings::of_search(plan, options, args.bless)?;
     findings.timed_out = report.outcome.cut == Some(Cut::Interrupt) && is_late();
-    let mut pictures = Vec::new();
+    let is_violated = report.verdict == Verdict::Violated;
+    let harm = is_violated.then(|| Harm::find(&plan.subject, &report, options)).flatten();
+    let mut pictures: Vec<Picture> = Vec::new();
     if args.html.is_some() {
-        pictures = pages::of_check(plan.subject.target, &report);
+        let reports = harm.iter().map(|harm| &harm.report).chain([&report]);
+        for picture in reports.flat_map(|report| pages::of_check(plan.subject.target, report)) {
+            if pictures.iter().all(|earlier| earlier.name != picture.name) {
+                pictures.push(picture);
+            }
+        }
         pictures.extend(findings.situations.pictures(report.target));
     }
     if !args.json {
-        print(plan, &report, &findings, args.verbose);
+        print(plan, &report, &findings, harm.as_ref(), args.verbose);
     }
-    let document = document(&report, &findings);
+    if let Some(harm) = &harm {
+        findings.include(&mut report, harm);
+    }
+    let mut document = document(&report, &findings);
+    document["harm"] = json!(harm.map(|harm| harm.document(&plan.subject)));
     Ok(Checked { exit: findings.exit, verdict: report.verdict.to_string(), document, pictures })
 }
 

@@ -49,6 +49,7 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     let mut ended = side_by_side(systems.clone(), conform, interrupt);
     let mut exit = Exit::Holds;
     let (mut results, mut pictures) = (Vec::new(), Vec::new());
+    let (mut failed, mut last) = (Vec::new(), Exit::Holds);
     let terminal = stderr().is_terminal();
     for (name, _) in systems {
         if terminal {
@@ -60,7 +61,11 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
             let _ = write!(stderr(), "\r\x1b[K");
         }
         for report in reports.into_iter().flatten() {
-            exit = exit.worst(report.verdict.into());
+            last = report.verdict.into();
+            exit = exit.worst(last);
+            if last != Exit::Holds {
+                failed.push(format!("{} {}: {}", report.target, report.evidence, report.verdict));
+            }
             pictures.push(pages::of_conformance(&report, figures(&report)));
             let file = report.file.as_ref().and_then(write);
             if args.json {
@@ -76,6 +81,10 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     }
     if args.json {
         println!("{}", json!({ "schema": 2, "seed": args.seed, "results": results }));
+    } else if last != exit {
+        // The last line must agree with the exit code.
+        let mark = if exit == Exit::Violated { "✗" } else { "!" };
+        println!("{mark} {}; see above", failed.join("; "));
     }
     pages::save(args.html.as_deref(), &args.targets.join(" "), &pictures)?;
     Ok(exit)

@@ -4,12 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use bisim_models::common::Preset;
-use bisim_models::lock::mutex::Action;
-use serde::Deserialize as _;
 
 use crate::evidence::BugOptions;
 use crate::lock::mutex::bugs::bugs;
-use crate::report::{TraceStep, fold};
+use crate::report::fold;
+use crate::targets::in_words;
 
 const BUG: &str = "lock/late-sleeper";
 
@@ -26,27 +25,12 @@ pub(super) fn counterexample(interrupt: &Arc<AtomicBool>) -> Option<String> {
         bug.title, fate.by
     );
     let mut lines = vec![fold(&heading, 0)];
-    for (number, step) in (1..).zip(&trace.stem) {
-        lines.push(format!("  {number}  {}", sentence(step).unwrap_or_else(|| step.title())));
+    for (number, step) in (1..).zip(&in_words("mutex", trace)?.stem) {
+        lines.push(format!("  {number}  {}", step.title()));
+        // In a narrow terminal, the rest of a sentence takes the place of the step's changes.
+        lines.extend(step.changed.iter().map(|rest| format!("     {rest}")));
     }
     Some(lines.join("\n"))
-}
-
-/// Describes a step. Returns `None` for the kinds of step that this counterexample does not have.
-fn sentence(step: &TraceStep) -> Option<String> {
-    let action = Action::deserialize(&step.action).ok()?;
-    let event = match action {
-        Action::Acquire { .. } => "takes the lock",
-        Action::Fail { .. } => "tries to take the lock, and finds it held",
-        Action::Mark { .. } => "checks the lock again, and marks it as having a waiter",
-        Action::Release { .. } => "unlocks",
-        Action::Wake { woken: None, .. } => "tries to wake a waiter, but none is asleep yet",
-        Action::Sleep { .. } if step.state["word"] == "Unlocked" => {
-            "goes to sleep although the lock is free: it has missed its wake-up"
-        }
-        _ => return None,
-    };
-    Some(format!("thread {} {event}", action.thread()))
 }
 
 #[cfg(test)]
@@ -56,6 +40,6 @@ mod tests {
         let text = super::counterexample(&std::sync::Arc::default()).unwrap();
         let (_, steps) = text.split_once("wake-up\":\n").expect(&text);
         assert_eq!(steps.lines().filter(|step| step[5..].starts_with("thread ")).count(), 6);
-        assert!(steps.ends_with("missed its wake-up"), "{text}");
+        assert!(steps.ends_with("although the lock is free"), "{text}");
     }
 }

@@ -8,10 +8,11 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use super::args::ExerciseArgs;
 use super::exit::Exit;
 use super::interrupt::end_without_verdict;
+use super::lesson::{WrongStep, meaning};
 use super::select::{Folders, select};
 use crate::checker::fingerprint;
-use crate::evidence::{Bug, BugOptions, Fate, Target};
-use crate::report::{Trace, TraceError, TraceFile, fold, render};
+use crate::evidence::{Bug, BugOptions, Fate, Target, params_of};
+use crate::report::{Trace, TraceFile, fold, render};
 
 /// The mistakes to choose from.
 const ANSWERS: usize = 4;
@@ -35,7 +36,8 @@ pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Ex
         ));
     };
     println!("exercise {seed} · {} · the model has a bug", target.name());
-    println!("  violated: {} · {}", file.property, trace.extent());
+    let demand = meaning(&file.property).map(|it| format!(" ({it})")).unwrap_or_default();
+    println!("  violated: {}{demand} · {}", file.property, trace.extent());
     print!("{}", render(&super::shown(target.name(), &trace, args.verbose), "✗"));
     let others = bugs.iter().filter(|(of, _)| of.name() == target.name()).map(|(_, bug)| *bug);
     let mut answers: Vec<_> = others.filter(|other| other.slug != bug.slug).collect();
@@ -56,7 +58,7 @@ pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Ex
 
 /// The counterexample of a bug in a model.
 fn hidden(bug: &Bug) -> Option<(Trace, TraceFile)> {
-    let mutant = bug.mutants.iter().find(|mutant| mutant.system.model().is_some())?;
+    let mutant = bug.harm()?;
     let options = BugOptions { preset: mutant.from, ..BugOptions::default() };
     let Fate { trace, file, .. } = mutant.run(bug.slug, &options);
     trace.zip(file)
@@ -93,28 +95,9 @@ fn ask(answers: &[&Bug], right: &Bug, hints: &[String]) -> Result<(), String> {
 
 /// The first step that the model without the bug does not take.
 fn departure(target: &Target, trace: &Trace, file: &TraceFile) -> String {
-    let steps = trace.stem.iter().enumerate().find_map(|(index, step)| {
-        let steps = file.steps[..=index].to_vec();
-        let part = TraceFile { steps, last: step.state.clone(), cycle: None, ..file.clone() };
-        match target.model.replay(&part) {
-            Err(TraceError::NoLongerApplies(why)) => Some((index + 1, step.title(), why)),
-            _ => None,
-        }
-    });
-    match steps {
-        Some((number, step, why)) => {
-            let differs = why.split_once("another state: ").map(|(_, differs)| differs);
-            let value = differs.and_then(|differs| {
-                let (field, values) = differs.split_once(": ")?;
-                Some(format!("{field} is {} after this step", values.split_once('→')?.1))
-            });
-            let instead = match (value, differs) {
-                (Some(value), _) => value,
-                (None, Some(_)) => "this step leads to another state".to_owned(),
-                (None, None) => "this step is not enabled".to_owned(),
-            };
-            format!("look at step {number}, {step}: in the correct model, {instead}")
-        }
+    let params = params_of(target.model.parameters, file).ok();
+    match params.and_then(|params| WrongStep::first(target, &params, trace)) {
+        Some(WrongStep { number, instead }) => format!("look at step {number}: {instead}"),
         None => {
             "the correct model allows every step of this trace; look for a step that is missing"
                 .to_owned()

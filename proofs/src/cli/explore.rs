@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use bisim_models::common::Preset;
 
 use super::args::ExploreArgs;
-use super::check::usual_options;
+use super::check::{HarmSearch, usual_options};
 use super::exit::Exit;
 use super::interrupt::end_without_verdict;
 use super::select::{self, Subject};
@@ -17,7 +17,7 @@ use super::select::{self, Subject};
 pub(super) fn run(args: &ExploreArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     let target = select::one(&args.target, |_| true)?;
     let presets = (args.preset.map(Preset::from), Preset::Quick);
-    let subject = Subject::new(&target, presets, &args.set, args.bug.as_deref())?;
+    let mut subject = Subject::new(&target, presets, &args.set, args.bug.as_deref())?;
     let address = SocketAddr::from((Ipv4Addr::LOCALHOST, args.port));
     // Stateright panics on a busy port: bind it first, and learn the port if it was 0.
     let listener = TcpListener::bind(address)
@@ -25,7 +25,16 @@ pub(super) fn run(args: &ExploreArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     let address = listener.local_addr().map_err(|why| why.to_string())?;
     // Stateright's server does not return: the process ends under it.
     end_without_verdict(interrupt, "the Explorer has ended");
-    let outcome = subject.model.check(&usual_options(interrupt));
+    let options = usual_options(interrupt);
+    let mut outcome = subject.model.check(&options);
+    if let Some(search) = outcome.violated().and_then(|_| HarmSearch::of(&subject, &options)) {
+        let first = outcome.violated().map(|index| outcome.properties[index].name);
+        let is_shown = first == Some(search.property) && search.params == subject.params;
+        let harm = (!is_shown).then(|| search.model.check(&search.options));
+        if let Some(harm) = harm.filter(|harm| harm.violated().is_some()) {
+            (outcome, subject.params, subject.model) = (harm, search.params, search.model);
+        }
+    }
     let violated = outcome.violated().map(|place| &outcome.properties[place]);
     drop(listener);
     println!("{} · {} · http://{address}", target.name(), subject.bounds());

@@ -7,17 +7,29 @@ use serde_json::{Value, json};
 
 use super::args::ListArgs;
 use super::exit::Exit;
+use super::lesson::meaning;
 use super::select::{Folders, select};
 use crate::checker::walk::WalkOptions;
 use crate::evidence::{PropertyInfo, Target};
 use crate::report::count;
 use crate::simulation::services;
-use crate::targets::scoped;
+use crate::targets::{scoped, targets};
 use crate::theorems::theorems;
 
 /// Prints the named targets with their parameters, properties and evidence, or an index of all.
 pub(super) fn run(args: &ListArgs) -> Result<Exit, String> {
-    let targets = select(&args.targets, Folders::WhereNoTarget)?;
+    let targets = match select(&args.targets, Folders::WhereNoTarget) {
+        Ok(targets) => targets,
+        Err(unknown) => {
+            let phrase = args.targets.join(" ");
+            let found = matches(&phrase);
+            if found.is_empty() || args.json || !phrase.contains(char::is_alphanumeric) {
+                return Err(unknown);
+            }
+            found.iter().for_each(|line| println!("{line}"));
+            return Ok(Exit::Holds);
+        }
+    };
     if args.json {
         let targets: Vec<_> = targets.iter().map(document).collect();
         println!("{}", json!({ "schema": 2, "targets": targets }));
@@ -29,6 +41,27 @@ pub(super) fn run(args: &ListArgs) -> Result<Exit, String> {
         targets.iter().for_each(print);
     }
     Ok(Exit::Holds)
+}
+
+/// Returns a line for each target and each bug whose name or description has the words of
+/// `phrase`. A target is also listed if one of its bugs is.
+fn matches(phrase: &str) -> Vec<String> {
+    let plain = |text: &str| {
+        format!(" {} ", text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), " "))
+    };
+    let has_phrase = |text: &&str| plain(text).contains(&plain(phrase));
+    let mut lines = Vec::new();
+    for target in targets() {
+        let properties = target.model.properties().into_iter().map(|property| property.name);
+        let mut texts = [target.name(), target.title].into_iter().chain(properties);
+        let bugs = target.bugs.iter().filter(|bug| [bug.slug, bug.title].iter().any(has_phrase));
+        let bugs: Vec<_> = bugs.map(|bug| format!("  bug {}: {}", bug.slug, bug.title)).collect();
+        if !bugs.is_empty() || texts.any(|text| has_phrase(&text)) {
+            lines.push(format!("{}: {}", target.name(), target.title));
+            lines.extend(bugs);
+        }
+    }
+    lines
 }
 
 /// Prints one line for each target, under the name of its folder.
@@ -68,7 +101,8 @@ fn print(target: &Target) {
     }
     for PropertyInfo { name, kind, source, fairness } in target.model.properties() {
         let under = fairness.map(|fairness| format!(", under {fairness}")).unwrap_or_default();
-        println!("  {kind:<11} {name}{under} [{source}]");
+        let demand = meaning(name).map(|demand| format!(": {demand}")).unwrap_or_default();
+        println!("  {kind:<11} {name}{demand}{under} [{source}]");
     }
     let actions: Vec<_> = target.model.actions.iter().map(|class| class.name).collect();
     println!("  actions     {}", actions.join(", "));
@@ -76,8 +110,8 @@ fn print(target: &Target) {
     evidence.extend(is_proved(target).then(|| "proved".to_owned()));
     println!("  evidence    {}", evidence.join(", "));
     for bug in &target.bugs {
-        let only = if target.is_model_only(bug) { ", model only" } else { "" };
-        println!("  bug         {} ({}{only}): {} [{}]", bug.slug, bug.row, bug.title, bug.record);
+        let only = if target.is_model_only(bug) { " (model only)" } else { "" };
+        println!("  bug         {}{only}: {} [{}]", bug.slug, bug.title, bug.record);
     }
     let (family, module) = (target.folder, target.name().replace('-', "_"));
     println!("  tests       cargo test -p bisim-family -F {family} {module}::");

@@ -6,6 +6,7 @@ use std::path::Path;
 use bisim_history::{KeyReport, Outcome, Span};
 
 use super::say;
+use crate::checker::PropertyVerdict;
 use crate::checker::log::{Followed, Refusal};
 use crate::evidence::{Bug, CheckReport, ConformReport, Fate, Mutant, Target};
 use crate::report::{
@@ -54,7 +55,7 @@ pub(super) fn of_check(target: &Target, report: &CheckReport) -> Vec<Picture> {
         let claim = format!("{}: {} ({}).", info.kind, info.name, info.source);
         let text = bug.map(about).unwrap_or_default().into_iter();
         let text = text.chain([claim + &under.unwrap_or_default()]).collect();
-        let end = match is_violated(info.name) {
+        let end = match property.verdict == PropertyVerdict::Violated {
             true => format!("Violated: {}", info.name),
             false => format!("Reached: {}", info.name),
         };

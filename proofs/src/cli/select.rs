@@ -4,7 +4,7 @@ use bisim_models::common::{Params, Preset};
 use bisim_models::scope::Scope;
 
 use super::nearest::did_you_mean;
-use crate::evidence::{Instance, MutatedModel, Target};
+use crate::evidence::{Bug, Instance, MutatedModel, Target};
 use crate::targets::targets;
 
 /// The meaning of a folder's name that is also the name of a target.
@@ -124,6 +124,8 @@ pub(super) struct Subject<'t> {
     /// The scope that they are taken from in place of the preset.
     pub(super) scope: Option<&'static Scope>,
     pub(super) params: Params,
+    /// True if the command line has a `--set`.
+    pub(super) has_settings: bool,
     pub(super) model: Instance,
     /// The bug, the model that has it, and the smallest preset at which it shows.
     pub(super) bug: Option<(&'static str, &'t MutatedModel, Preset)>,
@@ -159,7 +161,7 @@ impl<'t> Subject<'t> {
             Some(scope) => scope.params(target.model.parameters),
             None => params_of(target, bug.map(|(_, model, _)| model), preset),
         };
-        let params = changed(target, params, set)?;
+        let params = with_fitting_quorums(changed(target, params, set)?, scope, set);
         let mut model = target.model.at(&params).map_err(|why| match bug {
             None => why.to_string(),
             Some((slug, ..)) => {
@@ -169,12 +171,17 @@ impl<'t> Subject<'t> {
         if let Some((_, mutated, _)) = bug {
             model = mutated.at(&params);
         }
-        Ok(Self { target, preset, scope, params, model, bug })
+        Ok(Self { target, preset, scope, params, has_settings: !set.is_empty(), model, bug })
     }
 
     /// The slug of the bug.
     pub(super) fn slug(&self) -> Option<&'static str> {
         self.bug.map(|(slug, ..)| slug)
+    }
+
+    /// Returns the record of the bug.
+    pub(super) fn record(&self) -> Option<&'t Bug> {
+        self.target.bugs.iter().find(|bug| Some(bug.slug) == self.slug())
     }
 
     /// The first line of a result: the target, its bug and its bounds.
@@ -264,6 +271,22 @@ fn changed(target: &Target, mut params: Params, set: &[String]) -> Result<Params
         params = params.with(name, value);
     }
     Ok(params)
+}
+
+/// Resizes a quorum of Multi-Paxos that `scope` fixes, if `--set` has left it larger than the
+/// cluster or too small to meet the other quorum. A quorum that the user has set stays.
+fn with_fitting_quorums(params: Params, scope: Option<&Scope>, set: &[String]) -> Params {
+    const QUORUMS: [&str; 2] = ["phase1_quorum", "phase2_quorum"];
+    let is_set = |name| set.iter().any(|word| word.split('=').next() == Some(name));
+    let fixed = scope.iter().flat_map(|scope| scope.constants);
+    let free = fixed.filter(|(name, _)| QUORUMS.contains(name) && !is_set(name));
+    let Some(&(name, size)) = free.max_by_key(|(_, size)| size) else { return params };
+    let acceptors = params.get("acceptors");
+    let other = match params.get(if name == QUORUMS[0] { QUORUMS[1] } else { QUORUMS[0] }) {
+        0 => acceptors / 2 + 1,
+        other => other.min(acceptors),
+    };
+    params.with(name, size.clamp(acceptors + 1 - other, acceptors))
 }
 
 /// The values as words for `--set`.

@@ -50,9 +50,10 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
         .map(|nodes| timed(Simulation { nodes, seeds: SMALLER_SEEDS, ..simulation }))
         .find(|(_, summary, _)| summary.failed.is_some() || summary.interrupted)
         .unwrap_or_else(|| timed(simulation));
+    let impossible = summary.failed.as_ref().filter(|failed| failed.is_due_to_settings());
     if args.json {
         print_json(args, &simulation, &summary, took);
-    } else {
+    } else if impossible.is_none() {
         print(args, &simulation, &summary, took);
     }
     if let Some(path) = &args.html {
@@ -62,6 +63,9 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
         let (run, timeline) =
             Timeline::record(simulate, &Simulation { first: seed, ..simulation }, interrupt);
         pages::write(path, &pages::of_simulation(&args.protocol, seed, &run, &timeline))?;
+    }
+    if let Some(failed) = impossible {
+        return Err(format!("with these settings, seed {} must fail: {}", failed.seed, failed.why));
     }
     Ok(match (&summary.failed, summary.interrupted) {
         (Some(_), _) => Exit::Violated,

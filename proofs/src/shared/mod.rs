@@ -13,6 +13,8 @@ pub(crate) mod real_threads;
 pub(crate) mod ties;
 // The checks of the distributed lock, counter and queue.
 pub(crate) mod store_clients;
+// Counterexamples as sentences.
+pub(crate) mod sentences;
 // The checks of Raft, Zab and Multi-Paxos, and the wording of their counterexamples.
 pub(crate) mod consensus;
 // A target's entry in the catalogue.

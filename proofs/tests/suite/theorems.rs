@@ -120,7 +120,7 @@ fn long_every_seeded_safety_bug_of_a_model_breaks_the_tie() {
         for (slug, mutant) in mutants {
             let is_left_out =
                 |(name, words): &(&str, &str)| *name == mutant.check && leaves_out.contains(words);
-            let Some(model) = mutant.system.model() else { continue };
+            let Some(model) = mutant.system.model().filter(|it| !it.is_copy()) else { continue };
             if LEFT_OUT.iter().any(is_left_out) {
                 continue;
             }

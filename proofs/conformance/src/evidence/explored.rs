@@ -7,7 +7,8 @@ use bisim_models::common::{Parameter, Params, Preset, Spec};
 use bisim_models::scope::{Scope, Scopes};
 
 use super::{
-    BugOptions, CheckReport, Evidence, Fate, Instance, Mutant, PropertyReport, Seeded, params_of,
+    Bug, BugOptions, CheckReport, Evidence, Fate, Instance, Mutant, PropertyReport, Seeded,
+    params_of,
 };
 use crate::checker::scope::ScopedModel;
 use crate::checker::walk::WalkOptions;
@@ -43,13 +44,49 @@ pub fn walked<S: Scopes>(mutation: Mutation<S>, invariant: &'static str, scope: 
     Mutant::new(Evidence::Sampled, invariant, model)
 }
 
+impl Bug {
+    /// Declares the promise to users that this bug breaks, where its first mutant of the model
+    /// shows only a helper invariant, or ends outside the boundary. Adds a copy of that mutant
+    /// that must violate `property`, with the parameters in `constants` changed.
+    ///
+    /// # Panics
+    /// If the bug has no mutant of the model.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn harming(mut self, property: &'static str, constants: &[(&'static str, u32)]) -> Self {
+        let (first, preset) = self.model().expect("the bug is seeded in the model");
+        let model = MutatedModel {
+            make: Arc::clone(&first.make),
+            parameters: first.parameters,
+            constants: [&first.constants, constants].concat(),
+            property,
+            shows_harm: true,
+            mutation: Arc::clone(&first.mutation),
+            walked: None,
+        };
+        self.mutants.push(Mutant::new(Evidence::Explored, property, model).from(preset));
+        self
+    }
+
+    /// Returns the mutant of the model whose counterexample explains the bug: the one from
+    /// [`harming`](Self::harming), or else the first.
+    #[doc(hidden)]
+    pub fn harm(&self) -> Option<&Mutant> {
+        let of_model = self.mutants.iter().filter_map(|it| Some((it, it.system.model()?)));
+        of_model.min_by_key(|(_, model)| !model.shows_harm).map(|(mutant, _)| mutant)
+    }
+}
+
 /// A type-erased model with a seeded bug, and the property that the bug must break.
 pub struct MutatedModel {
-    make: Box<dyn Fn(&Params) -> Instance + Send + Sync>,
+    make: Arc<dyn Fn(&Params) -> Instance + Send + Sync>,
     parameters: &'static [Parameter],
-    constants: &'static [(&'static str, u32)],
+    /// The parameters that differ from the preset. A later entry overrides an earlier one.
+    constants: Vec<(&'static str, u32)>,
     property: &'static str,
-    mutation: Box<dyn Any + Send + Sync>,
+    /// True if [`Bug::harming`] has added this mutant.
+    shows_harm: bool,
+    mutation: Arc<dyn Any + Send + Sync>,
     walked: Option<(ScopedModel, &'static Scope)>,
 }
 
@@ -60,13 +97,14 @@ impl MutatedModel {
         constants: &'static [(&'static str, u32)],
     ) -> Self {
         Self {
-            mutation: Box::new(mutation.clone()),
-            make: Box::new(move |params| {
+            mutation: Arc::new(mutation.clone()),
+            make: Arc::new(move |params| {
                 Instance::mutated(params, mutation.clone()).expect("every preset makes a model")
             }),
             parameters: S::PARAMETERS,
-            constants,
+            constants: constants.to_vec(),
             property,
+            shows_harm: false,
             walked: None,
         }
     }
@@ -80,6 +118,12 @@ impl MutatedModel {
     /// search finds it.
     pub fn scope(&self) -> Option<&'static Scope> {
         self.walked.map(|(_, scope)| scope)
+    }
+
+    /// Returns whether [`Bug::harming`] has added this mutant, as a copy of another.
+    #[doc(hidden)]
+    pub fn is_copy(&self) -> bool {
+        self.shows_harm
     }
 
     /// Takes the walks of that scope.

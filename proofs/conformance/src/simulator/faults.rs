@@ -3,6 +3,7 @@
 use bisim::protocol::{Event, NodeId};
 
 use super::event::What;
+use super::summary::{NO_MAJORITY, NO_SERVER};
 use super::swarm::Fault;
 use super::world::World;
 use super::{FAULTY, Healed, Micros, Simulated, Workload};
@@ -176,5 +177,20 @@ impl<S: Simulated> World<S> {
         let waiting = (0..self.users.len()).filter(waits);
         self.unserved = waiting.map(|user| (user, self.users[user].served)).collect();
         Ok(())
+    }
+
+    /// Returns the reason why the links of the second phase keep every waiting user from being
+    /// served, or `None` if one of them could be served.
+    pub(super) fn lacking_links(&self) -> Option<&'static str> {
+        let count = self.hosts.len();
+        if !S::Workload::LOCAL {
+            // A node of a chain can gather three votes: its own, and those of two neighbours.
+            return (self.second_phase == Healed::Chain && count / 2 >= 3).then_some(NO_MAJORITY);
+        }
+        let (servers, id) = (self.users.len()..count, |node| NodeId(node as u32));
+        let has_server = |user| servers.clone().any(|it| self.network.connects(id(user), id(it)));
+        let is_excused =
+            |&(user, before): &(usize, u64)| self.users[user].served > before || !has_server(user);
+        (!servers.is_empty() && self.unserved.iter().all(is_excused)).then_some(NO_SERVER)
     }
 }

@@ -56,7 +56,18 @@ pub struct Failed {
     pub transcript: Vec<Moment>,
 }
 
+pub(super) const NO_CLIENT: &str = "the cluster has no client node; simulate more nodes";
+pub(super) const NO_SERVER: &str = "its node has no link to a server; heal a majority instead";
+pub(super) const NO_MAJORITY: &str =
+    "no node has links to a majority; simulate a chain of at most 5 nodes";
+
 impl Failed {
+    /// Returns whether the settings of the simulation caused the failure, and not the protocol.
+    #[doc(hidden)]
+    pub fn is_due_to_settings(&self) -> bool {
+        [NO_CLIENT, NO_SERVER, NO_MAJORITY].iter().any(|cause| self.why.ends_with(cause))
+    }
+
     /// Formats the last events and the cluster's settings as lines for a terminal.
     pub fn counterexample(&self) -> String {
         let events: String = self.transcript.iter().map(|event| format!("  {event}\n")).collect();

@@ -11,7 +11,7 @@ use super::event::{Scheduled, What};
 use super::hardware::{Hardware, Usage, Wires};
 use super::host::Host;
 use super::network::{Network, Timetable};
-use super::summary::count_of;
+use super::summary::{NO_CLIENT, count_of};
 use super::swarm::Swarm;
 use super::timeline::{RECORDING, Timeline};
 use super::{
@@ -170,7 +170,7 @@ impl<S: Simulated> World<S> {
     /// Both phases. Returns whether the run came to its end: the user may interrupt it.
     pub(super) fn run(&mut self, interrupt: &AtomicBool) -> Result<bool, String> {
         if self.users.is_empty() {
-            return Err("the cluster has no client node; simulate more nodes".to_owned());
+            return Err(NO_CLIENT.to_owned());
         }
         while let Some(Reverse(Scheduled { at, what, .. })) = self.queue.pop() {
             if interrupt.load(Ordering::Relaxed) {
@@ -209,8 +209,10 @@ impl<S: Simulated> World<S> {
                 self.served = Some(self.now);
             } else if self.now > since + self.patience {
                 let seconds = self.patience as f64 / SECOND as f64;
+                let cause = self.lacking_links().map(|cause| format!(", because {cause}"));
                 return Err(format!(
-                    "no progress: a user still has no reply {seconds} s after the faults stopped"
+                    "no progress: a user still has no reply {seconds} s after the faults stopped{}",
+                    cause.unwrap_or_default()
                 ));
             }
             return Ok(false);

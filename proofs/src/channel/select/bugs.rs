@@ -118,6 +118,7 @@ fn second_case() -> Bug {
         )
         .source("Go runtime, select.go: selectDone")
         .killed_by([explored(model, "only a call without an outcome waits"), code::<SecondCase>()])
+        .harming("a call has one outcome", &[("rounds", 2)])
 }
 
 /// Looks only at the first case of a `select` that does not wait.

@@ -78,7 +78,8 @@ pub(crate) struct CheckArgs {
     /// The index of this process in the --hosts file, from 0. Process 0 prints the verdict.
     #[arg(long, value_name = "I", requires = "hosts")]
     pub(crate) process: Option<usize>,
-    /// Inject a known bug into the model. `bisim list TARGET` shows the names of the bugs.
+    /// Inject a known bug into the model, and show its harm and the rule that prevents it.
+    /// `bisim list TARGET` shows the names of the bugs.
     #[arg(long, value_name = "SLUG")]
     pub(crate) bug: Option<String>,
     /// Save this run's verdict, state count and depth as the baseline (the expected result) of the
@@ -88,8 +89,7 @@ pub(crate) struct CheckArgs {
     /// Write the traces to FILE as an interactive HTML page.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
-    /// Print counterexamples of Raft, Paxos, Multi-Paxos and Zab as raw actions and states, instead
-    /// of as sentences.
+    /// Print counterexamples as raw actions and states, instead of as sentences.
     #[arg(long, short)]
     pub(crate) verbose: bool,
     /// Print the results as one JSON object instead of text.

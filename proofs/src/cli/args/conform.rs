@@ -36,8 +36,7 @@ pub(crate) struct ConformArgs {
     /// Write the traces to FILE as an interactive HTML page.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
-    /// Print counterexamples of Raft, Paxos, Multi-Paxos and Zab as raw actions and states, instead
-    /// of as sentences.
+    /// Print counterexamples as raw actions and states, instead of as sentences.
     #[arg(long, short)]
     pub(crate) verbose: bool,
     /// Print the results as one JSON object instead of text.

@@ -62,7 +62,8 @@ pub(super) enum Command {
 #[derive(Debug, ClapArgs)]
 pub(super) struct ListArgs {
     /// The targets to describe: names of targets (algorithms), names of families such as `lock`, or
-    /// `all`. A name of both, such as `counter`, selects only that target [default: a short index;
+    /// `all`. A name of both, such as `counter`, selects only that target. Without --json, any
+    /// other phrase lists the targets and bugs that mention it [default: a short index;
     /// with --json, all].
     pub(super) targets: Vec<String>,
     /// Print the results as one JSON object instead of text.
@@ -92,8 +93,7 @@ pub(super) struct BugsArgs {
 pub(super) struct ReplayArgs {
     /// A trace file, as `check`, `conform` and `bugs` write to the directory `out`.
     pub(super) file: PathBuf,
-    /// Print counterexamples of Raft, Paxos, Multi-Paxos and Zab as raw actions and states, instead
-    /// of as sentences.
+    /// Print counterexamples as raw actions and states, instead of as sentences.
     #[arg(long, short)]
     pub(super) verbose: bool,
     /// Print the results as one JSON object instead of text.
@@ -130,8 +130,7 @@ pub(super) struct ExerciseArgs {
     /// The seed that picks the bug. The same seed repeats an exercise [default: random].
     #[arg(long, value_name = "S")]
     pub(super) seed: Option<u64>,
-    /// Print counterexamples of Raft, Paxos, Multi-Paxos and Zab as raw actions and states, instead
-    /// of as sentences.
+    /// Print counterexamples as raw actions and states, instead of as sentences.
     #[arg(long, short)]
     pub(super) verbose: bool,
 }

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::{Value, json};
 
+use super::harm::Harm;
 use super::plan::Plan;
 use super::situations::Situations;
 use crate::checker::{Cut, Engine, Options, PropertyVerdict, Verdict};
@@ -15,6 +16,7 @@ use crate::cli::select::Subject;
 use crate::cli::{shown, write};
 use crate::evidence::{CheckReport, Instance};
 use crate::report::{count, line};
+use crate::theorems::theorems;
 
 /// Up to this many states Stateright's search counts them as well.
 const SECOND_OPINION: u64 = 100_000;
@@ -75,6 +77,18 @@ impl Findings {
         Ok((report, Self { exit, stateright, baseline, files, timed_out, shows, situations }))
     }
 
+    /// Enters a violation that only the second search has found, if that had the same bounds.
+    pub(super) fn include(&mut self, report: &mut CheckReport, harm: &Harm<'_>) {
+        let name = harm.property().info.name;
+        if let Some(known) = report.properties.iter_mut().find(|it| it.info.name == name)
+            && known.verdict != PropertyVerdict::Violated
+            && harm.report.params == report.params
+        {
+            known.clone_from(harm.property());
+            self.files.extend(harm.file.clone().map(|path| (name, path)));
+        }
+    }
+
     /// Returns the file with the counterexample of a property.
     fn file(&self, property: &str) -> Option<&PathBuf> {
         self.files.iter().find(|(name, _)| *name == property).map(|(_, path)| path)
@@ -128,9 +142,15 @@ fn compare(
     })
 }
 
-pub(super) fn print(plan: &Plan<'_>, report: &CheckReport, findings: &Findings, verbose: bool) {
+pub(super) fn print(
+    plan: &Plan<'_>,
+    report: &CheckReport,
+    findings: &Findings,
+    harm: Option<&Harm<'_>>,
+    verbose: bool,
+) {
     let subject = &plan.subject;
-    plan.print_heading();
+    plan.print_heading(|| harm.iter().for_each(|harm| harm.print(subject, verbose)));
     println!("{}", report.findings());
     findings.situations.print(report.violated().is_some());
     let stateright = findings.stateright.map(|distinct| match distinct {
@@ -140,6 +160,10 @@ pub(super) fn print(plan: &Plan<'_>, report: &CheckReport, findings: &Findings, 
     let compared: Vec<_> = stateright.into_iter().chain(findings.baseline.clone()).collect();
     if !compared.is_empty() {
         println!("  {}", compared.join(" · "));
+    }
+    // Only a search that goes on after a violation has more to show than the harm.
+    if let Some(harm) = harm.filter(|_| report.violated().is_some() && !plan.keeps_going) {
+        return println!("\n{}", line(&harm.report.conclusion()));
     }
     let mut printed = report.clone();
     for trace in printed.properties.iter_mut().filter_map(|property| property.trace.as_mut()) {
@@ -154,7 +178,23 @@ pub(super) fn print(plan: &Plan<'_>, report: &CheckReport, findings: &Findings, 
     if report.verdict != Verdict::Violated && report.bug.is_none() {
         conclusion += &findings.situations.advice(plan);
     }
+    if report.verdict == Verdict::Truncated && report.bug.is_none() && !report.outcome.complete() {
+        conclusion += &ways_to_finish(plan, report.outcome.engine);
+    }
     println!("{}", line(&conclusion));
+}
+
+/// Returns clauses for the last line of a truncated search, with the commands that reach further.
+fn ways_to_finish(plan: &Plan<'_>, engine: Engine) -> String {
+    let (target, mut advice) = (plan.subject.target.name(), String::new());
+    let has_symmetry = plan.subject.model.prepared().knows_equal_processes();
+    if has_symmetry && !plan.reduced && engine == Engine::Bisim {
+        advice += "; to search fewer states, run it with --safety --symmetry";
+    }
+    if theorems().iter().any(|theorem| theorem.target() == target) {
+        advice += &format!("; for safety at any size, run bisim prove {target}");
+    }
+    advice
 }
 
 /// The behaviours without end that were to be reached, and the shortest counterexample.

@@ -32,7 +32,7 @@ pub(super) fn run(plans: &[Plan<'_>], prints: bool, interrupt: &AtomicBool) -> (
         let mutants = target.bugs.iter().flat_map(|bug| bug.mutants.iter().map(|m| (bug.slug, m)));
         let properties = target.model.properties();
         for (slug, mutant) in mutants {
-            let Some(model) = mutant.system.model() else { continue };
+            let Some(model) = mutant.system.model().filter(|it| !it.is_copy()) else { continue };
             if properties.iter().any(|it| it.name == mutant.check && it.fairness.is_some()) {
                 say(&format!(
                     "skipped {slug}: random walks rarely violate the temporal property {:?}",

@@ -26,6 +26,8 @@ pub(super) struct Plan<'t> {
     pub(super) walks: Option<WalkOptions>,
     /// True if the search uses symmetry.
     pub(super) reduced: bool,
+    /// True if the search goes on after a violation.
+    pub(super) keeps_going: bool,
     /// The name of the baseline for these bounds.
     pub(super) baseline: Option<&'static str>,
     /// The situations that must be reached.
@@ -122,6 +124,7 @@ impl<'t> Plan<'t> {
             walks: scope.and_then(WalkOptions::of_scope),
             // A bug may tell servers apart, or read what the view forgets.
             reduced: scope.is_some() && bug.is_none(),
+            keeps_going: false,
             baseline: Some(scope.map_or(preset.name(), |scope| scope.name)),
             required: scope.map_or(&[], |scope| scope.reaches),
         };
@@ -145,6 +148,7 @@ impl<'t> Plan<'t> {
             self.required = &[];
         }
         self.reduced |= args.symmetry;
+        self.keeps_going = args.keep_going;
         self.walks = self.walks.or(args.walks.map(WalkOptions::new));
         let Some(walks) = &mut self.walks else { return Ok(self) };
         if let Some(flag) = needs_search(args) {
@@ -176,9 +180,10 @@ impl<'t> Plan<'t> {
         assumptions(self.subject.target.name(), &self.subject.params)
     }
 
-    /// Prints the first lines of a result: the bounds, and the assumptions.
-    pub(super) fn print_heading(&self) {
+    /// Prints the first lines of a result: the bounds, what `lesson` prints, and the assumptions.
+    pub(super) fn print_heading(&self, lesson: impl FnOnce()) {
         println!("{}", line(&self.subject.heading()));
+        lesson();
         for assumption in self.assumptions() {
             println!("{}", line(&format!("    assumes   {assumption}")));
         }

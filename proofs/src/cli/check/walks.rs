@@ -8,6 +8,8 @@ use super::situations::{Situations, picture};
 use crate::checker::walk::{Finding, WalkOptions, WalkReport, WalkVerdict};
 use crate::cli::args::CheckArgs;
 use crate::cli::exit::Exit;
+use crate::cli::lesson::Lesson;
+use crate::cli::select::Subject;
 use crate::cli::{shown, write};
 use crate::report::{Picture, line};
 
@@ -45,17 +47,22 @@ pub(super) fn run(
     }
     let file = report.violated().and_then(|property| property.file.as_ref()).and_then(write);
     if !args.json {
-        plan.print_heading();
+        let replay = file.as_ref().map(|at| format!("  replay   bisim replay {}\n", at.display()));
+        let (replay, lesson) = (replay.unwrap_or_default(), lesson(subject, &report));
+        plan.print_heading(|| {
+            if let Some(lesson) = &lesson {
+                lesson.print(args.verbose);
+                println!("{replay}");
+            }
+        });
         println!("{}", report.findings());
         situations.print(report.violated().is_some());
         let mut printed = report.clone();
         for trace in printed.properties.iter_mut().filter_map(|property| property.trace.as_mut()) {
             *trace = shown(target, trace, args.verbose);
         }
-        if let Some(trace) = printed.counterexample() {
-            let replay =
-                file.as_ref().map(|at| format!("  replay   bisim replay {}\n", at.display()));
-            println!("\n{trace}{}", replay.unwrap_or_default());
+        if let Some(trace) = printed.counterexample().filter(|_| lesson.is_none()) {
+            println!("\n{trace}{replay}");
         }
         println!("{}", line(&conclusion));
     }
@@ -69,6 +76,21 @@ pub(super) fn run(
     document["timed_out"] = json!(timed_out);
     document["file"] = json!(file);
     Checked { exit: exit_of(&report), verdict: report.verdict.to_string(), document, pictures }
+}
+
+/// Returns the report on the subject's bug, if the walks have found it.
+fn lesson<'a>(subject: &'a Subject<'_>, report: &'a WalkReport) -> Option<Lesson<'a>> {
+    let (bug, found) = (subject.record()?, report.violated()?);
+    let missed = Some(bug.harm()?.check).filter(|&declared| declared != found.info.name);
+    Some(Lesson {
+        target: subject.target,
+        bug,
+        params: &subject.params,
+        property: &found.info,
+        trace: Some(found.trace.as_ref()?),
+        remark: missed
+            .map(|name| format!("the bug also breaks \"{name}\", but the walks end here")),
+    })
 }
 
 pub(super) fn exit_of(report: &WalkReport) -> Exit {

@@ -4,6 +4,7 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
+mod words;
 
 use bisim_models::counter::Counter;
 
@@ -13,7 +14,7 @@ use crate::threads::Threads;
 
 pub use scenarios::{Call, CounterAlgorithm, Counts, Judged, Kind, Makes, Shipped};
 
-pub(crate) const ENTRY: Entry = Entry::new(target);
+pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

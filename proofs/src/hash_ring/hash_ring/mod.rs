@@ -3,6 +3,7 @@
 mod bugs;
 mod mapping;
 mod scenarios;
+mod words;
 mod tie;
 
 use bisim_models::hash_ring::ring::HashRing;
@@ -14,7 +15,8 @@ use crate::shared::entry::Entry;
 pub use mapping::{Ring, Variant};
 pub use scenarios::Operation;
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
 
 /// Returns the target `hash-ring`: its model, checks and seeded bugs.
 pub fn target() -> Target {

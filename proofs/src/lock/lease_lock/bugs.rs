@@ -14,7 +14,7 @@ use super::scenarios::{LOST_EARLY, WAITS_FOR_NOBODY};
 use super::{LeaseLockNodes, SimulatedLock};
 use crate::checker::{Mutation, step_with};
 use crate::cluster::{Bounds, NodeMutation, Nodes, REPLIES, Role, Scope as _, txn_in};
-use crate::evidence::{Bug, Mutant, explored, known};
+use crate::evidence::{Bug, Mutant, explored, explored_at, known};
 use crate::refinement::Edges;
 use crate::refinement::Failure::{self, Disabled, SilentChange};
 use crate::shared::store_clients::LateErrors as _;
@@ -109,6 +109,8 @@ fn accepting(rule: fn(u8, u8) -> bool) -> Mutation<LeaseLock> {
 }
 
 const STALE: &str = "the resource accepts no stale token";
+/// Enough revisions for two holders that each write once.
+const TWO_WRITES: &[(&str, u32)] = &[("max_revision", 5)];
 
 fn unfenced() -> Bug {
     let code = Code::on_sending(|_, message| {
@@ -123,7 +125,12 @@ fn unfenced() -> Bug {
             "the resource does not check the fencing token, so it accepts a former holder's write",
         )
         .source(KLEPPMANN)
-        .killed_by([explored(accepting(|_, _| true), STALE), edges, schedules, overtaken])
+        .killed_by([
+            explored_at(accepting(|_, _| true), STALE, TWO_WRITES),
+            edges,
+            schedules,
+            overtaken,
+        ])
         .note(
             "A client pauses until its lease expires. The next holder writes, and then the first \
              client resumes and writes too.",
@@ -149,7 +156,11 @@ fn refuses_only_the_last() -> Bug {
              tokens",
         )
         .source(KLEPPMANN)
-        .killed_by([explored(accepting(|token, fence| token != fence), STALE), edges, schedules])
+        .killed_by([
+            explored_at(accepting(|token, fence| token != fence), STALE, TWO_WRITES),
+            edges,
+            schedules,
+        ])
 }
 
 /// In the model the store forgets its revision whenever no client waits for the lock.

@@ -4,6 +4,7 @@ mod bugs;
 mod mapping;
 mod recovery;
 mod scenarios;
+mod words;
 mod tie;
 
 use crate::evidence::Target;
@@ -14,7 +15,8 @@ use crate::shared::store_clients::LateErrors as _;
 pub use mapping::LeaseLockNodes;
 pub use scenarios::SimulatedLock;
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -3,6 +3,7 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
+mod words;
 mod tie;
 
 use bisim_models::lock::mutex::Mutex;
@@ -15,7 +16,8 @@ use crate::threads::{ShippedConstants, Threads};
 pub use mapping::{MutexAlgorithm, MutexMapping};
 pub use scenarios::rounds;
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_theorem(tie::theorem);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -80,6 +80,7 @@ fn two_step_draw() -> Bug {
             interleaved::<TicketLockAlgorithm, Counted<Loom, TwoStepDraw<Loom>>>(two_threads)
                 .failing("mutual exclusion"),
         ])
+        .harming("mutual exclusion", &[])
 }
 
 fn relaxed_serve() -> Bug {

@@ -1,5 +1,6 @@
 //! The steps, messages and state of Multi-Paxos's model and code, in plain words.
 
+use crate::paxos::paxos::words::chosen_values;
 use crate::shared::consensus::words::Words;
 
 pub(super) const WORDS: Words = Words {
@@ -34,4 +35,5 @@ pub(super) const WORDS: Words = Words {
         ("server.durable.log", "now has the votes {}"),
         ("server.decided", "learns the decisions up to slot {}"),
     ],
+    ending: chosen_values,
 };

@@ -6,7 +6,7 @@ mod mapping;
 mod one_step;
 mod scenarios;
 pub(super) mod tie;
-mod words;
+pub(super) mod words;
 
 use bisim_models::paxos::paxos::Paxos;
 

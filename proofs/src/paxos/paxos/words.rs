@@ -1,6 +1,12 @@
 //! The steps, messages and state of Paxos's model and code, in plain words.
 
+use std::collections::BTreeMap;
+
+use bisim_models::common::Params;
+use serde_json::Value;
+
 use crate::shared::consensus::words::Words;
+use crate::shared::sentences::named;
 
 pub(super) const WORDS: Words = Words {
     noun: "node",
@@ -34,4 +40,19 @@ pub(super) const WORDS: Words = Words {
         ("acceptor.accepted", "votes for {}"),
         ("learner.learned", "learns that value {} is chosen"),
     ],
+    ending: chosen_values,
 };
+
+/// Lists the values that a quorum has voted for, in a state of Paxos or of Multi-Paxos.
+pub(crate) fn chosen_values(params: &Params, state: &Value) -> Vec<String> {
+    let flexible = params.iter().find(|&(name, size)| name == "phase2_quorum" && size > 0);
+    let quorum = flexible.map_or(params.get("acceptors") / 2 + 1, |(_, size)| size);
+    let mut voters = BTreeMap::<_, Vec<_>>::new();
+    for vote in state["msgs"].as_array().into_iter().flatten().filter_map(|it| it.get("TwoB")) {
+        let slot = vote.get("slot").map(|slot| format!(" for slot {slot}")).unwrap_or_default();
+        let choice = format!("value {} is chosen{slot} in ballot {}", vote["val"], vote["bal"]);
+        voters.entry(choice).or_default().push(&vote["acc"]);
+    }
+    voters.retain(|_, nodes| nodes.len() >= quorum as usize);
+    voters.iter().map(|(choice, nodes)| format!("{choice}, by {}", named("node", nodes))).collect()
+}

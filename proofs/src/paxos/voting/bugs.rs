@@ -23,4 +23,5 @@ fn vote_below_promise() -> Bug {
         .title("an acceptor votes in a ballot below the one that it has promised")
         .source("Voting.tla, the first guard of VoteFor")
         .killed_by([explored(model, "votes are safe")])
+        .harming("agreement", &[])
 }

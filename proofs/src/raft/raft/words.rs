@@ -1,14 +1,17 @@
 //! The steps, messages and state of Raft's model and code, in plain words.
 
+use bisim_models::common::Params;
+use serde_json::Value;
+
 use crate::shared::consensus::words::Words;
+
+const SERVER: &str = "is a {volatile.state} in term {durable.current_term} with the log \
+    {durable.log}, the vote {durable.voted_for} and commit index {volatile.commit_index}";
 
 pub(super) const WORDS: Words = Words {
     noun: "server",
     legend: Some("a log entry is written as command@term"),
-    prepared: Some(
-        "is a {volatile.state} in term {durable.current_term} with the log {durable.log}, the vote \
-         {durable.voted_for} and commit index {volatile.commit_index}",
-    ),
+    prepared: Some(SERVER),
     actions: &[
         ("Restart i", "server {i}", "restarts"),
         ("Timeout", "server {i}", "times out"),
@@ -71,4 +74,11 @@ pub(super) const WORDS: Words = Words {
         ("core.server.log", "now has the log {}"),
         ("core.server.commit_index", "sets its commit index to {}"),
     ],
+    ending,
 };
+
+/// Describes each server, and what each leader believes about the logs of the others.
+fn ending(_: &Params, state: &Value) -> Vec<String> {
+    let leader = "as {volatile.state=Leader} has the match indices {volatile.match_index}";
+    [SERVER, leader].iter().flat_map(|template| WORDS.each_node(template, state)).collect()
+}

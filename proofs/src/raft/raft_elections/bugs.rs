@@ -141,6 +141,7 @@ fn pre_vote_as_leader() -> Bug {
         .title("a new leader goes on with its pre-vote for the next term, and deposes itself")
         .source("databendlabs/openraft commit 511f33c7")
         .killed_by([reacting(react, "a leader starts no term", "two-messages")])
+        .harming("a leader starts no term", &[("max_term", 2)])
 }
 
 fn pre_vote_in_transfer() -> Bug {

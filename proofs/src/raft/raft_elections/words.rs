@@ -1,14 +1,15 @@
 //! The results of `raft-elections` in plain words: their assumptions, and their counterexamples.
+//!
+//! The search renumbers the terms after each step, so the sentences only compare them.
+
+use std::cmp::Ordering;
+use std::collections::BTreeMap;
 
 use bisim_models::common::{Params, Spec};
 use bisim_models::raft_elections::{Action, Body, Message, RaftElections, Role, Server, State};
-use serde::Deserialize;
 
 use crate::report::{Trace, counted};
-use crate::shared::consensus::words::{joined, printable};
-
-const LEGEND: &str = "log 2.1 ends with a leader's no-op and 1 command of term 2; on a stable \
-                      network, each step renumbers the terms from 0";
+use crate::shared::sentences::{self, joined, named};
 
 /// Returns the assumptions of a check with these parameters.
 pub(super) fn assumptions(params: &Params) -> Vec<String> {
@@ -53,20 +54,11 @@ pub(super) fn assumptions(params: &Params) -> Vec<String> {
 
 /// Returns a trace of the model as sentences, or `None` if it is a trace of something else.
 pub(super) fn reword(trace: &Trace) -> Option<Trace> {
-    let mut before = State::deserialize(&trace.initial).ok()?;
-    let initial = start(&before).into();
-    let mut stem = Vec::new();
-    for step in trace.stem.iter().chain(&trace.cycle) {
-        let after = State::deserialize(&step.state).ok()?;
-        stem.push(printable(&sentence(&before, Action::deserialize(&step.action).ok()?, &after)?));
-        before = after;
-    }
-    let cycle = stem.split_off(trace.stem.len());
-    Some(Trace { lanes: Vec::new(), initial, stem, cycle, stays: trace.stays })
+    sentences::reword(trace, describe, sentence)
 }
 
 /// Describes the network, and each server.
-fn start(state: &State) -> String {
+fn describe(state: &State) -> String {
     let ids = || (0..).take(state.servers().len());
     let pairs = ids().flat_map(|a| ids().map(move |b| (a, b)));
     let links = pairs.filter_map(|(a, b)| match (state.reaches(a, b), state.reaches(b, a)) {
@@ -84,12 +76,23 @@ fn start(state: &State) -> String {
             (false, true) => "has heard a leader",
             (false, false) => "has no leader",
         };
-        let (term, log) = (server.current_term, server.last_entry);
-        let (log_term, offset) = (log.term, log.offset);
-        parts.push(format!("server {id} {role} in term {term} with log {log_term}.{offset}"));
+        parts.push(format!("server {id} {role}"));
     }
-    parts.push(LEGEND.to_owned());
+    parts.push(ranking("term", state, |server| server.current_term));
+    parts.push(ranking("log", state, |server| server.last_entry));
     parts.join("; ")
+}
+
+/// Orders the servers by their terms or their logs, the newest first.
+fn ranking<T: Ord>(noun: &str, state: &State, age: fn(&Server) -> T) -> String {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for (id, server) in state.servers().iter().enumerate() {
+        groups.entry(age(server)).or_default().push(id);
+    }
+    match &groups.values().rev().map(|ids| named("server", ids)).collect::<Vec<_>>()[..] {
+        [_] => format!("all have the same {noun}"),
+        groups => format!("the newest {noun} is at {}", groups.join(", an older one at ")),
+    }
 }
 
 /// Describes a step: the event, what it does to each server, and the terms if they change.
@@ -112,11 +115,9 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
             others += &format!("; server {id} {}", joined(&changes));
         }
     }
-    let terms = |state: &State| -> Vec<_> {
-        state.servers().iter().map(|server| server.current_term.to_string()).collect()
-    };
+    let terms = |state| ranking("term", state, |server| server.current_term);
     if terms(before) != terms(after) {
-        others += &format!("; the terms are now {}", terms(after).join(" "));
+        others += &format!("; now {}", terms(after));
     }
     let subject = actor.map(|id| format!("server {id} ")).unwrap_or_default();
     Some(format!("{subject}{}{others}", joined(&own)))
@@ -125,6 +126,7 @@ fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
 /// Returns the server that acts, if one does, and the event.
 fn event(before: &State, action: Action) -> Option<(Option<u8>, String)> {
     let leads = |id| before.servers().get(usize::from(id)).is_some_and(Server::leads);
+    let message = |it| message(before, it);
     Some(match action {
         Action::ElectionTimeout(id) => (Some(id), "times out".into()),
         Action::LeaseTimeout(id) if leads(id) => (Some(id), "checks its quorum".into()),
@@ -143,7 +145,7 @@ fn event(before: &State, action: Action) -> Option<(Option<u8>, String)> {
     })
 }
 
-fn message(Message { from, term, body, .. }: Message) -> Option<String> {
+fn message(state: &State, Message { from, to, term, body, .. }: Message) -> Option<String> {
     let name = match body {
         Body::PreVote(_) => "a request for a pre-vote",
         Body::PreVoteResponse => "a pre-vote",
@@ -155,14 +157,19 @@ fn message(Message { from, term, body, .. }: Message) -> Option<String> {
         Body::TimeoutNow => "a request to start an election",
         _ => return None,
     };
-    Some(format!("{name} (term {term}) from {from}"))
+    let age = match term.cmp(&state.servers().get(usize::from(to))?.current_term) {
+        Ordering::Less => " (older term)",
+        Ordering::Equal => "",
+        Ordering::Greater => " (newer term)",
+    };
+    Some(format!("{name}{age} from {from}"))
 }
 
 fn changes(old: &Server, new: &Server, starts_term: bool) -> Vec<String> {
     let follows = |server: &Server| server.knows_leader && server.role == Role::Follower;
     let clauses = [
         (old.leads() && !new.leads(), "steps down"),
-        (starts_term, "starts an election"),
+        (starts_term, "starts an election in a new term"),
         (!old.leads() && new.leads(), "becomes the leader"),
         (!follows(old) && follows(new), "follows the leader"),
         (follows(old) && !new.knows_leader && !starts_term, "forgets its leader"),

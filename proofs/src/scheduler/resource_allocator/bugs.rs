@@ -36,4 +36,5 @@ fn allocated_in_any_order() -> Bug {
         .title("the allocator ignores the order of its schedule, so clients can deadlock")
         .source("tlaplus/Examples, allocator: the guard of Allocate")
         .killed_by([explored(model, "AllocatorInvariant")])
+        .harming("ClientsWillObtain", &[])
 }

@@ -161,6 +161,7 @@ fn hears_stopped_core() -> Bug {
         .title("a member passes a message of another configuration to its consensus instance")
         .source(STOP)
         .killed_by([explored(model, CHAIN), sampled(code, Property(SEPARATE))])
+        .harming("nodes agree on every index", &[])
 }
 
 /// In these actions, a voter counts as soon as it has applied the stop.

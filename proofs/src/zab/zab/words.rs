@@ -1,5 +1,8 @@
 //! The steps, messages and state of Zab's model and code, in plain words.
 
+use bisim_models::common::Params;
+use serde_json::Value;
+
 use crate::shared::consensus::words::Words;
 
 pub(super) const WORDS: Words = Words {
@@ -68,4 +71,24 @@ pub(super) const WORDS: Words = Words {
         ("server.durable.log", "now has the history {}"),
         ("server.committed", "commits up to index {}"),
     ],
+    ending,
 };
+
+/// Names the flags of `ShouldNotBeTriggered` that are set, and describes each server.
+fn ending(_: &Params, state: &Value) -> Vec<String> {
+    const SERVER: &str = "is {state} in epoch {current_epoch} with the history {history}, and has \
+                          committed up to {last_committed.zxid}";
+    let flags =
+        state["violated"].as_array().into_iter().flatten().map(|flag| match flag.as_str() {
+            Some("StateInconsistent") => "a message has arrived in the wrong phase",
+            Some("ProposalInconsistent") => {
+                "a follower lacks a transaction that its leader builds on"
+            }
+            Some("CommitInconsistent") => {
+                "a commit does not name the next transaction of the history"
+            }
+            Some("AckInconsistent") => "an acknowledgement has arrived twice or out of order",
+            _ => "a message has reached a server that has no connection to its sender",
+        });
+    flags.map(str::to_owned).chain(WORDS.each_node(SERVER, state)).collect()
+}

@@ -27,7 +27,7 @@ fn an_exercise_hides_a_bug_until_it_is_named() {
     let text = answered(args, "h\n1\n2\n3\n4\n");
     let (question, answers) = text.split_once("Which bug causes this").expect("a question");
     assert!(question.contains("violated: ") && question.contains('✗'), "{question}");
-    assert!(!question.contains("lock/"), "{question}");
+    assert!(!question.contains("lock/") && !question.contains('▶'), "{question}");
     assert!(answers.contains("look at step ") && answers.contains("✓ right"), "{answers}");
     // Without an answer, the end of the input ends the exercise, with the same bug.
     let bug = |text: &str| text.lines().last().map(str::to_owned).expect("it has lines");

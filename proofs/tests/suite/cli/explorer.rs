@@ -88,3 +88,13 @@ fn the_explorer_opens_the_counterexample() {
     assert_eq!(found.as_deref(), Some(page));
     assert!(ask(&explorer.address, &format!("GET /.states/{page}")).contains("Sleeping"));
 }
+
+#[test]
+fn thousands_of_initial_states_are_listed_in_groups() {
+    let args = "hash-ring --set slots=17 --bug hash_ring/last-come-first";
+    let explorer = Explorer::of("explore-groups", args);
+    assert!(ask(&explorer.address, "GET /.states/").contains("4900..4913"));
+    assert!(ask(&explorer.address, "GET /.states/70").contains("InitialState(4912)"));
+    let page = explorer.lines[1].split("#/steps/").nth(1).expect("it links the counterexample");
+    assert!(ask(&explorer.address, &format!("GET /.states/{page}")).contains("RemoveNode"));
+}

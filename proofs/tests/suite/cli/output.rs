@@ -142,7 +142,7 @@ fn a_trace_is_printed_where_none_can_be_written() {
     fs::write(folder.join("out"), "a file, and no folder").expect("written");
     let output = bisim(&folder, "check counter --bug counter/no-wait-group");
     assert_eq!(exit(&output), 2);
-    assert!(stdout(&output).contains("Print"), "{}", stdout(&output));
+    assert!(stdout(&output).contains("main prints 0"), "{}", stdout(&output));
     assert!(stderr(&output).starts_with("warning: cannot save the trace"), "{}", stderr(&output));
     assert!(!Path::new(&folder).join("out").is_dir());
 }

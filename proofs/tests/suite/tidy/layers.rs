@@ -10,7 +10,7 @@ const CONFORMANCE: &str = "progress panics cases rng evidence refinement sequenc
 
 /// The modules of `bisim-proofs`, likewise. A family stands at the position of `FAMILY`.
 const PROOFS: &str = "evidence exclusion cluster simulation real_threads ties store_clients \
-    consensus entry FAMILY catalogue targets theorems cli";
+    sentences consensus entry FAMILY catalogue targets theorems cli";
 
 /// The modules of `bisim-history`, likewise. `lib` stands for the types that its root re-exports.
 const HISTORY: &str = "budget error record value datum specification object options \

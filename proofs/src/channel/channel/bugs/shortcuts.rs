@@ -80,6 +80,7 @@ pub(super) fn seat_taken_early() -> Bug {
         )
         .source("Arc::get_mut in Queue::join")
         .killed_by([explored_at(model, "the queues hold the waiting threads", &[("threads", 3)])])
+        .harming("every served thread returns", &[])
         .note("The implementation can overwrite an entry only if no other thread refers to it.")
 }
 

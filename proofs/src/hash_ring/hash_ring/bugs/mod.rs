@@ -118,8 +118,8 @@ fn collision_overwrites() -> Bug {
         .title("a virtual node overwrites another with the same hash, so one removal loses both")
         .source("pragmaticalabs/pragmatica 1324; apache/pekko 3279; graphite-project/carbon 196")
         .killed_by([
-            explored(model.clone(), FUNCTION),
-            explored(model, REMOVAL),
+            explored(model.clone(), REMOVAL),
+            explored(model, FUNCTION),
             code(Variant::Overwrites, ELSEWHERE),
         ])
 }
@@ -141,6 +141,7 @@ fn last_come_first() -> Bug {
         .title("the ring orders points with the same hash by the time of their insertion")
         .source("uber-node/ringpop-node 317")
         .killed_by([explored(model, FUNCTION), code(Variant::LastComeFirst, ELSEWHERE)])
+        .harming(FUNCTION, &[("heavy", 0)])
 }
 
 /// The model with look-ups that find another owner.

@@ -53,6 +53,7 @@ fn unowned_release() -> Bug {
             sampled_with::<UnownedRelease>(),
             interleaved_with::<UnownedRelease, false>(|| clients([&[Acquire], &[Release]])),
         ])
+        .harming("mutual exclusion", &[])
 }
 
 /// Ignores that a client has left.

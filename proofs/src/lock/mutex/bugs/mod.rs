@@ -75,6 +75,7 @@ fn unlock_by_non_owner() -> Bug {
             code::<UnlockByNonOwner>(|| Scenario::new([&[Lock], &[TryLock, Lock]]))
                 .failing("mutual exclusion"),
         ])
+        .harming("mutual exclusion", &[])
 }
 
 /// A mutant that checks the lock state, and then sleeps even if the state has changed since.
@@ -127,6 +128,7 @@ fn skipped_mark() -> Bug {
             explored(model, "sleepers are announced"),
             code::<SkippedMark>(two_threads).failing("lost wake-up"),
         ])
+        .harming("no lost wake-up", &[])
 }
 
 /// A mutant in which a woken thread takes the lock as uncontended, although others may sleep.
@@ -154,6 +156,7 @@ fn forgotten_sleepers() -> Bug {
                 .within(3)
                 .failing("lost wake-up"),
         ])
+        .harming("no lost wake-up", &[])
 }
 
 /// A mutant whose unlock wakes a sleeper before it releases the lock.

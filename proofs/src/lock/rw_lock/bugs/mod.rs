@@ -198,6 +198,7 @@ fn exclusive_reader() -> Bug {
                 .compared()
                 .failing("divergence"),
         ])
+        .harming("no deadlock", &[])
 }
 
 /// A mutant in which a writer checks only for other writers, and ignores readers.

@@ -35,6 +35,7 @@ pub(super) fn forgotten_vote() -> Bug {
             edges(code, SMALL, WrongEnd),
             schedules(code, WrongEnd),
         ])
+        .harming("ElectionSafety", &[("servers", 3), ("max_msgs", 1)])
 }
 
 /// In the code the vote is forgotten with the term.
@@ -49,6 +50,7 @@ pub(super) fn forgotten_term() -> Bug {
             edges(code, SMALL, Disabled),
             schedules(code, Disabled),
         ])
+        .harming("ElectionSafety", &[("servers", 3), ("max_msgs", 1)])
 }
 
 /// `HandleRequestVoteRequest` with another check of the candidate's log. The request is given a
@@ -144,6 +146,7 @@ pub(super) fn two_terms() -> Bug {
         .title("a server grants a vote in a higher term without updating its own term")
         .source("vesoft-inc/nebula 685, 2405")
         .killed_by([model(&bug, "OneVoteInATerm", ELECTION), edges(code, SMALL, WrongEnd)])
+        .harming("ElectionSafety", &[("servers", 3), ("max_msgs", 1)])
 }
 
 /// Returns the state of a follower, if the event is a request for its vote in a later term.

@@ -103,6 +103,7 @@ fn ring_cleared() -> Bug {
         )
         .source("textbook: the lost wake-up")
         .killed_by([explored(model, OVERSLEEPS), code::<CLEARS_LATE>(scenario, "lost wake-up")])
+        .harming("a due task runs or is cancelled", &[])
 }
 
 /// `Cancel` succeeds, but leaves a timer in this phase as it is.

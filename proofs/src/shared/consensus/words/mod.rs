@@ -7,9 +7,11 @@
 mod network;
 mod phrases;
 
+use bisim_models::common::Params;
 use serde_json::Value;
 
-use crate::report::{Change, Trace, TraceStep, counted, fold};
+use crate::report::{Trace, TraceStep, counted};
+use crate::shared::sentences::{joined, printable};
 
 /// The vocabulary of one algorithm.
 ///
@@ -32,6 +34,8 @@ pub(crate) struct Words {
     /// The fields of a node whose changes are reported, each with a template for the new value. The
     /// path of a field may end with a condition on that value, as in `role=Leader`.
     pub(crate) fields: &'static [(&'static str, &'static str)],
+    /// Lists the facts that matter in the last state of a counterexample of the model.
+    pub(crate) ending: fn(&Params, &Value) -> Vec<String>,
 }
 
 /// The actions of a cluster, and those of the wrappers that add snapshots.
@@ -84,6 +88,12 @@ impl Words {
         let in_flight = self.sent(&Value::Null, &trace.initial);
         parts.extend(in_flight.iter().map(|message| format!("the network holds {message}")));
         Some(parts.join("; "))
+    }
+
+    /// Describes each node of a state that fits `template`.
+    pub(crate) fn each_node(&self, template: &str, state: &Value) -> Vec<String> {
+        let line = |(id, node)| Some(format!("{} {id} {}", self.noun, self.fill(template, node)?));
+        nodes(state).into_iter().enumerate().filter_map(line).collect()
     }
 
     /// Describes a step. An action without a pattern keeps its raw title.
@@ -155,25 +165,4 @@ fn nodes(state: &Value) -> Vec<&Value> {
     let state = state.get("base").unwrap_or(state);
     let list = ["sites", "servers", "acceptors"].iter().find_map(|key| state.get(key)?.as_array());
     list.into_iter().flatten().map(|site| site.get("node").unwrap_or(site)).collect()
-}
-
-/// Joins clauses as in "a, b, and c".
-pub(crate) fn joined(clauses: &[String]) -> String {
-    match clauses {
-        [earlier @ .., last] if !earlier.is_empty() => {
-            format!("{}, and {last}", earlier.join(", "))
-        }
-        _ => clauses.concat(),
-    }
-}
-
-/// Returns a step that prints as `sentence`. The part that exceeds a line takes the place of the
-/// step's changes, which are printed below its title.
-pub(crate) fn printable(sentence: &str) -> TraceStep {
-    // The number of the step takes six columns.
-    let folded = fold(&format!("      {sentence}"), 0);
-    let (title, rest) = folded.trim_start().split_once('\n').unwrap_or((sentence, ""));
-    let rest = Change { path: rest.replace('\n', " "), before: None, after: None };
-    let changed = Some(rest).into_iter().filter(|rest| !rest.path.is_empty()).collect();
-    TraceStep { action: title.into(), lane: None, state: Value::Null, changed }
 }

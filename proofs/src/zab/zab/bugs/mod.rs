@@ -155,6 +155,7 @@ fn proposal_twice() -> Bug {
         .title("a follower appends a proposal that it has already received with NEWLEADER")
         .source(ISSUES)
         .killed_by([explored_at(model, ILLEGAL, LATE), Zabs::sampled(code, Failure::Disabled)])
+        .harming("PrefixConsistency", &[])
 }
 
 fn commits_what_was_acknowledged() -> Bug {

@@ -1,0 +1,26 @@
+//! The explanations of properties, fields and steps in `notes.toml`.
+
+use std::collections::BTreeMap;
+use std::sync::LazyLock;
+
+/// Returns what a property demands, as a clause, or `None` if its name says that.
+pub(in crate::cli) fn meaning(property: &str) -> Option<&'static str> {
+    note("meanings", property)
+}
+
+/// Returns an explanation of the fields and actions in a target's traces, if they need one.
+pub(super) fn legend(target: &str) -> Option<&'static str> {
+    note("legends", target)
+}
+
+/// Returns what happens in a bug's first wrong step, if the model's action does not show that.
+/// If the bug has no wrong step, the hint names the step that is missing.
+pub(super) fn hint(slug: &str) -> Option<&'static str> {
+    note("hints", slug)
+}
+
+fn note(table: &str, key: &str) -> Option<&'static str> {
+    static NOTES: LazyLock<BTreeMap<String, BTreeMap<String, String>>> =
+        LazyLock::new(|| toml::from_str(include_str!("notes.toml")).expect("the file is valid"));
+    NOTES.get(table)?.get(key).map(String::as_str)
+}

@@ -1,0 +1,48 @@
+//! The rules of each target's `rules.toml`, and the chapter that shows them.
+
+use serde::Deserialize;
+
+/// The name of each target with the text of its `rules.toml`, as the build script has found them.
+const FILES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/rules.rs"));
+
+#[derive(Deserialize)]
+struct File {
+    rule: Vec<Rule>,
+}
+
+#[derive(Deserialize)]
+pub(super) struct Rule {
+    pub(super) title: String,
+    pub(super) says: String,
+    /// The slugs of the bugs that break the rule.
+    #[serde(default)]
+    bugs: Vec<String>,
+}
+
+/// Returns the rules of `target` that the bug named `slug` breaks.
+pub(super) fn against(target: &str, slug: &str) -> impl Iterator<Item = Rule> {
+    let texts = FILES.iter().filter(move |(name, _)| *name == target);
+    let files = texts.filter_map(|(_, text)| toml::from_str::<File>(text).ok());
+    files.flat_map(|file| file.rule).filter(move |rule| rule.bugs.iter().any(|it| it == slug))
+}
+
+/// Returns the path of the chapter that explains `target`.
+pub(super) fn chapter(target: &str) -> String {
+    let name = match target {
+        "rendezvous" | "fifo" => "channel",
+        "blocking-queue" => "condvar",
+        "shared-counter" | "striped-counter" => "counter",
+        "task-queue" | "sleep-protocol" | "fork-join" => "executor",
+        "g-counter" | "pn-counter" | "escrow-counter" => "gossip-counters",
+        "bounded-load" => "hash-ring",
+        "abstract-lock" | "peterson" | "dijkstra-mutex" | "bakery" | "lamport-mutex"
+        | "readers-writers" => "mutual-exclusion",
+        "consensus" | "voting" => "paxos",
+        "alternating-bit" => "rpc",
+        "wait-group" => "semaphore",
+        "reconfiguration" | "read-index" => "service",
+        "timing-wheel" => "timers",
+        _ => target,
+    };
+    format!("docs/algorithms/{name}.md")
+}

@@ -1,0 +1,48 @@
+//! The states and steps of the distributed lock's model, in plain words.
+
+use bisim_models::lock::lease_lock::{Action, State};
+
+use crate::report::Trace;
+use crate::shared::sentences::{self, named};
+
+pub(super) fn reword(trace: &Trace) -> Option<Trace> {
+    sentences::reword(trace, describe, sentence)
+}
+
+fn describe(state: &State) -> String {
+    let clients = state.queue.iter().map(|key| key.client);
+    let mut parts = vec![format!("the store has a live key for {}", named("client", clients))];
+    parts.extend(state.holding.iter().enumerate().filter_map(|(id, token)| {
+        Some(format!("client {id} believes that it holds the lock, with token {}", (*token)?))
+    }));
+    parts.push(format!("the resource's fence is {}", state.fence));
+    parts.join("; ")
+}
+
+fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
+    Some(match action {
+        Action::Acquire { client } => {
+            let token = after.queue.last()?.token;
+            format!("client {client} joins the queue for the lock, and its key gets token {token}")
+        }
+        Action::Grant { client } => format!("the store sends a grant to client {client}"),
+        Action::Hold { client, token } => {
+            format!("client {client} receives its grant, and starts to work with token {token}")
+        }
+        Action::Write { client } => {
+            let token = (*before.holding.get(usize::from(client))?)?;
+            format!("client {client} sends a write with token {token}")
+        }
+        Action::Accept { token } if token < before.fence => {
+            let fence = before.fence;
+            format!("the resource accepts a write with token {token}, after one with token {fence}")
+        }
+        Action::Accept { token } => format!("the resource accepts a write with token {token}"),
+        Action::Expire { client } => {
+            let deleted = before.queue.iter().filter(|key| !after.queue.contains(key));
+            let owners = named("client", deleted.map(|key| key.client));
+            format!("the lease of client {client} ends, and the store deletes the key of {owners}")
+        }
+        Action::Stop { client } => format!("client {client} stops using the lock"),
+    })
+}

@@ -1,0 +1,57 @@
+//! The states and steps of the distributed queue's model, in plain words.
+
+use bisim_models::scheduler::lease_queue::{Action, Run, State, Task};
+
+use crate::report::{Trace, counted};
+use crate::shared::sentences;
+
+pub(super) fn reword(trace: &Trace) -> Option<Trace> {
+    sentences::reword(trace, describe, sentence)
+}
+
+fn describe(state: &State) -> String {
+    let workers = state.running.iter().enumerate().map(|(id, run)| match run {
+        Some(run) => format!("worker {id} runs {}", attempt(*run)),
+        None => format!("worker {id} is idle"),
+    });
+    tasks(state).chain(workers).collect::<Vec<_>>().join("; ")
+}
+
+/// Describes each task as the store sees it.
+fn tasks(state: &State) -> impl Iterator<Item = String> {
+    state.tasks.iter().zip(&state.effects).enumerate().map(|(id, (task, &effects))| {
+        let status = match task {
+            Task::Unknown => "is not in the store",
+            Task::Waiting { .. } => "waits for a worker",
+            Task::Claimed { attempt } => &format!("is claimed by attempt {attempt}"),
+            Task::Done => "is done",
+            Task::Dead => "is a dead letter",
+        };
+        match counted(effects.into(), "time") {
+            _ if effects == 0 => format!("task {id} {status}"),
+            times => format!("task {id} {status}, and its effect has happened {times}"),
+        }
+    })
+}
+
+fn attempt(Run { task, attempt }: Run) -> String {
+    format!("attempt {attempt} of task {task}")
+}
+
+fn sentence(before: &State, action: Action, after: &State) -> Option<String> {
+    let run_of = |worker| before.running.get(usize::from(worker))?.map(attempt);
+    let event = match action {
+        Action::Submit(task) => format!("a client submits task {task}"),
+        Action::Claim { worker, task } => format!("the store gives task {task} to worker {worker}"),
+        Action::Begin { worker, run } => format!("worker {worker} starts {}", attempt(run)),
+        Action::Finish(id) => format!("worker {id} reports the success of {}", run_of(id)?),
+        Action::GiveUp(id) => format!("worker {id} reports the failure of {}", run_of(id)?),
+        Action::Stop(id) => format!("worker {id} crashes, or abandons {}", run_of(id)?),
+        Action::Complete(run) => format!("the store accepts the success of {}", attempt(run)),
+        Action::Fail(run) => format!("the store accepts the failure of {}", attempt(run)),
+        Action::Expire(task) => format!("the lease on task {task} expires"),
+        Action::Bury(task) => format!("the store gives up on task {task}"),
+    };
+    let changed = tasks(before).zip(tasks(after)).filter(|(old, new)| old != new);
+    Some(changed.fold(event, |text, (_, new)| format!("{text}; now {new}")))
+}

@@ -1,0 +1,150 @@
+//! `bisim check --bug` shows the harm of each seeded bug, and the rule that prevents it.
+
+use std::fs;
+use std::path::Path;
+
+use bisim_proofs::targets::targets;
+use serde_json::Value;
+
+use super::{bisim, exit, folder, stdout};
+
+/// The targets whose bugs together take a minute or more.
+const SLOW_TARGETS: [&str; 6] =
+    ["multi-paxos", "raft", "raft-elections", "zab", "hash-ring", "bounded-load"];
+
+/// The invariants that serve a proof, and promise nothing to a user.
+const HELPERS: &str = "ownership; sleepers are announced; flags; turns; Inv; AllocatorInvariant; \
+    the word agrees with the holders of the lock; a number is drawn once; votes are safe; \
+    a client that has the lock is its holder; the queues hold the waiting threads; \
+    only a call without an outcome waits; a call has a new name; proposals are safe; \
+    promises are true; OneVoteInATerm; MatchIndexIsTrue; ShouldNotBeTriggered";
+
+/// The bugs whose report has no counterexample to a promise, after the reason.
+const EXCEPTIONS: [(&str, &[&str]); 3] = [
+    (
+        "the bug makes a state unreachable, which no single run shows",
+        &["channel/buffer-overwrites", "paxos/rejects-newer-accept"],
+    ),
+    (
+        "the harm needs a third server and a second leader, which takes too long to search",
+        &[
+            "raft/cleared-vote",
+            "raft/truncates-match",
+            "raft/own-length",
+            "raft/stale-acknowledgement",
+            "raft/old-snapshot-truncates",
+        ],
+    ),
+    (
+        "as in Zab.tla, a server flags the bad message, and no search reaches a wrong delivery",
+        &[
+            "zab/proposes-too-late",
+            "zab/commits-what-was-acknowledged",
+            "zab/proposal-in-between",
+            "zab/old-leader-is-heard",
+            "zab/commits-before-proposing",
+        ],
+    ),
+];
+
+/// Runs a check that must find a violation, and returns its output on one line.
+fn report(folder: &Path, args: &str) -> String {
+    let output = bisim(folder, &format!("check {args}"));
+    assert_eq!(exit(&output), 2, "{args}: {}", stdout(&output));
+    stdout(&output).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Asserts that `text` has the `parts` in this order, and returns the rest.
+fn after<'t>(text: &'t str, parts: &[&str]) -> &'t str {
+    parts.iter().fold(text, |rest, part| {
+        rest.split_once(part).unwrap_or_else(|| panic!("{part:?} is missing or late in {text}")).1
+    })
+}
+
+fn each_bug_shows_its_harm(name: &str, is_slow: bool) {
+    let (folder, root) = (folder(name), Path::new(env!("CARGO_MANIFEST_DIR")).join("../../.."));
+    for target in targets().iter().filter(|it| SLOW_TARGETS.contains(&it.name()) == is_slow) {
+        for (bug, mutant) in target.bugs.iter().filter_map(|bug| Some((bug, bug.harm()?))) {
+            let text = report(&folder, &format!("{} --bug {}", target.name(), bug.slug));
+            let has_run = text.contains(" counterexample: ");
+            let verb = if has_run { "violates" } else { "reaches" };
+            let harm = format!("run {verb} \"{}\"", mutant.check);
+            let rest = after(&text, &[" bug ", " source ", &harm, " rule ", " chapter "]);
+            let chapter = fs::read_to_string(root.join(rest.split(' ').next().unwrap())).unwrap();
+            assert!(chapter.contains(bug.slug), "the chapter lacks the bug: {text}");
+            assert!(!text.ends_with("(outside the boundary)"), "{text}");
+
+            let breaks_promise = has_run && !HELPERS.split("; ").any(|it| it == mutant.check);
+            let is_listed = EXCEPTIONS.iter().any(|(_, slugs)| slugs.contains(&bug.slug));
+            assert_ne!(breaks_promise, is_listed, "use `harming`, or update EXCEPTIONS: {text}");
+        }
+    }
+}
+
+#[test]
+#[ignore = "long: .ci/run runs it"]
+fn long_each_bug_shows_its_harm() {
+    each_bug_shows_its_harm("harm-quick", false);
+}
+
+#[test]
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_each_slow_bug_shows_its_harm() {
+    each_bug_shows_its_harm("harm-slow", true);
+}
+
+#[test]
+fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
+    let folder = folder("harm-parts");
+    for (args, parts) in [
+        ("peterson --bug classics/turn-before-flag", &["▶ 2 ", "pc: [Cs,Cs]", "\"flags\" (a "][..]),
+        ("paxos --bug paxos/half-is-a-quorum", &["value 0 is chosen", "value 1 is chosen"]),
+        ("paxos --bug paxos/forgets-promise", &["(a node restarts", ") ▶"]),
+        ("hash-ring --bug hash_ring/key-modulo-nodes --set slots=4", &["move from node"]),
+        ("lease-lock --bug lock/unfenced", &["token 1, after one with token 3 ✗", "refuses it"]),
+        ("zab --bug zab/old-leader-is-heard", &["ShouldNotBeTriggered\", which says that"]),
+        ("task-queue --bug scheduler/runs-under-the-lock", &["each step is correct"]),
+        ("paxos --bug paxos/forgets-promise --max-states 99", &["but not within the first 99"]),
+        ("raft --bug raft/two-terms --set servers=2", &["but not within these bounds"]),
+        ("task-queue --bug scheduler/panic-without-outcome --safety", &["leaves that property"]),
+        ("mutex --bug lock/unlock-by-non-owner --walks 100", &["but the walks end here"]),
+    ] {
+        after(&report(&folder, args), &[parts, &[" rule ", " actions "]].concat());
+    }
+}
+
+#[test]
+fn json_has_both_violations_and_the_book_has_the_same_counterexample() {
+    let folder = folder("harm-json");
+    let result = |args| {
+        let output = bisim(&folder, &format!("{args} classics/turn-before-flag --json"));
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()["results"][0].take()
+    };
+    let checked = result("check peterson --html page.html --bug");
+    let properties = checked["properties"].as_array().unwrap().iter();
+    let violated = properties.filter(|it| it["verdict"] == "violated").map(|it| &it["name"]);
+    assert_eq!(violated.collect::<Vec<_>>(), ["mutual exclusion", "flags"]);
+    assert_eq!(checked["harm"]["trace"], result("bugs")["mutants"][0]["trace"]);
+    let page = fs::read_to_string(folder.join("page.html")).unwrap();
+    after(&page, &["Violated: mutual exclusion", "Violated: flags"]);
+    let replay = format!("replay {}", checked["harm"]["file"].as_str().unwrap());
+    assert_eq!(exit(&bisim(&folder, &replay)), 2);
+}
+
+#[test]
+fn each_note_is_about_something_that_exists() {
+    let list = stdout(&bisim(&folder("harm-notes"), "list --json"));
+    let notes = include_str!("../../../src/cli/lesson/notes.toml");
+    for (key, _) in notes.lines().filter_map(|line| line.split_once(" = \"")) {
+        assert!(list.contains(&format!("\"{}\"", key.trim_matches('"'))), "{key} is unknown");
+    }
+}
+
+#[test]
+fn the_list_explains_each_property_whose_name_is_one_word() {
+    let list = stdout(&bisim(&folder("harm-list"), "list all"));
+    for property in targets().iter().flat_map(|target| target.model.properties()) {
+        let is_opaque = property.kind != "sometimes" && !property.name.contains(' ');
+        assert!(!is_opaque || list.contains(&format!(" {}: ", property.name)), "{property:?}");
+    }
+}
