@@ -1,10 +1,15 @@
 //! Algorithms in one file each, to read and to copy.
 //!
-//! No module uses another, so each file compiles alone. The crate `bisim-small-proofs` checks the
-//! properties and the steps of the files, exactly as they are written here.
+//! No module uses another, so each file compiles alone. `cargo tour` checks each file, exactly as
+//! it is written here, against its plain model. The crate `bisim-small-proofs` also checks all but
+//! `lease_lock` and `lease_queue` against the full models.
 
 pub mod counter;
 pub mod hash_ring;
+#[expect(missing_docs, reason = "the text of a message or a type explains its fields")]
+pub mod lease_lock;
+#[expect(missing_docs, reason = "the text of a message or a type explains its fields")]
+pub mod lease_queue;
 #[cfg(not(target_family = "wasm"))]
 pub mod mutex;
 #[expect(missing_docs, reason = "the text of a message or a type explains its fields")]

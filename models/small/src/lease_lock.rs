@@ -83,13 +83,12 @@ impl Model for LeaseLock {
     /// Lists the actions within the bounds. `next_state` decides which of them are allowed.
     fn actions(&self, _: &State, actions: &mut Vec<Action>) {
         use Action::*;
-        actions.extend((0..self.clients).map(Read));
         actions.extend([Tick, Drift, Free, Restart]);
         for id in 0..self.clients {
             for token in 1..=self.max_token {
                 actions.extend([Grant(id, token), Renew(id, token), Hold(id, token)]);
             }
-            actions.extend([Ask(id), Stop(id), Write(id)]);
+            actions.extend([Ask(id), Stop(id), Read(id), Write(id)]);
         }
     }
 

@@ -8,6 +8,8 @@
 
 pub mod counter;
 pub mod hash_ring;
+pub mod lease_lock;
+pub mod lease_queue;
 pub mod mutex;
 pub mod paxos;
 pub mod raft;

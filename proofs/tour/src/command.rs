@@ -9,7 +9,7 @@ use crate::programs::{self, Running, Verdict};
 use crate::{PAIRS, Pair, seeded_bug};
 
 const USAGE: &str = "\
-cargo tour                 checks six models and their code, and shows a seeded bug
+cargo tour                 checks eight models and their code, and shows a seeded bug
 cargo tour NAME...         checks only these algorithms
 cargo tour NAME --explore  serves the model in Stateright's Explorer, on loopback
 The exit code is 2 if a check fails, 1 if the arguments are wrong, and 101 if the build fails.
@@ -23,6 +23,9 @@ The tour has used small bounds and samples. It has not checked that Raft and Pax
 The whole suite has larger models, more algorithms, and the library's implementations:
   cargo run --release
   cargo test --release";
+
+/// The pairs whose code has no further test in `proofs/small`.
+const WITHOUT_FULL_CHECK: [&str; 2] = ["lease_lock", "lease_queue"];
 
 /// The result of the tour, with its exit code.
 pub(crate) enum Outcome {
@@ -75,7 +78,10 @@ fn whole_tour(out: &mut dyn Write) -> io::Result<Outcome> {
     let bug = thread::spawn(seeded_bug::find);
     let outcome = check(&Vec::from_iter(PAIRS), &format!("{BEGINNING}\n\n"), out)?;
     let Outcome::Passed = outcome else { return Ok(outcome) };
-    writeln!(out, "All six pass. The same search must fail on a copy of Raft's model with a bug:")?;
+    writeln!(
+        out,
+        "All pairs pass. The same search must fail on a copy of Raft's model with a bug:"
+    )?;
     let is_found = show("bug", bug.join().unwrap_or(Err("see the panic above".to_owned())), out)?;
     writeln!(out, "\n{ENDING}")?;
     Ok(if is_found { Outcome::Passed } else { Outcome::Failed })
@@ -98,7 +104,7 @@ fn check(pairs: &[&Pair], heading: &str, out: &mut dyn Write) -> io::Result<Outc
             model_holds && show("code", code.wait()?.map(|it| prefix("follows it in ", &it)), out)?;
         let folders = ["models/small/src", "impls/small/src", "proofs/tour/tests"];
         writeln!(out, "  read   {}", folders.map(|it| format!("{it}/{name}.rs")).join("  "))?;
-        if model_holds && !passes {
+        if model_holds && !passes && !WITHOUT_FULL_CHECK.contains(&name) {
             writeln!(
                 out,
                 "  next   cargo test --release --test {name}  (a bug, or a safe variant?)"

@@ -1,8 +1,10 @@
-//! `cargo tour`: six pairs of a model and its code, checked with Stateright, proptest and loom.
+//! `cargo tour`: eight pairs of a model and its code, checked with Stateright, proptest and loom.
 //!
-//! The checks are the six programs in `../tests`. This command runs them, and shows their results.
+//! The checks are the programs in `../tests`. This command runs them, and shows their results.
 
 mod command;
+#[cfg(test)]
+mod lost_update;
 mod programs;
 mod seeded_bug;
 
@@ -10,7 +12,9 @@ use std::net::SocketAddr;
 use std::process::ExitCode;
 use std::{env, io};
 
-use bisim_small_models::{counter, hash_ring, mutex, paxos, raft, thread_pool};
+use bisim_small_models::{
+    counter, hash_ring, lease_lock, lease_queue, mutex, paxos, raft, thread_pool,
+};
 use stateright::Model;
 
 /// A model, its code and their test.
@@ -48,6 +52,19 @@ const PAIRS: &[Pair] = &[
         name: "hash_ring",
         serve: |at| {
             hash_ring::HashRing { nodes: 2, max_points: 1, circle: 4 }.checker().serve(at);
+        },
+    },
+    Pair {
+        name: "lease_lock",
+        serve: |at| {
+            let lock = lease_lock::LeaseLock { clients: 2, ttl: 3, margin: 1, max_token: 2 };
+            lock.checker().serve(at);
+        },
+    },
+    Pair {
+        name: "lease_queue",
+        serve: |at| {
+            lease_queue::LeaseQueue { ttl: 2, backoff: 1, max_attempts: 3 }.checker().serve(at);
         },
     },
 ];

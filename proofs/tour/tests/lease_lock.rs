@@ -211,8 +211,8 @@ fn expect(holds: bool, what: &str) -> Checked {
 /// Draws the settings of a lock, and its events. Whole round trips let a short run get far.
 fn runs() -> impl Strategy<Value = (Settings, Vec<Event>)> {
     use Event::*;
-    let round_trip =
-        |id| vec![Poll(id), DeliverRequest { from: id, age: 0 }, DeliverGrant { to: id, age: 0 }];
+    let request = |from| DeliverRequest { from, age: 0 };
+    let grant = |to| DeliverGrant { to, age: 0 };
     let event = prop_oneof![
         3 => (0..CLIENTS).prop_map(Poll),
         1 => (0..CLIENTS).prop_map(Release),
@@ -223,8 +223,15 @@ fn runs() -> impl Strategy<Value = (Settings, Vec<Event>)> {
         4 => (1..9_u64).prop_map(Wait),
         2 => (1..9_u64).prop_map(Drift),
     ];
-    let burst =
-        prop_oneof![1 => (0..CLIENTS).prop_map(round_trip), 3 => event.prop_map(|it| vec![it])];
+    let burst = prop_oneof![
+        100 => event.prop_map(|event| vec![event]),
+        30 => (0..CLIENTS).prop_map(move |id| vec![Poll(id), request(id), grant(id)]),
+        // Two round trips overlap, and the server's lease expires between them.
+        1 => (0..CLIENTS).prop_map(move |id| {
+            let (request, grant) = (request(id), grant(id));
+            vec![Poll(id), request, Wait(2), Poll(id), grant, Drift(8), request, grant]
+        }),
+    ];
     let settings = (6..9_u64, 0..3_u64).prop_map(|(ttl, margin)| Settings { ttl, margin });
     (settings, prop::collection::vec(burst.no_shrink(), 0..80).prop_map(|it| it.concat()))
 }

@@ -62,3 +62,15 @@ fn raft_runs_alone() {
 fn the_hash_ring_runs_alone() {
     assert!(run_alone("hash_ring", "").starts_with("user:42 is on Some(\"cache-1\")"));
 }
+
+#[test]
+fn the_lease_lock_runs_alone() {
+    let ending = "Anna's write is refused\nBert's write is accepted\n";
+    assert!(run_alone("lease_lock", "").ends_with(ending));
+}
+
+#[test]
+fn the_lease_queue_runs_alone() {
+    let ending = "Anna's completion is refused\nBert's completion is accepted\n";
+    assert!(run_alone("lease_queue", "").ends_with(ending));
+}

@@ -8,7 +8,7 @@ const FOLDERS: [&str; 3] = ["models/small/src", "impls/small/src", "proofs/tour/
 /// Returns the three files of each pair, in the order of [`FOLDERS`].
 fn pairs() -> Vec<[String; 3]> {
     let tests = files(FOLDERS[2], ".rs");
-    assert_eq!(tests.len(), 6, "the six tests share no helper");
+    assert_eq!(tests.len(), 8, "the eight tests share no helper");
     tests.iter().map(|test| FOLDERS.map(|folder| test.replace(FOLDERS[2], folder))).collect()
 }
 
