@@ -6,6 +6,9 @@
 //! processes. So two clients may believe that they hold the lock, and the resource must protect
 //! itself: it rejects any fencing token below the highest that it has accepted (Burrows 2006,
 //! section 2.4; Kleppmann 2016).
+//!
+//! The resource has no reads or data, so this model shows only the order of writes. To lose no
+//! update, a read must raise the fence too. The plain model in `models/small` shows that.
 
 mod state;
 

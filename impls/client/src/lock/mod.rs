@@ -104,6 +104,9 @@ impl std::panic::UnwindSafe for Guard {}
 impl Guard {
     /// Returns the fencing token of this acquisition. Every later holder of the lock has a greater
     /// token.
+    ///
+    /// Send it with every read and write of a resource outside etcd. The resource must keep the
+    /// greatest token of either, and refuse smaller ones. Checking only writes can lose updates.
     pub fn token(&self) -> Token {
         self.token
     }

@@ -15,8 +15,14 @@ use crate::store::{
 /// duplicate of the transaction does nothing. A holder must use an increasing `number` for each
 /// write. The comparisons in `also` must hold too.
 ///
-/// A resource outside the store needs the same rule: keep the greatest token, and refuse smaller
-/// ones (Burrows, *The Chubby lock service*, 2006, section 2.4; Kleppmann 2016).
+/// A read must raise the fence too, so pass it in `operations`, with a `number` of its own.
+/// Otherwise an earlier holder can write after your read, and you overwrite its update.
+/// [`Request::Write`](super::Request::Write) needs no such read, because it also requires that the
+/// holder's key still exists.
+///
+/// A resource outside the store needs the same rule: keep the greatest token of any read or write,
+/// and refuse smaller ones. For tokens, see Burrows, *The Chubby lock service*, 2006, section 2.4,
+/// and Kleppmann 2016.
 pub fn fenced(
     fence: &Bytes,
     token: Token,
