@@ -1,0 +1,116 @@
+//! Seeded bugs and correct variants of the pairs `lease_lock` and `lease_queue`.
+//!
+//! Each bug is put once into the model, and once into the code. A comment names the report on
+//! GitHub of which it is our analogue.
+
+use crate::case::Expected::{Fails, Passes, Violates};
+use crate::case::{Case, case};
+
+const LOCK: &str = "lease_lock";
+const QUEUE: &str = "lease_queue";
+
+#[rustfmt::skip]
+pub(crate) const CASES: &[Case] = &[
+    // leandromoreira/redlock-rb#36
+    case(LOCK, "a renewal revives an expired lease",
+        Violates("the current lease is never fenced off"))
+        .model(&[("state.lease == Some((id, token)))?;",
+            "clients[id].token == Some(token))?;
+             require(state.lease.is_none_or(|it| it == (id, token)))?;")]),
+    case(LOCK, "a renewal revives an expired lease", Fails("the server renews"))
+        .code(&[("*current == Some(lease)", "*current.get_or_insert(lease) == lease")]),
+
+    // mike-marcacci/node-redlock#296
+    case(LOCK, "accepts an expired grant", Violates("good clocks allow at most one holder"))
+        .model(&[(".is_some_and(|&rest| rest > 0)", ".is_some()")]),
+    case(LOCK, "accepts an expired grant", Fails("holds the lock"))
+        .code(&[("let until = sent_at +", "let until = sent_at.max(now) +")]),
+
+    // vmware/pinniped#800
+    case(LOCK, "releases before it stops", Violates("good clocks allow at most one holder"))
+        .model(&[("|| clients[id].has_stopped",
+            "|| clients[id].token.is_some() || clients[id].has_stopped")]),
+    case(LOCK, "releases before it stops", Fails("holds the lock"))
+        .code(&[("self.phase = Phase::Released;",
+            "if let Phase::Waiting = self.phase { self.phase = Phase::Released }")]),
+
+    // apache/bookkeeper#2614
+    case(LOCK, "a read does not raise the fence", Violates("no update is lost"))
+        .model(&[("(token, Some(state.counter))", "(state.fence, Some(state.counter))")]),
+    case(LOCK, "a read does not raise the fence", Fails("does not allow"))
+        .code(&[("self.admit(token).then_some", "(token >= self.fence).then_some")]),
+
+    // redisson/redisson#7272
+    case(LOCK, "a renewal outlives its release", Violates("an abandoned lock becomes free"))
+        .model(&[("require(!clients[id].has_stopped)?;",
+            "require(!clients[id].has_stopped || clients[id].token.is_some())?;")]),
+    case(LOCK, "a renewal outlives its release", Fails("asks for a lease")).code(&[
+        ("    Released,", "    Released(Option<Token>),"),
+        ("Phase::Released =>", "Phase::Released(_) =>"),
+        ("= Phase::Released;", "= Phase::Released(self.token(0));"),
+        ("self.token(now)?;",
+            "match self.phase { Phase::Released(old) => old?, _ => self.token(now)? };"),
+    ]),
+
+    // Our own.
+    case(LOCK, "no margin for drift", Violates("good clocks allow at most one holder"))
+        .model(&[("self.ttl - self.margin", "self.ttl")]),
+    case(LOCK, "no margin for drift", Fails("holds the lock"))
+        .code(&[(" - self.settings.margin;", ";")]),
+
+    // Our own.
+    case(LOCK, "a restart ends the lease", Violates("good clocks allow at most one holder"))
+        .model(&[("state.lease.map_or(0, |_| self.ttl)", "0")]),
+    case(LOCK, "a restart ends the lease", Fails("the server ends the lease"))
+        .code(&[("expires_at: now + ttl", "expires_at: now")]),
+
+    // Our own.
+    case(LOCK, "a holder changes its token", Violates("no update is lost"))
+        .model(&[("clients[id].token.is_none() && ", "")]),
+    case(LOCK, "a holder changes its token", Fails("holds the lock"))
+        .code(&[("self.token(now) == Some(lease.token)", "self.token(now).is_some()")]),
+
+    // riverqueue/river#1302
+    case(QUEUE, "a rescue reopens a finished task", Violates("a task completes at most once"))
+        .model(&[("state.status == Status::Running &&",
+            "matches!(state.status, Status::Running | Status::Done) &&")]),
+    case(QUEUE, "a rescue reopens a finished task", Fails("takes the task back"))
+        .code(&[("if matches!(task.status,",
+            "if task.status == Status::Done || matches!(task.status,")]),
+
+    // celery/celery#5935
+    case(QUEUE, "a renewal does not extend the lease",
+        Violates("no worker loses a lease that it renews in time"))
+        .model(&[("next.timer = self.ttl;", "")]),
+    case(QUEUE, "a renewal does not extend the lease", Fails("takes the task back"))
+        .code(&[("|task| task.status = renewed", "|_| renewed")]),
+
+    // akash-network/console#3727
+    case(QUEUE, "the delay is zero", Violates("the nth retry waits at least n times the backoff"))
+        .model(&[("self.backoff * attempts as Ticks", "0")]),
+    case(QUEUE, "the delay is zero", Fails("claims the task"))
+        .code(&[("now.saturating_add(delay)", "now")]),
+
+    // Our own.
+    case(QUEUE, "any claim completes the task",
+        Violates("no worker loses a lease that it renews in time"))
+        .model(&[("state.is_running(attempt))?;\n                next.status = Status::Done;",
+            "state.status == Status::Running)?; next.status = Status::Done;")]),
+    case(QUEUE, "any claim completes the task", Fails("asks to complete"))
+        .code(&[("self.running(claim).map(|task| task.status = Status::Done)",
+            "self.tasks.get_mut(&claim.id).filter(|it| matches!(it.status, Status::Running { .. }))
+                .map(|task| task.status = Status::Done)")]),
+
+    case(LOCK, "a larger margin", Passes)
+        .code(&[(" - self.settings.margin;", " - 2 * self.settings.margin;")]),
+    case(LOCK, "earlier renewals, and tokens that skip", Passes).code(&[
+        (") / 3;", ") / 5;"),
+        ("*last_token += 1;", "*last_token += 1 + now % 7;"),
+    ]),
+    case(QUEUE, "a linear delay with jitter, and tokens that skip", Passes).code(&[
+        ("2_u64.saturating_pow(self.attempts - 1))", "self.attempts.into()) + now % 3"),
+        ("self.last_token += 1;", "self.last_token += 5;"),
+    ]),
+    case(QUEUE, "each claim rescues first", Passes)
+        .code(&[("let due =", "self.rescue(now); let due =")]),
+];
