@@ -31,6 +31,15 @@
 //! | `paxos` | every message, when two nodes propose different values |
 //! | `raft` | three servers, their driver, a client that repeats its commands, and crashes |
 //! | `rpc` | the same calls with each promise, over a network that loses messages |
+//!
+//! # If you come from std, crossbeam or hashring
+//!
+//! | there | here |
+//! |---|---|
+//! | `mutex.lock().unwrap()` | `lock` returns the guard and no `Result`: a panic poisons nothing |
+//! | `TryRecvError::Disconnected`, `RecvError` | `TryRecvError::Closed`, [`channel::Closed`] |
+//! | a scoped thread returns a value | a scoped task returns nothing: let it write to a variable |
+//! | `ring.get(&42)` | a key is bytes, and never a number: `ring.node(42_u64.to_be_bytes())` |
 
 #![cfg_attr(not(feature = "std"), no_std)]
 #![deny(unsafe_code)]

@@ -581,6 +581,7 @@ fn selects_among_many_threads_lose_nothing() {
 #[test]
 fn errors_say_what_happened_and_hold_the_value() {
     assert_eq!(SendError(1).to_string(), "the channel is closed");
+    assert_eq!(SendError(1).into_inner(), 1);
     assert_eq!(TrySendError::Full(1).into_inner(), 1);
     assert_eq!(SendTimeoutError::Closed(1).into_inner(), 1);
     assert_eq!(format!("{:?}", TrySendError::Full(1)), "TrySendError(the channel is full)");

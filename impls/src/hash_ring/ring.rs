@@ -107,6 +107,24 @@ impl<N, H: RingHash> HashRing<N, H> {
         &self.inner.members
     }
 
+    /// Returns the number of members, including those of weight 0. Virtual nodes do not count.
+    ///
+    /// ```
+    /// let mut ring = bisim::hash_ring::HashRing::new();
+    /// assert!(ring.is_empty());
+    /// ring.insert("large", 3).unwrap();
+    /// ring.insert("drained", 0).unwrap();
+    /// assert_eq!((ring.len(), ring.live(), ring.is_empty()), (2, 1, false));
+    /// ```
+    pub fn len(&self) -> usize {
+        self.inner.members.len()
+    }
+
+    /// Returns whether the ring has no members.
+    pub fn is_empty(&self) -> bool {
+        self.inner.members.is_empty()
+    }
+
     /// Returns the number of members that have points on the ring. Members of weight 0 have none.
     pub fn live(&self) -> usize {
         self.inner.live

@@ -166,6 +166,20 @@ impl<T: ?Sized> TicketLock<T> {
         let guard = || TicketGuard { lock: self, stays_on_its_thread: PhantomData };
         self.raw.try_lock().then(guard)
     }
+
+    /// Returns a mutable reference to the data without locking: `&mut self` guarantees exclusive
+    /// access.
+    ///
+    /// ```
+    /// let mut lock = bisim::lock::TicketLock::new(1);
+    /// *lock.get_mut() += 1;
+    /// assert_eq!(*lock.lock(), 2);
+    /// ```
+    pub fn get_mut(&mut self) -> &mut T {
+        // SAFETY: the lock is borrowed mutably, so no guard and no other reference to the data
+        // exists for as long as the result lives.
+        self.data.with_mut(|data| unsafe { &mut *data })
+    }
 }
 
 /// An RAII guard that gives access to the data of a [`TicketLock`]. Dropping it passes the lock to
