@@ -1,8 +1,9 @@
-//! `cargo tour` passes as README shows, its files work in an empty crate, and it fails on each
-//! seeded bug of the code and of the plain models.
+//! `cargo tour` passes as README shows, and its files work in an empty crate. Its tests fail on
+//! each seeded bug, and pass on each correct variant.
 //!
-//! Each build of the copy has one bug for each algorithm, and the algorithms then run singly.
+//! `TOUR_CASES=raft .ci/deep tour` runs only the cases whose title, `PAIR: NAME`, has that text.
 
+mod case;
 mod copy;
 #[allow(dead_code, unreachable_pub)]
 #[path = "../../../../small/src/edits/mod.rs"]
@@ -15,8 +16,12 @@ use std::process::Command;
 use std::{env, fs};
 
 use bisim_test_support::output;
-use edits::FILES;
+use case::{Case, Expected, case};
 
+/// The tables of cases. [`cases`] adds the seeded edits of `proofs/small`.
+const TABLES: &[&[Case]] = &[model_bugs::CASES];
+
+const MODEL_TEST: &str = "the_model_is_safe";
 const CODE_TEST: &str = "the_code_follows_the_model";
 
 fn root() -> PathBuf {
@@ -28,23 +33,68 @@ fn read(path: &str) -> String {
     fs::read_to_string(root().join(path)).expect("the file exists")
 }
 
+/// Returns the names of the pairs.
+fn pairs() -> Vec<String> {
+    let tests = fs::read_dir(root().join("proofs/tour/tests")).expect("the folder exists");
+    let name = |file: fs::DirEntry| Some(file.file_name().to_str()?.strip_suffix(".rs")?.into());
+    tests.flatten().filter_map(name).collect()
+}
+
+/// Returns the text that selects some cases, unless everything is to run.
+fn selection() -> Option<String> {
+    env::var("TOUR_CASES").ok()
+}
+
+fn cases() -> Vec<Case> {
+    let mut cases = TABLES.concat();
+    for file in edits::FILES {
+        cases.extend(file.edits.iter().map(|edit| {
+            case(file.name, edit.slug, Expected::Fails("")).code(vec![(edit.from, edit.to)].leak())
+        }));
+    }
+    cases
+}
+
+/// Returns the path and the new text of each file of a case's pair.
+fn edited_files(case: &Case) -> BTreeMap<String, String> {
+    let folders = ["models/small/src", "impls/small/src", "proofs/tour/tests"];
+    let mut files = BTreeMap::new();
+    for (folder, replacements) in folders.into_iter().zip([case.model, case.code, case.test]) {
+        let path = format!("{folder}/{}.rs", case.pair);
+        let source = replacements.iter().fold(read(&path), |source, (from, to)| {
+            assert_eq!(source.matches(from).count(), 1, "{path} must have `{from}` once");
+            source.replace(from, to)
+        });
+        files.insert(path, source);
+    }
+    files
+}
+
 /// Runs cargo in a folder with a build of its own. Returns its exit code and its output.
 fn cargo(folder: &Path, seed: u32, arguments: &[&str]) -> (Option<i32>, String) {
     let mut cargo = Command::new("cargo");
     cargo.args(arguments).current_dir(folder).env("PROPTEST_RNG_SEED", seed.to_string());
     cargo.env("CARGO_TARGET_DIR", folder.join("target")).env_remove("CARGO_BUILD_BUILD_DIR");
+    cargo.env_remove("PROPTEST_CASES");
+    if seed > 0 {
+        // Shrinking is slow, and one shrunk counterexample of a bug is enough.
+        cargo.env("PROPTEST_MAX_SHRINK_ITERS", "0");
+    }
     let result = output(&mut cargo);
     let text = String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned();
     (result.status.code(), text)
 }
 
-/// Runs only the property test of a pair, because the search does not depend on the seed.
-fn sample(folder: &Path, name: &str, seed: u32) -> (Option<i32>, String) {
-    cargo(folder, seed, &["test", "--release", &format!("--test=tour_{name}"), CODE_TEST])
+/// Builds only the test program of one pair, and runs one of its tests.
+fn run_test(folder: &Path, pair: &str, test: &str, seed: u32) -> (Option<i32>, String) {
+    cargo(folder, seed, &["test", "--release", &format!("--test=tour_{pair}"), test])
 }
 
 #[test]
 fn each_triple_passes_in_an_empty_crate() {
+    if selection().is_some() {
+        return;
+    }
     let folder = root().join("target/tmp/triples");
     let write = |path: &str, text: &str| {
         fs::create_dir_all(folder.join(path).parent().unwrap()).unwrap();
@@ -57,7 +107,7 @@ fn each_triple_passes_in_an_empty_crate() {
     let package = "[workspace]\n[package]\nname = \"triples\"\nedition = \"2024\"\n";
     write("Cargo.toml", &format!("{package}{dependencies}"));
     write("src/lib.rs", "");
-    for name in FILES.map(|file| file.name) {
+    for name in pairs() {
         let mut test = read(&format!("proofs/tour/tests/{name}.rs"));
         for (from, module) in [("impls", "code"), ("models", "model")] {
             let (from, to) = (format!("{from}/small/src/{name}.rs"), format!("{name}/{module}.rs"));
@@ -67,75 +117,78 @@ fn each_triple_passes_in_an_empty_crate() {
         write(&format!("tests/{name}.rs"), &test);
     }
     let (code, text) = cargo(&folder, 0, &["test", "--release"]);
-    assert!(code == Some(0) && text.matches("2 passed").count() == FILES.len(), "{text}");
+    assert!(code == Some(0) && text.matches("2 passed").count() == pairs().len(), "{text}");
 }
 
 #[test]
 fn the_tour_fails_exactly_if_a_line_is_wrong() {
     let folder = root().join("target/tmp/tour");
-    copy::update(&root(), &folder, &BTreeMap::new());
-    let ((code, text), readme) = (cargo(&folder, 0, &["tour"]), read("README.md"));
+    let title = |case: &Case| format!("{}: {}", case.pair, case.name);
+    let mut cases = cases();
+    cases.retain(|case| selection().is_none_or(|part| title(case).contains(&part)));
+    assert!(!cases.is_empty(), "TOUR_CASES must be a part of a title, as in `raft: Figure 8`");
+    // A replacement that no longer applies fails here, before the first build.
+    let files: Vec<_> = cases.iter().map(edited_files).collect();
+
+    let mut wrong = Vec::new();
+    for (case, files) in cases.iter().zip(files) {
+        copy::update(&root(), &folder, &files);
+        let result = check_case(&folder, case);
+        println!("{}: {}", title(case), if result.is_ok() { "ok" } else { "WRONG" });
+        let report = |text| format!("{} must give {:?}:\n{text}", title(case), case.expected);
+        wrong.extend(result.err().map(report));
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    if selection().is_none() {
+        check_command(&folder, &cases);
+    }
+}
+
+/// Runs the tests that a case needs. Returns the output of a run with the wrong result.
+fn check_case(folder: &Path, case: &Case) -> Result<(), String> {
+    let expect = |test, seed, passes: bool, parts: &[&str]| {
+        let (code, text) = run_test(folder, case.pair, test, seed);
+        let is_right = (code == Some(0)) == passes && parts.iter().all(|it| text.contains(it));
+        if is_right { Ok(()) } else { Err(text) }
+    };
+    match case.expected {
+        Expected::Passes if case.model.is_empty() => expect(CODE_TEST, 0, true, &["1 passed"]),
+        Expected::Passes => expect("", 0, true, &["2 passed"]),
+        Expected::Violates(property) => {
+            expect(MODEL_TEST, 0, false, &[&format!("\"{property}\" counterexample")])
+        }
+        Expected::Fails(why) => {
+            let miss = |seed| expect(CODE_TEST, seed, false, &["counterexample", "   1  ", why]);
+            let second_miss = (0..5).filter_map(|seed| miss(seed).err()).nth(1);
+            second_miss.map_or(Ok(()), Err)
+        }
+    }
+}
+
+/// Checks the exit codes and the output of `cargo tour`, and that no seed gives a false alarm.
+fn check_command(folder: &Path, cases: &[Case]) {
+    let in_model = cases.iter().find(|case| matches!(case.expected, Expected::Violates(_)));
+    let in_code = pairs().into_iter().map(|pair| {
+        let fails = |case: &&Case| matches!(case.expected, Expected::Fails(_));
+        cases.iter().filter(fails).find(|case| case.pair == pair && case.model.is_empty())
+    });
+    for bug in in_code.chain([in_model]).map(|bug| bug.expect("each pair has seeded bugs")) {
+        copy::update(&root(), folder, &edited_files(bug));
+        let (code, text) = cargo(folder, 0, &["tour", bug.pair]);
+        assert!(code == Some(2) && text.contains("counterexample"), "{}:\n{text}", bug.name);
+    }
+
+    copy::update(&root(), folder, &BTreeMap::new());
+    for pair in pairs() {
+        for seed in 1..20 {
+            let (code, text) = run_test(folder, &pair, CODE_TEST, seed);
+            assert_eq!(code, Some(0), "a false alarm with seed {seed}:\n{text}");
+        }
+    }
+    let ((code, text), readme) = (cargo(folder, 0, &["tour"]), read("README.md"));
     assert_eq!(code, Some(0), "{text}");
     let shown = readme.split("```console\n").nth(1).expect("README shows the output");
     for line in shown.lines().take_while(|line| *line != "```") {
         assert!(text.contains(line), "README has {line:?}, unlike:\n{text}");
     }
-    for (seed, file) in (1..20).flat_map(|seed| FILES.map(|file| (seed, file))) {
-        let (code, text) = sample(&folder, file.name, seed);
-        assert_eq!(code, Some(0), "a false alarm with seed {seed}:\n{text}");
-    }
-
-    let missed = [missed_edits(&folder), missed_bugs_of_models(&folder)].concat();
-    assert!(missed.is_empty(), "the tour misses:\n{}", missed.join("\n"));
-}
-
-/// Returns the edits of the code that give a counterexample on fewer than four of five seeds.
-fn missed_edits(folder: &Path) -> Vec<String> {
-    let mut missed = Vec::new();
-    for round in 0..FILES.iter().map(|file| file.edits.len()).max().unwrap() {
-        let chosen = || FILES.iter().filter_map(|file| Some((file.name, file.edits.get(round)?)));
-        let edited = chosen().map(|(name, edit)| {
-            let path = format!("impls/small/src/{name}.rs");
-            (path.clone(), edit.apply(&read(&path)).expect("the edit applies"))
-        });
-        copy::update(&root(), folder, &edited.collect());
-        for (name, edit) in chosen() {
-            let fails = |&seed: &u32| {
-                let (code, text) = match (round, seed) {
-                    (0, 0) => cargo(folder, seed, &["tour", name]),
-                    _ => sample(folder, name, seed),
-                };
-                assert!((round, seed) != (0, 0) || code == Some(2), "{text}");
-                code != Some(0) && text.contains("counterexample") && text.contains("   1  ")
-            };
-            let failures = (0..5).filter(fails).count();
-            println!("{name}, {}: {failures} of 5 seeds", edit.slug);
-            missed.extend((failures < 4).then(|| format!("{name}, {}", edit.slug)));
-        }
-    }
-    missed
-}
-
-/// Returns the bugs of the models for which the tour does not report the expected property.
-fn missed_bugs_of_models(folder: &Path) -> Vec<String> {
-    let (names, mut missed) = (FILES.map(|file| file.name), Vec::new());
-    for round in 0..names.iter().map(|name| model_bugs::of(name).len()).max().unwrap() {
-        let chosen =
-            || names.iter().filter_map(|name| Some((name, model_bugs::of(name).get(round)?)));
-        let edited = chosen().map(|(name, bug)| {
-            let path = format!("models/small/src/{name}.rs");
-            let source = bug.replacements.iter().fold(read(&path), |source, (from, to)| {
-                assert_eq!(source.matches(from).count(), 1, "{path} must have `{from}` once");
-                source.replace(from, to)
-            });
-            (path, source)
-        });
-        copy::update(&root(), folder, &edited.collect());
-        for (name, bug) in chosen() {
-            let (code, text) = cargo(folder, 0, &["tour", name]);
-            let is_found = text.contains(&format!("\"{}\" counterexample", bug.violates));
-            missed.extend((code != Some(2) || !is_found).then(|| format!("{}:\n{text}", bug.name)));
-        }
-    }
-    missed
 }
