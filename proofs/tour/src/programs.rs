@@ -1,6 +1,7 @@
 //! Builds the test programs with cargo, runs their tests, and reads the results.
 
 use std::io::{self, Read};
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::thread::{self, JoinHandle};
@@ -14,9 +15,28 @@ pub(crate) type Verdict = Result<String, String>;
 /// second. A search has no such limit, because a reader may have raised its bounds.
 const SAMPLE_LIMIT: Duration = Duration::from_secs(60);
 
+/// Returns the number in an environment variable of proptest, if it is set.
+fn variable(name: &str, range: RangeInclusive<u64>) -> io::Result<Option<u64>> {
+    env::var_os(name).map(|text| parse(name, &text.to_string_lossy(), range)).transpose()
+}
+
+/// Refuses a wrong value, which proptest itself would replace by its default.
+fn parse(name: &str, text: &str, range: RangeInclusive<u64>) -> io::Result<u64> {
+    let (min, max) = (range.start(), range.end());
+    let why = format!("{name} is {text:?}: set it to a number from {min} to {max}, or unset it");
+    text.parse().ok().filter(|number| range.contains(number)).ok_or(io::Error::other(why))
+}
+
+/// Returns the number of cases that the user has asked for, if any.
+fn requested_cases() -> io::Result<Option<u64>> {
+    variable("PROPTEST_CASES", 1..=u32::MAX.into())
+}
+
 /// Builds the test program of each pair, and returns their paths in the same order. Returns `None`
-/// if cargo has reported an error.
+/// if cargo has reported an error. Fails before the build if a variable of proptest is wrong.
 pub(crate) fn build(names: &[&str]) -> io::Result<Option<Vec<PathBuf>>> {
+    requested_cases()?;
+    variable("PROPTEST_RNG_SEED", 0..=u64::MAX)?;
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
     // The workspace's own manifest gives the features of `cargo test --release`, and so its build.
     let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/../../Cargo.toml");
@@ -48,9 +68,10 @@ impl Running {
         Self::start(program, "the_model_is_safe", Duration::MAX)
     }
 
-    /// Starts the property test of a pair's code.
+    /// Starts the property test of a pair's code. Each requested case adds a second to its limit.
     pub(crate) fn sample(program: &Path) -> io::Result<Self> {
-        Self::start(program, "the_code_follows_the_model", SAMPLE_LIMIT)
+        let limit = SAMPLE_LIMIT + Duration::from_secs(requested_cases()?.unwrap_or(0));
+        Self::start(program, "the_code_follows_the_model", limit)
     }
 
     fn start(program: &Path, test: &str, processor_limit: Duration) -> io::Result<Self> {
@@ -58,7 +79,7 @@ impl Running {
         command.args([test, "--exact", "--nocapture", "--quiet"]).env("RUST_BACKTRACE", "0");
         // A variable that is meant for other tests must not change these samples.
         for (name, _) in env::vars_os() {
-            if name == "PROPTEST_CASES" || name.to_string_lossy().starts_with("LOOM_") {
+            if name.to_string_lossy().starts_with("LOOM_") {
                 command.env_remove(name);
             }
         }
@@ -124,8 +145,19 @@ fn failure(stderr: &str) -> Option<String> {
             why.split(".\nminimal failing input").next()?.to_owned()
         }
         Some(why) => format!("counterexample: the code panics: {why}"),
+        None if message.starts_with("the sample is vacuous") => {
+            format!("{message}. If you have set PROPTEST_CASES, raise it.")
+        }
         None => message.to_owned(),
     })
+}
+
+#[test]
+fn a_wrong_variable_is_refused_with_a_cure() {
+    assert_eq!(parse("CASES", "9", 1..=9).unwrap(), 9);
+    for text in ["abc", "", "0", "-1", "10"] {
+        assert!(parse("CASES", text, 1..=9).unwrap_err().to_string().contains("from 1 to 9"));
+    }
 }
 
 #[test]
