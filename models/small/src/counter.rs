@@ -1,9 +1,11 @@
 //! A model of a counter that threads share, and that stays between 0 and a limit.
 //!
-//! Each call takes effect in one step, at some moment between its start and its return. So the runs
-//! of this model are the linearizable histories of a counter (Herlihy and Wing, 1990).
+//! A call reads the count, computes a new one, and writes it with a compare-and-swap. Other threads
+//! may run between the read and the write. The properties say that each call still takes effect in
+//! one step between its start and its return: the counter is linearizable (Herlihy and Wing, 1990).
 //!
-//! Left out: how a call achieves that. The loads and retries of an implementation are no steps.
+//! Left out: memory orderings, so every read sees the latest count. No property says that a call
+//! returns, because other threads can win every race.
 
 use stateright::{Model, Property};
 
@@ -23,6 +25,8 @@ pub struct Counter {
 pub struct State {
     pub count: u64,
     pub threads: Vec<Thread>,
+    /// The sum of the changes of all calls that have succeeded. Only a property reads it.
+    pub total: i128,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -36,8 +40,14 @@ pub enum Call {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Thread {
     Idle,
-    /// The call has begun, and has not taken effect.
+    /// The call has begun, and will read the count.
     Called(Call),
+    /// The call has read the count `old`, and wants to replace it by `new`.
+    Ready {
+        call: Call,
+        old: u64,
+        new: u64,
+    },
     /// The call has taken effect, and will return this reply.
     Applied(Reply),
 }
@@ -46,8 +56,10 @@ pub enum Thread {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     Begin(Call),
-    /// The call takes effect. This is its linearization point.
-    Apply,
+    /// Reads the count, for the first time or after a failed exchange.
+    Read,
+    /// Writes the new count with a compare-and-swap that succeeds.
+    Exchange,
     Return(Reply),
 }
 
@@ -56,7 +68,7 @@ impl Model for Counter {
     type Action = (Id, Step);
 
     fn init_states(&self) -> Vec<State> {
-        vec![State { count: 0, threads: vec![Thread::Idle; self.threads] }]
+        vec![State { count: 0, threads: vec![Thread::Idle; self.threads], total: 0 }]
     }
 
     fn actions(&self, state: &State, actions: &mut Vec<(Id, Step)>) {
@@ -64,31 +76,43 @@ impl Model for Counter {
         for (id, thread) in state.threads.iter().enumerate() {
             match *thread {
                 Thread::Idle => actions.extend(calls.map(|call| (id, Step::Begin(call)))),
-                Thread::Called(_) => actions.push((id, Step::Apply)),
+                Thread::Called(_) => actions.push((id, Step::Read)),
+                Thread::Ready { .. } => actions.extend([(id, Step::Read), (id, Step::Exchange)]),
                 Thread::Applied(reply) => actions.push((id, Step::Return(reply))),
             }
         }
     }
 
     fn next_state(&self, state: &State, (id, step): (Id, Step)) -> Option<State> {
-        let State { mut count, mut threads } = state.clone();
+        let State { mut count, mut threads, mut total } = state.clone();
         threads[id] = match (threads[id], step) {
             (Thread::Idle, Step::Begin(call)) => Thread::Called(call),
-            // Take effect in one step, and test the bounds in that same step.
-            (Thread::Called(call), Step::Apply) => {
+            // Test the bounds. A call that will not write takes effect at this read.
+            (Thread::Called(call) | Thread::Ready { call, .. }, Step::Read) => {
                 let new = match call {
                     Call::Add(amount) => count.checked_add(amount).filter(|&sum| sum <= self.limit),
                     Call::Subtract(amount) => count.checked_sub(amount),
                     Call::Get => Some(count),
                 };
-                count = new.unwrap_or(count);
-                Thread::Applied(new.ok_or(count))
+                match new {
+                    Some(new) if call != Call::Get => Thread::Ready { call, old: count, new },
+                    _ => Thread::Applied(new.ok_or(count)),
+                }
+            }
+            // Write only if the count is still the one that was read. Delete this guard, and the
+            // search shows a lost update.
+            (Thread::Ready { old, new, .. }, Step::Exchange) if old == count => {
+                count = new;
+                Thread::Applied(Ok(new))
             }
             // Return the reply of that step, even if other threads have changed the count since.
             (Thread::Applied(due), Step::Return(reply)) if reply == due => Thread::Idle,
             _ => return None,
         };
-        Some(State { count, threads })
+        if let Some((call, Ok(_))) = effect(state.threads[id], threads[id]) {
+            total += call.change();
+        }
+        Some(State { count, threads, total })
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -97,18 +121,21 @@ impl Model for Counter {
                 "the count stays within the limit",
                 |counter: &Self, state: &State| state.count <= counter.limit,
             ),
+            // A call that succeeds counts exactly once, and nothing else changes the count.
+            Property::always("no update is lost", |_, state: &State| {
+                i128::from(state.count) == state.total
+            }),
             Property::always("a reply has the latest count", |counter: &Self, state| {
                 counter.effects(state).all(|(_, Ok(told) | Err(told), count)| told == count)
             }),
-            Property::always("a call adds all or nothing", |counter: &Self, state| {
-                counter.effects(state).all(|(wanted, reply, count)| match reply {
-                    Ok(_) => i128::from(count) == wanted,
-                    Err(_) => count == state.count,
+            Property::always("a call that fits is not refused", |counter: &Self, state| {
+                counter.effects(state).all(|(call, reply, _)| {
+                    let wanted = i128::from(state.count) + call.change();
+                    reply.is_ok() || !(0..=counter.limit.into()).contains(&wanted)
                 })
             }),
-            Property::always("a call that fits is not refused", |counter: &Self, state| {
-                let fits = |wanted| (0..=counter.limit.into()).contains(&wanted);
-                counter.effects(state).all(|(wanted, reply, _)| reply.is_ok() || !fits(wanted))
+            Property::sometimes("a thread loses a race", |_, State { count, threads, .. }| {
+                threads.iter().any(|it| matches!(it, Thread::Ready { old, .. } if old != count))
             }),
             Property::sometimes("a call is refused", |_, state: &State| {
                 state.threads.iter().any(|thread| matches!(thread, Thread::Applied(Err(_))))
@@ -118,19 +145,29 @@ impl Model for Counter {
 }
 
 impl Counter {
-    /// Describes each call that can take effect next: the count that it would give without any
-    /// bounds, its reply, and the count that it really leaves.
-    fn effects(&self, state: &State) -> impl Iterator<Item = (i128, Reply, u64)> {
-        (0..self.threads).filter_map(|id| {
-            let Thread::Called(call) = state.threads[id] else { return None };
-            let next = self.next_state(state, (id, Step::Apply))?;
-            let Thread::Applied(reply) = next.threads[id] else { return None };
-            let change = match call {
-                Call::Add(amount) => i128::from(amount),
-                Call::Subtract(amount) => -i128::from(amount),
-                Call::Get => 0,
-            };
-            Some((i128::from(state.count) + change, reply, next.count))
+    /// Returns each call that can take effect in the next step, its reply, and the count after it.
+    fn effects(&self, state: &State) -> impl Iterator<Item = (Call, Reply, u64)> {
+        self.next_steps(state).into_iter().filter_map(|((id, _), next)| {
+            let (call, reply) = effect(state.threads[id], next.threads[id])?;
+            Some((call, reply, next.count))
         })
+    }
+}
+
+/// Returns a thread's call and its reply, if the step from `old` to `new` makes it take effect.
+fn effect(old: Thread, new: Thread) -> Option<(Call, Reply)> {
+    let (Thread::Called(call) | Thread::Ready { call, .. }) = old else { return None };
+    let Thread::Applied(reply) = new else { return None };
+    Some((call, reply))
+}
+
+impl Call {
+    /// Returns the change that the call asks for, in a type that cannot overflow.
+    fn change(self) -> i128 {
+        match self {
+            Call::Add(amount) => i128::from(amount),
+            Call::Subtract(amount) => -i128::from(amount),
+            Call::Get => 0,
+        }
     }
 }

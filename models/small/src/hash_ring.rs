@@ -4,8 +4,8 @@
 //! nothing about the hash function. Each placement of the points is an initial state, so the search
 //! meets every collision.
 //!
-//! Left out: the sorted ring, because distance alone defines the owner, and the evenness of the
-//! shares, which depends on the hash function.
+//! Left out: the sorted ring, because distance alone defines the owner. The paper's balance, spread
+//! and load are left out too, because they hold only with high probability over the hash function.
 
 use stateright::{Model, Property};
 
@@ -95,8 +95,16 @@ impl Model for HashRing {
                 ring.next_steps(state).iter().all(|(change, next)| {
                     (0..ring.circle).all(|key| {
                         let (old, new) = (ring.owner(state, key), ring.owner(next, key));
-                        old == new || old == Some(change.node) || new == Some(change.node)
+                        // A node that grows only gains keys, and one that shrinks only loses keys.
+                        let grows = change.points > state.points[change.node];
+                        old == new || Some(change.node) == if grows { new } else { old }
                     })
+                })
+            }),
+            // So two processes that know the same members agree on each owner.
+            Property::always("the order of joining does not matter", |ring: &Self, state| {
+                ring.rejoin_in_order(state).is_some_and(|other| {
+                    (0..ring.circle).all(|key| ring.owner(state, key) == ring.owner(&other, key))
                 })
             }),
             Property::sometimes("two nodes collide", |_, state: &State| state.has_collision()),
@@ -113,6 +121,16 @@ impl HashRing {
         let distance = |position| (position + self.circle - key) % self.circle;
         let nearest = state.ring().min_by_key(|&(position, node)| (distance(position), node));
         nearest.map(|(_, node)| node)
+    }
+
+    /// Returns the state after each member, in the order of the ids, has left and joined again.
+    fn rejoin_in_order(&self, state: &State) -> Option<State> {
+        let mut next = state.clone();
+        for node in (0..self.nodes).filter(|&node| state.points[node] > 0) {
+            next = self.next_state(&next, Resize { node, points: 0 })?;
+            next = self.next_state(&next, Resize { node, points: state.points[node] })?;
+        }
+        Some(next)
     }
 }
 

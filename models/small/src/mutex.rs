@@ -3,7 +3,8 @@
 //! The rules are those of "Mutex, Take 3" in Drepper, "Futexes Are Tricky". Each step is one atomic
 //! operation on the lock's word, or one call of the futex. The threads lock and unlock for ever.
 //!
-//! Left out: the protected value, and memory orderings. Every step sees the latest word.
+//! Left out: the protected value, and memory orderings. Every step sees the latest word. A load is
+//! no step, so a thread may spin. The lock is not fair, so no property says that `lock` returns.
 
 use stateright::{Model, Property};
 
@@ -43,10 +44,9 @@ pub enum Thread {
     Idle,
     /// The thread has begun a call, and will try to take the lock.
     Trying(Call),
-    /// The thread has failed to take the lock, or has woken up. It will mark the word.
-    Marking,
-    /// The thread has marked a lock that is held, and will call the futex.
-    Waiting,
+    /// The thread has marked the word or called the futex. It may have used up a wake-up, so it
+    /// can take the lock only by marking the word.
+    Contending,
     Sleeping,
     Holding,
     /// The thread has unlocked a contended lock, and will wake a sleeping thread.
@@ -95,27 +95,28 @@ impl Model for Mutex {
         let (thread, word) = match (threads[id], step, word) {
             (Idle, Begin(call), _) => (Trying(call), word),
 
-            // Take a free lock in one step. Only `lock` goes on after a failure.
+            // Take a free lock in one step. Only `lock` may try again after a failure.
             (Trying(_), Take, Unlocked) => (Holding, Locked),
-            (Trying(Call::Lock), Take, _) => (Marking, word),
+            (Trying(Call::Lock), Take, _) => (Trying(Call::Lock), word),
             (Trying(Call::TryLock), Take, _) => (Idle, word),
 
             // Mark the word before sleeping. If the lock has become free, this takes it. The mark
             // stays even then, because other threads may still be asleep.
-            (Marking, Mark, Unlocked) => (Holding, Contended),
-            (Marking, Mark, _) => (Waiting, Contended),
+            (Trying(Call::Lock) | Contending, Mark, Unlocked) => (Holding, Contended),
+            (Trying(Call::Lock) | Contending, Mark, _) => (Contending, Contended),
 
-            // Lose no wake-up: the futex compares the word and goes to sleep in one step.
-            (Waiting, Wait, Contended) => (Sleeping, word),
-            (Waiting, Wait, _) => (Marking, word),
-            (Sleeping, WakeSpuriously, _) => (Marking, word),
+            // Lose no wake-up: the futex compares the word and goes to sleep in one step. The mark
+            // may be that of another thread.
+            (Trying(Call::Lock) | Contending, Wait, Contended) => (Sleeping, word),
+            (Trying(Call::Lock) | Contending, Wait, _) => (Contending, word),
+            (Sleeping, WakeSpuriously, _) => (Contending, word),
 
             // Unlock first. Then, if the word was marked, wake one sleeping thread if there is any.
             (Holding, Unlock, Contended) => (Waking, Unlocked),
             (Holding, Unlock, _) => (Idle, Unlocked),
             (Waking, Wake(None), _) if !threads.contains(&Sleeping) => (Idle, word),
             (Waking, Wake(Some(sleeper)), _) if threads[sleeper] == Sleeping => {
-                threads[sleeper] = Marking;
+                threads[sleeper] = Contending;
                 (Idle, word)
             }
             _ => return None,
@@ -134,11 +135,20 @@ impl Model for Mutex {
             Property::always("no wake-up is lost", |_, State { word, threads }: &State| {
                 let will_wake = |thread: &Thread| match thread {
                     Holding => *word == Word::Contended,
-                    Waking | Marking => true,
-                    Waiting => *word != Word::Contended,
+                    Waking | Contending => true,
                     Idle | Trying(_) | Sleeping => false,
                 };
                 !threads.contains(&Sleeping) || threads.iter().any(will_wake)
+            }),
+            Property::always("the word says whether the lock is held", |_, state: &State| {
+                (state.word != Word::Unlocked) == state.threads.contains(&Holding)
+            }),
+            Property::always("`try_lock` takes a free lock or returns", |mutex: &Self, state| {
+                let State { threads, .. } = state;
+                let due = if threads.contains(&Holding) { Idle } else { Holding };
+                mutex.next_steps(state).into_iter().all(|((id, _), next)| {
+                    threads[id] != Trying(Call::TryLock) || next.threads[id] == due
+                })
             }),
             // The lock is not fair.
             Property::sometimes("a thread overtakes a sleeping one", |_, state: &State| {

@@ -6,8 +6,10 @@
 //! The network is the set of messages that have been sent. A node may act on a message at any time,
 //! many times or never. So delay, duplication, loss and crashes need no actions of their own.
 //!
-//! Left out: refusals, which serve only progress, and the state of proposers and learners. Anyone
-//! may lead a ballot, as long as the ballot gets only one proposal.
+//! Left out: progress, the refusals that serve it, and the state of proposers and learners. Anyone
+//! may lead a ballot, as long as the ballot gets only one proposal. So the model states one of the
+//! three safety requirements of section 2.1. The test checks the other two on the code: a proposal
+//! has a value that some node wants, and a node learns only a chosen value.
 
 use std::collections::BTreeSet;
 

@@ -6,8 +6,9 @@
 //! The network is the set of messages that have been sent. A server may act on a message at any
 //! time, many times or never. So delay, duplication and loss need no steps of their own.
 //!
-//! Left out: everything that serves only progress, which is timers, refusals, batches and
-//! `nextIndex`. There are no commands either, because an index and a term identify an entry.
+//! Left out: progress, and everything that serves only progress, which is timers, refusals, batches
+//! and `nextIndex`. There are no commands either, because an index and a term identify an entry.
+//! A step saves the server's state and sends its messages at once, so no crash falls between them.
 
 use std::collections::BTreeSet;
 
@@ -35,6 +36,18 @@ pub struct Raft {
 pub struct State {
     pub servers: Vec<Server>,
     pub sent: BTreeSet<Message>,
+    pub history: History,
+}
+
+/// Facts about the past that the servers may forget. Only the properties read them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub struct History {
+    /// The winners of elections. To save states, a term is dropped once all servers have left it.
+    pub leaders: BTreeSet<(Term, Id)>,
+    /// Whether a leader has ever overwritten or deleted an entry of its own log.
+    pub has_leader_erased: bool,
+    /// For each index, the term of the first entry that any server has committed there.
+    pub committed: Vec<Term>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -96,7 +109,8 @@ impl Model for Raft {
     type Action = (Id, Step);
 
     fn init_states(&self) -> Vec<State> {
-        vec![State { servers: self.servers.clone(), sent: BTreeSet::new() }]
+        let servers = self.servers.clone();
+        vec![State { servers, sent: BTreeSet::new(), history: History::default() }]
     }
 
     /// Lists the steps within the bounds. `next_state` decides which of them are allowed.
@@ -139,27 +153,37 @@ impl Model for Raft {
         }
     }
 
-    /// The first three are from Figure 3. The fourth implies its State Machine Safety, because any
-    /// two majorities share a server.
+    /// The first five are the guarantees of Figure 3, each under its name in the paper.
     fn properties(&self) -> Vec<Property<Self>> {
         vec![
+            // Election Safety. Two servers must not lead one term, even one after the other.
             Property::always("a term has at most one leader", |_, state: &State| {
-                state.pairs().all(|(a, b)| !(a.leads() && b.leads() && a.term == b.term))
+                state.history.leaders.iter().map(|&(term, _)| term).is_sorted_by(|a, b| a < b)
             }),
+            // Leader Append-Only. It is the reason why an index and a term identify an entry.
+            Property::always("a leader only appends to its log", |_, state: &State| {
+                !state.history.has_leader_erased
+            }),
+            // Log Matching.
             Property::always("logs that share an entry are equal up to it", |_, state: &State| {
                 state.pairs().all(|(a, b)| {
                     let shared = a.log.iter().zip(&b.log).rposition(|(a, b)| a == b);
                     shared.is_none_or(|offset| a.log[..offset] == b.log[..offset])
                 })
             }),
+            // Leader Completeness.
             Property::always("a later leader has all committed entries", |_, state: &State| {
                 let mut leaders = state.pairs().filter(|(a, b)| a.leads() && a.term >= b.term);
                 leaders.all(|(leader, other)| leader.has_committed_entries_of(other))
             }),
+            // State Machine Safety. A server applies the entries that it has committed.
+            Property::always("all servers commit the same entries", |_, state: &State| {
+                let agrees = |entries| state.history.committed.starts_with(entries);
+                state.servers.iter().all(|server| server.committed().is_some_and(agrees))
+            }),
+            // A committed entry is durable: it survives the loss of any minority (5.3).
             Property::always("a majority has all committed entries", |_, state: &State| {
-                state.servers.iter().all(|server| {
-                    state.is_majority(|id| state.servers[id].has_committed_entries_of(server))
-                })
+                state.is_majority(|id| state.servers[id].log.starts_with(&state.history.committed))
             }),
             // Bounds that never let two logs conflict would show little.
             Property::sometimes("a committed entry overrules another", |_, state: &State| {
@@ -285,23 +309,38 @@ impl State {
         self.is_majority(|other| other == id || has_replied(other))
     }
 
-    fn is_majority(&self, includes: impl Fn(Id) -> bool) -> bool {
+    /// Returns whether `includes` holds for a majority of the servers.
+    pub fn is_majority(&self, includes: impl Fn(Id) -> bool) -> bool {
         (0..self.servers.len()).filter(|&id| includes(id)).count() > self.servers.len() / 2
     }
 
     /// Returns the state in which server `id` has become `server`, and has sent some messages.
     fn after(&self, id: Id, server: Server, bodies: impl IntoIterator<Item = Body>) -> State {
-        let State { mut servers, mut sent } = self.clone();
+        let State { mut servers, mut sent, mut history } = self.clone();
         sent.extend(bodies.into_iter().map(|body| Message { from: id, term: server.term, body }));
+        history.record(id, &servers[id], &server);
         servers[id] = server;
         sent.retain(|message| is_useful(message, &servers));
-        State { servers, sent }
+        history.leaders.retain(|&(term, _)| servers.iter().any(|server| server.term <= term));
+        State { servers, sent, history }
     }
 
     /// Returns each ordered pair of two different servers.
     fn pairs(&self) -> impl Iterator<Item = (&Server, &Server)> {
         let all = self.servers.iter().flat_map(|a| self.servers.iter().map(move |b| (a, b)));
         all.filter(|&(a, b)| !std::ptr::eq(a, b))
+    }
+}
+
+impl History {
+    /// Records a step that changes server `id` from `old` to `new`.
+    fn record(&mut self, id: Id, old: &Server, new: &Server) {
+        if new.leads() {
+            self.leaders.insert((new.term, id));
+            self.has_leader_erased |= !new.log.starts_with(&old.log);
+        }
+        let newly_committed = new.log.iter().take(new.commit_index).skip(self.committed.len());
+        self.committed.extend(newly_committed);
     }
 }
 
@@ -338,8 +377,13 @@ impl Server {
         (1..).zip(&self.log).map(entry).chain([Body::Committed { index: self.commit_index }])
     }
 
+    /// Returns the committed entries, or `None` if the log has lost some of them.
+    fn committed(&self) -> Option<&[Term]> {
+        self.log.get(..self.commit_index)
+    }
+
     fn has_committed_entries_of(&self, other: &Server) -> bool {
-        other.log.get(..other.commit_index).is_some_and(|entries| self.log.starts_with(entries))
+        other.committed().is_some_and(|entries| self.log.starts_with(entries))
     }
 }
 

@@ -1,7 +1,7 @@
 //! A model of a thread pool: workers take tasks from one queue, until it is closed and empty.
 //!
 //! Left out: locks, sleeping and waking. The model says which steps are allowed, and not how a
-//! worker finds out. A task that panics finishes like any other.
+//! worker finds out. A task that panics finishes like any other, and no task waits for another.
 
 use std::collections::VecDeque;
 
@@ -111,8 +111,16 @@ impl Model for ThreadPool {
             Property::always("tasks start in order", |_, state: &State| {
                 state.started().all(|started| state.queue.iter().all(|&waiting| started < waiting))
             }),
+            // Dropping the pool waits for its workers, and so for all submitted tasks.
             Property::always("no task waits once a worker has ended", |_, state: &State| {
                 !state.workers.contains(&Worker::Ended) || state.queue.is_empty()
+            }),
+            // So a long task delays no other one while a worker is free.
+            Property::always("an idle worker can start a waiting task", |pool: &Self, state| {
+                let State { workers, queue, .. } = state;
+                let mut idle = (0..pool.workers).filter(|&id| workers[id] == Worker::Idle);
+                let can_start = |id| pool.next_state(state, Action::Start(id)).is_some();
+                queue.is_empty() || idle.all(can_start)
             }),
             // Stateright decides `eventually` only for a model without cycles, such as this one.
             Property::eventually("all workers end", |_, state: &State| state.is_over()),

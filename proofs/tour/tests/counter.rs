@@ -1,5 +1,8 @@
 //! The counter: Stateright searches the model. Then proptest draws programs, loom explores their
 //! schedules, and the model follows each call of the code.
+//!
+//! The stand-in for `std` has one `AtomicU64`, which holds the count. It cannot run a second
+//! atomic, a lock, or a loop that waits for another thread.
 
 // The code is compiled unchanged. It finds this crate under the name `std`, and so gets the atomic
 // below, with the rest of the real `std`.
@@ -30,10 +33,10 @@ use stateright::{Checker, HasDiscoveries, Model};
 
 #[test]
 fn the_model_is_safe() {
-    let counter = Counter { threads: 4, limit: 3 };
+    let counter = Counter { threads: 3, limit: 3 };
     let checker = counter.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     checker.assert_properties();
-    println!("{} states: 4 threads that call for ever, limit 3", checker.unique_state_count());
+    println!("{} states: 3 threads that call for ever, limit 3", checker.unique_state_count());
 }
 
 // 2. The mapping: a call takes effect at its write or, if it writes nothing, at its last read.
@@ -59,6 +62,15 @@ fn record(what: &str) {
     TRACE.with_borrow_mut(|trace| trace.push(format!("thread {} {what}", ID.with(Cell::get))));
 }
 
+/// Takes the recorded steps. A step that repeats, as in a loop, is shown once with its count.
+fn numbered_steps() -> String {
+    let line = |(number, steps): (u32, &[String])| match steps.len() {
+        1 => format!("{number:>4}  {}\n", steps[0]),
+        count => format!("{number:>4}  {} ({count} times)\n", steps[0]),
+    };
+    (1..).zip(TRACE.take().chunk_by(String::eq)).map(line).collect()
+}
+
 /// Returns the model's program counter of the current thread.
 fn me() -> Thread {
     STATE.with_borrow(|state| state.threads[ID.with(Cell::get)])
@@ -70,11 +82,22 @@ fn follow(step: Step) {
     STATE.set(next.unwrap_or_else(|| panic!("{DIFFER}\nthe model refuses {step:?} in {:?}", me())));
 }
 
-fn follow_write(count: u64) {
-    record(&format!("writes {count}"));
-    follow(Step::Apply);
+/// Lets the current call take effect, unless it already has. An exchange reads the count again, so
+/// the call's earlier reads need no steps.
+fn take_effect() {
+    if let Thread::Called(_) = me() {
+        follow(Step::Read);
+    }
+    if let Thread::Ready { .. } = me() {
+        follow(Step::Exchange);
+    }
+}
+
+fn follow_write(old: u64, new: u64) {
+    record(&format!("overwrites {old} with {new}"));
+    take_effect();
     let due = STATE.with_borrow(|state| state.count);
-    assert!(count == due, "{DIFFER}\nin the model, this call leaves the count at {due}");
+    assert!(new == due, "{DIFFER}\nin the model, this call finds the count {old} and leaves {due}");
 }
 
 /// An atomic of loom that takes the model's steps. It is created on first use, because loom's `new`
@@ -96,15 +119,34 @@ impl AtomicU64 {
 
     /// loom lets even a `SeqCst` load return an old value. Adding 0 returns the latest one.
     pub fn load(&self, order: Ordering) -> u64 {
-        let count = if order == SeqCst { self.fetch_add(0, order) } else { (**self).load(order) };
+        let atomic = &**self;
+        let count = if order == SeqCst { atomic.fetch_add(0, order) } else { atomic.load(order) };
         record(&format!("reads {count}"));
         count
     }
 
+    /// loom would let the addition in `load` undo a plain store, so this is a swap.
+    pub fn store(&self, new: u64, order: Ordering) {
+        self.swap(new, order);
+    }
+
     pub fn swap(&self, new: u64, order: Ordering) -> u64 {
         let old = (**self).swap(new, order);
-        follow_write(new);
+        follow_write(old, new);
         old
+    }
+
+    pub fn fetch_add(&self, amount: u64, order: Ordering) -> u64 {
+        let old = (**self).fetch_add(amount, order);
+        match amount {
+            0 => record(&format!("reads {old}")),
+            _ => follow_write(old, old.wrapping_add(amount)),
+        }
+        old
+    }
+
+    pub fn fetch_sub(&self, amount: u64, order: Ordering) -> u64 {
+        self.fetch_add(amount.wrapping_neg(), order)
     }
 
     pub fn compare_exchange(&self, old: u64, new: u64, ok: Ordering, err: Ordering) -> Reply {
@@ -113,7 +155,7 @@ impl AtomicU64 {
             record(&format!("expects {old}, but finds {found}"));
             LOST_RACES.set(LOST_RACES.get() + 1);
         }
-        result.inspect(|_| follow_write(new))
+        result.inspect(|_| follow_write(old, new))
     }
 
     pub fn compare_exchange_weak(&self, old: u64, new: u64, ok: Ordering, err: Ordering) -> Reply {
@@ -151,9 +193,7 @@ fn make(counter: &code::Counter, call: Call) {
         Call::Get => Ok(counter.get()),
     };
     record(&format!("returns {reply:?}"));
-    if me() == Thread::Called(call) {
-        follow(Step::Apply);
-    }
+    take_effect();
     follow(Step::Return(reply));
     REFUSALS.set(REFUSALS.get() + u64::from(reply.is_err()));
 }
@@ -194,6 +234,7 @@ fn run(program: &Program) {
     FAILS_SPURIOUSLY.set(program.fails_spuriously);
     SCHEDULES.set(SCHEDULES.get() + 1);
 
+    record(&format!("calls `Counter::new({})`", program.limit));
     let counter = Arc::new(code::Counter::new(program.limit));
     make(&counter, Call::Add(program.start));
     let spawn = |(id, calls): (Id, Vec<Call>)| {
@@ -215,10 +256,7 @@ fn explore(program: Program) -> Result<(), String> {
     panic::catch_unwind(|| loom.check(move || run(&program))).map_err(|panic| {
         let why = panic.downcast_ref::<String>().map(String::as_str);
         let why = why.or(panic.downcast_ref().copied()).unwrap_or("a panic");
-        let mut trace = TRACE.take();
-        trace.dedup(); // An endless loop repeats its step.
-        let steps = (1..).zip(trace).map(|(number, step)| format!("{number:>4}  {step}\n"));
-        format!("counterexample:\n{}{why}", steps.collect::<String>())
+        format!("counterexample:\n{}{why}", numbered_steps())
     })
 }
 

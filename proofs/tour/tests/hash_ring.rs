@@ -1,13 +1,16 @@
 //! The hash ring: Stateright searches the model, and proptest runs the code beside that model.
+//!
+//! The test gives the ring a hash function with only eight results. It cannot run a ring that mixes
+//! those results further, and it does not measure how evenly `code::hash` spreads the keys.
 
 #[path = "../../../impls/small/src/hash_ring.rs"]
 pub mod code;
 #[path = "../../../models/small/src/hash_ring.rs"]
 pub mod model;
 
-use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::{cell::Cell, collections::BTreeSet, fmt::Debug, panic};
 
+use code::Ring;
 use model::{HashRing, Id, Position, Resize, State};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
@@ -28,6 +31,9 @@ fn the_model_is_safe() {
 
 /// The circle is this small so that points often collide.
 const RING: HashRing = HashRing { nodes: 3, max_points: 3, circle: 8 };
+/// The code's hash for each position. Only their order matters, and it needs the high and low bits.
+const HASHES: [u64; RING.circle as usize] =
+    [0, 1, 1 << 31, 1 << 32, (1 << 32) + 1, 1 << 63, u64::MAX - 1, u64::MAX];
 /// The name of each node, in the order of the model's ids. One name is a prefix of another.
 const NAMES: [&str; RING.nodes] = ["A", "AB", "B"];
 
@@ -45,34 +51,77 @@ fn action(call: Call) -> Resize {
     }
 }
 
-/// Maps a hash function to the model's initial state. The code hashes a name with an index.
-fn initial_state(hash: impl Fn(&[u8]) -> Position) -> State {
-    let position = |name: &str, index: u32| hash(&[name.as_bytes(), &index.to_le_bytes()].concat());
-    let of_node = |name| (0..RING.max_points as u32).map(|index| position(name, index)).collect();
-    State { positions: NAMES.map(of_node).to_vec(), points: vec![0; RING.nodes] }
+/// Hashes bytes. Each salt gives another hash function.
+fn salted_hash(salt: u8, bytes: &[u8]) -> u64 {
+    code::hash(&[&[salt], bytes].concat())
 }
 
-/// Compares the points of a real ring, and the owners of some keys, with the model's.
-fn compare<H: Fn(&[u8]) -> Position>(ring: &code::Ring<H>, hash: H, state: &State) -> Checked {
-    let points: BTreeSet<_> = state.ring().map(|(at, node)| (at, NAMES[node])).collect();
-    expect("the points", Vec::from_iter(ring.points()), Vec::from_iter(points))?;
-    for key in (0..32).map(|number| format!("key {number}")) {
-        let position = hash(key.as_bytes());
-        let owner = RING.owner(state, position).map(|node| NAMES[node]);
-        expect(&format!("the owner of position {position}"), ring.owner(key.as_bytes()), owner)?;
+fn position(salt: u8, bytes: &[u8]) -> Position {
+    salted_hash(salt, bytes) % RING.circle
+}
+
+/// Maps a hash function to the model's initial state. The code may label its points in any way, so
+/// this reads them from rings of a single node, with hashes that are too long to collide.
+fn initial_state(salt: u8) -> Checked<State> {
+    // A circle of one position has only one placement. The loop below replaces it.
+    let mut state = HashRing { circle: 1, ..RING }.init_states().remove(0);
+    let mut known = BTreeSet::new();
+    for (name, positions) in NAMES.into_iter().zip(&mut state.positions) {
+        for (points, position) in (1..).zip(positions) {
+            let new_point = catch_panic(|| {
+                let mut ring = Ring::new(|bytes| salted_hash(salt, bytes));
+                ring.insert(name, points);
+                let new = ring.points().map(|(hash, _)| hash).find(|&hash| known.insert(hash));
+                new.ok_or("the test expects each point to have a hash of its own".to_owned())
+            });
+            let report = |why| format!("counterexample:\n   1  insert({name:?}, {points})\n{why}");
+            *position = new_point.map_err(report)? % RING.circle;
+        }
+    }
+    Ok(state)
+}
+
+/// Makes a call. Then compares the points, and the owners of some keys, with the model's `state`.
+fn step(ring: &mut Ring<impl Fn(&[u8]) -> u64>, call: Call, salt: u8, state: &State) -> Checked {
+    match call {
+        Call::Insert { node, points } => ring.insert(NAMES[node], points as u32),
+        Call::Remove { node } => ring.remove(NAMES[node]),
+    }
+    let mut points = Vec::new();
+    for (hash, name) in ring.points() {
+        let at = HASHES.binary_search(&hash).map_err(|_| format!("nothing hashes to {hash}"))?;
+        points.push((at as Position, name));
+    }
+    points.dedup(); // Two points of one node at one position count as one.
+    let due: BTreeSet<_> = state.ring().map(|(at, node)| (at, NAMES[node])).collect();
+    compare("the points", points, Vec::from_iter(due))?;
+
+    for key in (0..32).map(|number| format!("key {number}").into_bytes()) {
+        let at = position(salt, &key);
+        let what = format!("the owner of position {at}, whose hash is {:#x}", HASHES[at as usize]);
+        compare(&what, ring.owner(&key), RING.owner(state, at).map(|node| NAMES[node]))?;
     }
     Ok(())
 }
 
 type Checked<T = ()> = Result<T, String>;
 
-fn expect<T: PartialEq + std::fmt::Debug>(what: &str, found: T, due: T) -> Checked {
+/// Compares the code with the model.
+fn compare<T: PartialEq + Debug>(what: &str, found: T, due: T) -> Checked {
     if found == due {
         return Ok(());
     }
     Err(format!(
         "code and model differ in {what}. Either may be wrong.\ncode:  {found:?}\nmodel: {due:?}"
     ))
+}
+
+/// Turns a panic into an error, so that it is reported with the steps that lead to it.
+fn catch_panic<T>(step: impl FnOnce() -> Checked<T>) -> Checked<T> {
+    panic::catch_unwind(panic::AssertUnwindSafe(step)).unwrap_or_else(|panic| {
+        let why = panic.downcast_ref::<String>().map(String::as_str);
+        Err(format!("this step panics: {}", why.or(panic.downcast_ref().copied()).unwrap_or("?")))
+    })
 }
 
 // 3. The property test.
@@ -87,24 +136,19 @@ fn call() -> impl Strategy<Value = Call> {
 
 /// Runs a ring beside the model. Returns whether two nodes have collided.
 fn run(salt: u8, calls: &[Call]) -> Checked<bool> {
-    let hash = |bytes: &[u8]| code::hash(&[&[salt], bytes].concat()) % RING.circle;
-    let (mut ring, mut state) = (code::Ring::new(hash), initial_state(hash));
+    let mut ring = Ring::new(|bytes| HASHES[position(salt, bytes) as usize]);
+    let mut state = initial_state(salt)?;
     let mut trace = format!("counterexample, where {NAMES:?} hash to {:?}:\n", state.positions);
     let mut has_collided = false;
 
     for (number, &call) in (1..).zip(calls) {
-        match call {
-            Call::Insert { node, points } => {
-                trace += &format!("{number:>4}  insert({:?}, {points})\n", NAMES[node]);
-                ring.insert(NAMES[node], points as u32);
-            }
-            Call::Remove { node } => {
-                trace += &format!("{number:>4}  remove({:?})\n", NAMES[node]);
-                ring.remove(NAMES[node]);
-            }
-        }
+        let what = match call {
+            Call::Insert { node, points } => format!("insert({:?}, {points})", NAMES[node]),
+            Call::Remove { node } => format!("remove({:?})", NAMES[node]),
+        };
+        trace += &format!("{number:>4}  {what}\n");
         state = RING.next_state(&state, action(call)).expect("the model allows every change");
-        compare(&ring, hash, &state).map_err(|why| format!("{trace}{why}"))?;
+        catch_panic(|| step(&mut ring, call, salt, &state)).map_err(|why| trace.clone() + &why)?;
         has_collided |= state.has_collision();
     }
     Ok(has_collided)

@@ -1,5 +1,8 @@
 //! The mutex: Stateright searches the model. Then proptest draws programs, loom explores their
 //! schedules, and the model follows each step of the code.
+//!
+//! The stand-ins for `std` cannot run a second atomic, a write by `fetch_sub` and its like, a
+//! timeout, or a spin of more than 1,000 loads. In `try_lock`, a weak exchange is a strong one.
 
 // The code is compiled unchanged. It finds this crate under the names `std` and `atomic_wait`, and
 // so gets the atomic and the futex below, with the rest of the real `std`.
@@ -18,7 +21,7 @@ pub mod code;
 #[path = "../../../models/small/src/mutex.rs"]
 pub mod model;
 
-use model::{Call, Id, Mutex, State, Step, Thread, Word};
+use model::{Call, Id, Mutex, State, Step, Thread};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
@@ -40,7 +43,7 @@ fn the_model_is_safe() {
     println!("{} states: 4 threads that lock and unlock for ever", checker.unique_state_count());
 }
 
-// 2. The mapping: each atomic operation, and each call of the futex, is one step of the model.
+// 2. The mapping: each write of the word, and each call of the futex, is one step of the model.
 
 // loom runs all its threads on one real thread, and switches only before its own operations. So its
 // threads share these variables, and an operation and its step in the model happen together.
@@ -49,15 +52,33 @@ thread_local! {
     static TRACE: RefCell<Vec<String>> = RefCell::default();
     /// The threads that sleep on the futex, oldest first.
     static SLEEPERS: RefCell<VecDeque<(Id, loom::thread::Thread)>> = RefCell::default();
+    /// Whether the next sleep ends without a wake-up, as it may on a real futex.
+    static WAKES_SPURIOUSLY: Cell<bool> = Cell::default();
+    /// Whether the next weak exchange fails spuriously, as it may on real processors.
+    static FAILS_SPURIOUSLY: Cell<bool> = Cell::default();
     /// The number of schedules, and of sleeps in them.
     static TOTALS: Cell<(u64, u64)> = Cell::default();
 }
-loom::thread_local!(static ID: Cell<Id> = Cell::new(0));
+loom::thread_local! {
+    static ID: Cell<Id> = Cell::new(0);
+    /// The number of loads that the thread has made in a row, and the result of the last one.
+    static SPIN: Cell<(u32, u32)> = Cell::default();
+}
 
 const DIFFER: &str = "code and model differ. Either may be wrong.";
 
 fn record(what: &str) {
+    SPIN.with(Cell::take);
     TRACE.with_borrow_mut(|trace| trace.push(format!("thread {} {what}", ID.with(Cell::get))));
+}
+
+/// Takes the recorded steps. A step that repeats, as in a loop, is shown once with its count.
+fn numbered_steps() -> String {
+    let line = |(number, steps): (u32, &[String])| match steps.len() {
+        1 => format!("{number:>4}  {}\n", steps[0]),
+        count => format!("{number:>4}  {} ({count} times)\n", steps[0]),
+    };
+    (1..).zip(TRACE.take().chunk_by(String::eq)).map(line).collect()
 }
 
 /// Returns the model's program counter of the current thread.
@@ -65,17 +86,37 @@ fn me() -> Thread {
     STATE.with_borrow(|state| state.threads[ID.with(Cell::get)])
 }
 
-/// Lets the model take a step of the current thread, and returns the model's new word.
-fn follow(step: Step) -> u32 {
-    let next = STATE.with_borrow(|state| MODEL.next_state(state, (ID.with(Cell::get), step)));
-    STATE.set(next.unwrap_or_else(|| panic!("{DIFFER}\nthe model refuses {step:?} in {:?}", me())));
-    STATE.with_borrow(|state| state.word as u32)
+/// Lets the model take a step of thread `id`.
+fn follow_thread(id: Id, step: Step) {
+    let state = STATE.with_borrow(State::clone);
+    let refuse = || panic!("{DIFFER}\nthe model refuses {step:?} in {:?}", state.threads[id]);
+    STATE.set(MODEL.next_state(&state, (id, step)).unwrap_or_else(refuse));
 }
 
-fn follow_to(step: Step, word: u32) {
-    let due = follow(step);
+/// Lets the model take a step of the current thread.
+fn follow(step: Step) {
+    follow_thread(ID.with(Cell::get), step);
+}
+
+/// Maps a write to the step that writes the same value.
+fn follow_write(old: u32, new: u32) {
+    record(&format!("swaps the word from {old} to {new}"));
+    compare_word(old);
+    follow(match new {
+        0 => Step::Unlock,
+        1 => Step::Take,
+        _ => Step::Mark,
+    });
+    compare_word(new);
+}
+
+fn compare_word(word: u32) {
+    let due = STATE.with_borrow(|state| state.word as u32);
     assert!(word == due, "{DIFFER}\nthe word is {word}, but in the model it is {due}");
 }
+
+/// The word that an exchange has found. `Ok` means that the exchange has replaced it.
+type Found = Result<u32, u32>;
 
 /// An atomic of loom that takes the model's steps. It is created on first use, because loom's `new`
 /// is not `const`. Its other methods take no step, so the model will notice if they write.
@@ -94,27 +135,40 @@ impl AtomicU32 {
         Self(value, OnceLock::new())
     }
 
-    pub fn compare_exchange(
-        &self,
-        old: u32,
-        new: u32,
-        success: Ordering,
-        failure: Ordering,
-    ) -> Result<u32, u32> {
-        let result = (**self).compare_exchange(old, new, success, failure);
-        record(&match result {
-            Ok(_) => format!("changes the word from {old} to {new}"),
-            Err(found) => format!("expects the word {old}, but finds {found}"),
-        });
-        follow_to(Step::Take, result.err().unwrap_or(new));
-        result
+    /// A spin has too many schedules. So after two loads in a row, the next ones repeat the result.
+    pub fn load(&self, order: Ordering) -> u32 {
+        let (loads, last) = SPIN.with(Cell::get);
+        let word = if (2..1_000).contains(&loads) { last } else { (**self).load(order) };
+        record(&format!("reads the word {word}"));
+        SPIN.with(|spin| spin.set((loads + 1, word)));
+        word
+    }
+
+    pub fn store(&self, new: u32, order: Ordering) {
+        self.swap(new, order);
     }
 
     pub fn swap(&self, new: u32, order: Ordering) -> u32 {
         let old = (**self).swap(new, order);
-        record(&format!("swaps the word from {old} to {new}"));
-        follow_to(if new == Word::Unlocked as u32 { Step::Unlock } else { Step::Mark }, new);
+        follow_write(old, new);
         old
+    }
+
+    pub fn compare_exchange(&self, old: u32, new: u32, ok: Ordering, err: Ordering) -> Found {
+        let result = (**self).compare_exchange(old, new, ok, err);
+        match result {
+            Ok(_) => follow_write(old, new),
+            Err(found) => record(&format!("expects the word {old}, but finds {found}")),
+        }
+        result
+    }
+
+    pub fn compare_exchange_weak(&self, old: u32, new: u32, ok: Ordering, err: Ordering) -> Found {
+        if me() != Thread::Trying(Call::TryLock) && FAILS_SPURIOUSLY.take() {
+            record("fails spuriously to exchange");
+            return Err(self.load(err));
+        }
+        self.compare_exchange(old, new, ok, err)
     }
 }
 
@@ -126,9 +180,13 @@ pub fn wait(atomic: &AtomicU32, expected: u32) {
         "finds the word {word}, and {}",
         if sleeps { "sleeps" } else { "stays awake" }
     ));
-    follow_to(Step::Wait, word);
+    compare_word(word);
+    follow(Step::Wait);
     assert!(sleeps == (me() == Thread::Sleeping), "{DIFFER}\nin the model it is {:?}", me());
-    if sleeps {
+    if sleeps && WAKES_SPURIOUSLY.take() {
+        record("wakes spuriously");
+        follow(Step::WakeSpuriously);
+    } else if sleeps {
         TOTALS.with(|totals| totals.update(|(schedules, sleeps)| (schedules, sleeps + 1)));
         SLEEPERS
             .with_borrow_mut(|all| all.push_back((ID.with(Cell::get), loom::thread::current())));
@@ -141,7 +199,13 @@ pub fn wake_one(atomic: &AtomicU32) {
     let word = atomic.fetch_add(0, Relaxed);
     let (id, sleeper) = SLEEPERS.with_borrow_mut(VecDeque::pop_front).unzip();
     record(&id.map_or("finds no thread to wake".to_owned(), |id| format!("wakes thread {id}")));
-    follow_to(Step::Wake(id), word);
+    compare_word(word);
+    if me() == Thread::Waking {
+        follow(Step::Wake(id));
+    } else if let Some(id) = id {
+        // The model does not need this wake-up, so it counts as a spurious one.
+        follow_thread(id, Step::WakeSpuriously);
+    }
     sleeper.inspect(|sleeper| sleeper.unpark());
 }
 
@@ -169,15 +233,21 @@ fn make(mutex: &Subject, call: Call, inside: impl FnOnce()) {
         inside();
         guard.set(guard.get() + 1);
         drop(ManuallyDrop::into_inner(guard));
+    } else if me() == Thread::Trying(call) {
+        // The call has written nothing, and no other thread has run since its last read.
+        record("gets no guard");
+        follow(Step::Take);
     }
     assert!(me() == Thread::Idle, "{DIFFER}\nit is done, but in the model it is {:?}", me());
 }
 
 /// Runs one schedule. Thread 0 holds the lock while it starts a thread for each list of calls.
-fn run(program: &[Vec<Call>]) {
+fn run(program: &[Vec<Call>], has_spurious_events: bool) {
     STATE.set(MODEL.init_states().remove(0));
     TRACE.take();
     SLEEPERS.take();
+    WAKES_SPURIOUSLY.set(has_spurious_events);
+    FAILS_SPURIOUSLY.set(has_spurious_events);
     TOTALS.with(|totals| totals.update(|(schedules, sleeps)| (schedules + 1, sleeps)));
 
     let mutex = Arc::new(Subject::new(loom::cell::Cell::new(0)));
@@ -194,18 +264,18 @@ fn run(program: &[Vec<Call>]) {
 }
 
 /// Runs each schedule with at most two preemptions. A panic or a deadlock is a counterexample.
-fn explore(program: Vec<Vec<Call>>) -> Result<(), String> {
+fn explore(program: Vec<Vec<Call>>, has_spurious_events: bool) -> Result<(), String> {
     let mut loom = loom::model::Builder::new();
     loom.preemption_bound = Some(2);
-    panic::catch_unwind(|| loom.check(move || run(&program))).map_err(|panic| {
-        let why = panic.downcast_ref::<String>().map(String::as_str);
-        let why = why.or(panic.downcast_ref().copied()).unwrap_or("a panic");
-        let why = if why.starts_with("deadlock") { "deadlock: every thread waits" } else { why };
-        let mut trace = TRACE.take();
-        trace.dedup(); // An endless loop repeats its step.
-        let steps = (1..).zip(trace).map(|(number, step)| format!("{number:>4}  {step}\n"));
-        format!("counterexample:\n{}{why}", steps.collect::<String>())
-    })
+    panic::catch_unwind(|| loom.check(move || run(&program, has_spurious_events))).map_err(
+        |panic| {
+            let why = panic.downcast_ref::<String>().map(String::as_str);
+            let why = why.or(panic.downcast_ref().copied()).unwrap_or("a panic");
+            let why =
+                if why.starts_with("deadlock") { "deadlock: every thread waits" } else { why };
+            format!("counterexample:\n{}{why}", numbered_steps())
+        },
+    )
 }
 
 #[test]
@@ -218,7 +288,9 @@ fn the_code_follows_the_model() {
     };
     let call = || prop_oneof![2 => Just(Call::Lock), 1 => Just(Call::TryLock)];
     let programs = prop_oneof![vec(vec(call(), 1..=2), 1..=2), vec(vec(call(), 1), 1..=3)];
-    proptest!(config, |(program in programs)| explore(program).map_err(TestCaseError::fail)?);
+    proptest!(config, |(program in programs, has_spurious_events in prop::bool::weighted(0.25))| {
+        explore(program, has_spurious_events).map_err(TestCaseError::fail)?;
+    });
     let (schedules, sleeps) = TOTALS.get();
     assert!(sleeps > 0, "the sample is vacuous: no thread has slept");
     println!("{schedules} schedules of 2 to 4 threads, with up to 2 preemptions; {sleeps} sleeps");

@@ -1,18 +1,20 @@
 //! Paxos: Stateright searches the model, and proptest runs the code beside that model.
+//!
+//! The test adds that a node sends as soon as the model allows it, and that each request and each
+//! vote goes to all nodes. It has no disk: a restart keeps all of `durable`.
 
 #[path = "../../../impls/small/src/paxos.rs"]
 pub mod code;
 #[path = "../../../models/small/src/paxos.rs"]
 pub mod model;
 
-use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::{cell::Cell, collections::BTreeSet, fmt::Debug, panic};
 
 use code::{Body, Node};
 use model::{Acceptor, Ballot, Id, Paxos, Proposal, State, Value};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
-use stateright::{Checker, HasDiscoveries, Model};
+use stateright::{Checker, Expectation, HasDiscoveries, Model};
 
 // 1. The search.
 
@@ -77,7 +79,7 @@ impl Mapping {
     /// Gives an input to a real node, and lets the model follow. Returns the sent messages.
     fn step(&mut self, node: &mut Node<Value>, input: &Input) -> Checked<Vec<Message>> {
         let id = node.id;
-        let (sent, due) = match input {
+        let (mut sent, due) = match input {
             Input::Propose(value) => {
                 let sent = node.propose(*value);
                 let ballot = sent.first().map_or(0, |message| message.ballot);
@@ -95,16 +97,32 @@ impl Mapping {
         // The model must allow the message. A broadcast is one action.
         if let Some(action) = sent.first().and_then(action) {
             let next = self.paxos.next_state(&self.state, action);
-            let refused = || format!("the model does not allow {action:?}. Either may be wrong.");
+            let refused = || format!("the model does not allow {action:?}. Either may be wrong");
             self.state = next.ok_or_else(refused)?;
         }
-        expect("the messages", &sent, &due)?;
+        self.check_invariants()?;
+        // A broadcast has no order, and an acceptor may ignore a request instead of refusing it.
+        sent.sort_by_key(|message| message.to);
+        if !sent.is_empty() || due.iter().any(|message| message.body != Body::Refused) {
+            expect("the messages", &sent, &due)?;
+        }
 
         let (promised, last_vote) = (node.durable.promised, proposal(&node.durable.last_vote));
-        expect("the acceptor", Acceptor { promised, last_vote }, self.state.acceptors[id])?;
+        compare("the acceptor", Acceptor { promised, last_vote }, self.state.acceptors[id])?;
         let learnt = self.paxos.chosen(&self.knowledge[id].received).pop_first();
-        expect("the chosen value", node.chosen, learnt)?;
+        expect("the learnt value", node.chosen, learnt)?;
         Ok(sent)
+    }
+
+    /// Tests the model's invariants, because the runs reach sizes that the search does not.
+    fn check_invariants(&self) -> Checked {
+        for property in self.paxos.properties() {
+            let is_invariant = property.expectation == Expectation::Always;
+            if is_invariant && !(property.condition)(&self.paxos, &self.state) {
+                return Err(format!("code and model both violate {:?}", property.name));
+            }
+        }
+        Ok(())
     }
 
     /// Checks a new ballot, and returns the messages that announce it.
@@ -166,13 +184,30 @@ impl Mapping {
 
 type Checked<T = ()> = Result<T, String>;
 
-fn expect<T: PartialEq + std::fmt::Debug>(what: &str, found: T, due: T) -> Checked {
+/// Compares the code with the model.
+fn compare<T: PartialEq + Debug>(what: &str, found: T, due: T) -> Checked {
     if found == due {
         return Ok(());
     }
     Err(format!(
         "code and model differ in {what}. Either may be wrong.\ncode:  {found:?}\nmodel: {due:?}"
     ))
+}
+
+/// Checks an expectation of this test, about something that the model leaves out.
+fn expect<T: PartialEq + Debug>(what: &str, found: T, due: T) -> Checked {
+    if found == due {
+        return Ok(());
+    }
+    Err(format!("code and test differ in {what}.\ncode: {found:?}\ntest: {due:?}"))
+}
+
+/// Turns a panic into an error, so that it is reported with the steps that lead to it.
+fn catch_panic<T>(step: impl FnOnce() -> Checked<T>) -> Checked<T> {
+    panic::catch_unwind(panic::AssertUnwindSafe(step)).unwrap_or_else(|panic| {
+        let why = panic.downcast_ref::<String>().map(String::as_str);
+        Err(format!("this step panics: {}", why.or(panic.downcast_ref().copied()).unwrap_or("?")))
+    })
 }
 
 // 3. The property test.
@@ -226,7 +261,7 @@ fn run(size: usize, events: &[(Id, Event)]) -> Checked<bool> {
                 Input::Receive(if stays { network[at].clone() } else { network.remove(at) })
             }
         };
-        let result = model.step(&mut nodes[id], &input);
+        let result = catch_panic(|| model.step(&mut nodes[id], &input));
         trace.push((id, input));
         network.extend(result.map_err(|why| counterexample(size, &trace) + &why)?);
     }

@@ -1,18 +1,20 @@
 //! Raft: Stateright searches the model, and proptest runs the code beside that model.
+//!
+//! The test adds Figure 2's rules for timers, replies and `nextIndex`, so it refuses pipelining.
+//! It has no disk or clock: a restart keeps all of `durable`, and a timer may fire at any time.
 
 #[path = "../../../impls/small/src/raft.rs"]
 pub mod code;
 #[path = "../../../models/small/src/raft.rs"]
 pub mod model;
 
-use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::{cell::Cell, collections::BTreeMap, fmt::Debug, panic};
 
 use code::{Body, Node, Output, Progress, Role};
 use model::{Id, Index, Raft, Server, State, Step, Term};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
-use stateright::{Checker, HasDiscoveries, Model};
+use stateright::{Checker, Expectation, HasDiscoveries, Model, Property};
 
 // 1. The search.
 
@@ -31,11 +33,21 @@ fn the_model_is_safe() {
     for raft in searches {
         let Raft { candidates, max_term, max_index, .. } = raft;
         let start = if raft.servers[0].log.is_empty() { "empty" } else { "divergent" };
-        let checker = raft.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
-        checker.assert_properties();
         let bounds = format!("{candidates} candidates, {max_term} terms, {max_index}-entry logs");
+        let checker = raft.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
+        for Property { name, .. } in invariants(checker.model()) {
+            let Some(path) = checker.discovery(name) else { continue };
+            let first = Vec::from_iter(checker.model().servers.iter().map(|it| (it.term, &it.log)));
+            let first = format!("The servers start with these terms and logs: {first:?}");
+            panic!("{name:?} counterexample\n{first}\n{path}Last state: {:?}", path.last_state());
+        }
+        checker.assert_properties();
         println!("{} states: 3 servers, {bounds}, {start} at first", checker.unique_state_count());
     }
+}
+
+fn invariants(raft: &Raft) -> impl Iterator<Item = Property<Raft>> {
+    raft.properties().into_iter().filter(|it| it.expectation == Expectation::Always)
 }
 
 // 2. The mapping.
@@ -94,15 +106,12 @@ impl Mapping {
             Input::Receive(message) => reply = self.receive(id, message),
         }
         // A server leads, and then commits, as soon as it has heard from a majority.
-        let Server { term, log, commit_index, .. } = self.state.servers[id].clone();
-        let mut supporters = self.supporters.entry((id, term)).or_default().clone();
-        supporters.insert(id, log.len());
-        let half = self.state.servers.len() / 2;
-        if supporters.len() > half {
+        let heard = self.supporters.entry((id, self.state.servers[id].term)).or_default().clone();
+        if self.state.is_majority(|other| other == id || heard.contains_key(&other)) {
             self.take(id, Step::Lead);
         }
-        for index in commit_index + 1..=log.len() {
-            if supporters.values().filter(|&&stored| stored >= index).count() > half {
+        for index in self.state.servers[id].commit_index + 1..=self.state.servers[id].log.len() {
+            if self.state.is_majority(|other| other == id || heard.get(&other) >= Some(&index)) {
                 self.take(id, Step::Commit { index });
             }
         }
@@ -151,7 +160,7 @@ fn step(node: &mut Node<Command>, model: &mut Mapping, input: &Input) -> Checked
         Input::Heartbeat => node.heartbeat(),
         Input::Propose => {
             let output = node.propose((old.durable.term, old.durable.log.len() + 1));
-            expect("accepting the command", output.is_some(), abstraction(&old).leads())?;
+            compare("accepting the command", output.is_some(), abstraction(&old).leads())?;
             output.unwrap_or_else(silence)
         }
         Input::Restart => {
@@ -162,7 +171,12 @@ fn step(node: &mut Node<Command>, model: &mut Mapping, input: &Input) -> Checked
     };
     let reply = model.follow(id, input);
 
-    expect("the server", &abstraction(node), &model.state.servers[id])?;
+    compare("the server", &abstraction(node), &model.state.servers[id])?;
+    // The runs reach sizes that the searches do not, so they test the invariants too.
+    let violated = invariants(&model.raft).find(|it| !(it.condition)(&model.raft, &model.state));
+    if let Some(Property { name, .. }) = violated {
+        return Err(format!("code and model both violate {name:?}"));
+    }
     for (index, entry) in (1..).zip(&node.durable.log) {
         expect("a command", entry.command, (entry.term, index))?;
     }
@@ -185,7 +199,7 @@ fn check_progress(
         expect("a match index", match_index, acknowledged.get(&id).copied().unwrap_or(0))?;
         let old_next = match &old.role {
             Role::Leader { followers } => followers[&id].next_index,
-            _ => new.durable.log.len() + 1,
+            _ => next_index.clamp(old.durable.log.len() + 1, new.durable.log.len() + 1),
         };
         let response = match input {
             Input::Receive(it) if (it.from, it.term) == (id, new.durable.term) => Some(&it.body),
@@ -218,7 +232,9 @@ fn check_output(
     };
     expect("restarting the election timer", output.reset_timer, restarts_timer)?;
 
-    let receivers: Vec<Id> = output.messages.iter().map(|message| message.to).collect();
+    let mut receivers: Vec<Id> = output.messages.iter().map(|message| message.to).collect();
+    receivers.sort_unstable();
+    receivers.dedup();
     match (input, had_led, me.leads()) {
         (Input::Receive(request), ..) if reply.is_some() => {
             expect("the receivers", receivers, vec![request.from])?;
@@ -230,25 +246,24 @@ fn check_output(
     }
     for message in &output.messages {
         let (last_term, last_index) = me.last_entry();
-        let body = match (&reply, &new.role, input) {
+        let body = match (&reply, &new.role, &message.body) {
             (Some(reply), ..) => reply.clone(),
-            (None, Role::Candidate { .. }, Input::Timeout) => {
+            (None, Role::Candidate { .. } | Role::Leader { .. }, Body::RequestVote { .. }) => {
                 Body::RequestVote { last_term, last_index }
             }
-            (None, Role::Leader { followers }, _) if followers.contains_key(&message.to) => {
-                let prev_index = followers[&message.to].next_index - 1;
-                let lacking = new.durable.log.iter().skip(prev_index).cloned();
-                let entries = lacking.take(code::MAX_ENTRIES.max(1)).collect();
+            (None, Role::Leader { followers }, Body::AppendEntries { entries, .. }) => {
+                let follower = followers.get(&message.to).ok_or("the receiver is no follower")?;
+                let prev_index = follower.next_index - 1;
+                // The leader chooses the size of a batch, but must send a lacking entry.
+                let size = entries.len().clamp(1, code::MAX_ENTRIES);
+                let entries = new.durable.log.iter().skip(prev_index).take(size).cloned().collect();
                 let (prev_term, commit) = (me.term_at(prev_index), me.commit_index);
                 Body::AppendEntries { prev_index, prev_term, entries, commit }
             }
             _ => return expect("a message", Some(message), None),
         };
-        expect(
-            "a message",
-            message,
-            &Message { from: new.id, to: message.to, term: me.term, body },
-        )?;
+        let due = Message { from: new.id, to: message.to, term: me.term, body };
+        expect("a message", message, &due)?;
     }
     Ok(())
 }
@@ -259,13 +274,30 @@ fn others(node: &Node<Command>) -> Vec<Id> {
 
 type Checked<T = ()> = Result<T, String>;
 
-fn expect<T: PartialEq + std::fmt::Debug>(what: &str, found: T, due: T) -> Checked {
+/// Compares the code with the model.
+fn compare<T: PartialEq + Debug>(what: &str, found: T, due: T) -> Checked {
     if found == due {
         return Ok(());
     }
     Err(format!(
         "code and model differ in {what}. Either may be wrong.\ncode:  {found:?}\nmodel: {due:?}"
     ))
+}
+
+/// Checks an expectation of this test, about something that the model leaves out.
+fn expect<T: PartialEq + Debug>(what: &str, found: T, due: T) -> Checked {
+    if found == due {
+        return Ok(());
+    }
+    Err(format!("code and test differ in {what}.\ncode: {found:?}\ntest: {due:?}"))
+}
+
+/// Turns a panic into an error, so that it is reported with the steps that lead to it.
+fn catch_panic<T>(step: impl FnOnce() -> Checked<T>) -> Checked<T> {
+    panic::catch_unwind(panic::AssertUnwindSafe(step)).unwrap_or_else(|panic| {
+        let why = panic.downcast_ref::<String>().map(String::as_str);
+        Err(format!("this step panics: {}", why.or(panic.downcast_ref().copied()).unwrap_or("?")))
+    })
 }
 
 // 3. The property test.
@@ -307,12 +339,8 @@ fn run(servers: usize, events: &[(Id, Event)]) -> Checked<bool> {
     let mut nodes: Vec<_> = (0..servers).map(|id| Node::new(id, servers, <_>::default())).collect();
     let mut network: Vec<Message> = Vec::new();
     // The bounds limit only a search, and not `next_state`.
-    let raft = Raft {
-        servers: vec![Server::default(); servers],
-        candidates: 0,
-        max_term: 0,
-        max_index: 0,
-    };
+    let empty = vec![Server::default(); servers];
+    let raft = Raft { servers: empty, candidates: 0, max_term: 0, max_index: 0 };
     let mut model =
         Mapping { state: raft.init_states().remove(0), raft, supporters: <_>::default() };
     let (mut trace, mut has_committed) = (Vec::new(), false);
@@ -329,7 +357,7 @@ fn run(servers: usize, events: &[(Id, Event)]) -> Checked<bool> {
                 Input::Receive(if stays { network[at].clone() } else { network.remove(at) })
             }
         };
-        let result = step(&mut nodes[id], &mut model, &input);
+        let result = catch_panic(|| step(&mut nodes[id], &mut model, &input));
         trace.push((id, input));
         network.extend(result.map_err(|why| counterexample(servers, &trace) + &why)?);
         has_committed |= nodes[id].role == Role::Follower && nodes[id].commit_index > 0;

@@ -1,5 +1,8 @@
 //! The thread pool: Stateright searches the model. Then proptest draws programs, loom explores
 //! their schedules, and the model follows the start and the end of each task and of each worker.
+//!
+//! The stand-ins for `std` cannot run `mpsc`, scoped threads, timeouts, a lock or an atomic in a
+//! `static`, or more threads than workers. The code may bound its queue, but no check tests that.
 
 // The code is compiled unchanged. It finds this crate under the name `std`, and so gets loom's
 // threads and locks, with the rest of the real `std`.
@@ -8,12 +11,13 @@ extern crate std as real;
 pub use real::*;
 pub mod sync {
     pub use crate::Condvar;
-    pub use loom::sync::{Mutex, MutexGuard, atomic};
-    pub use real::sync::{Arc, PoisonError};
+    pub use loom::sync::{Mutex, MutexGuard, RwLock, atomic};
+    pub use real::sync::{Arc, LockResult, PoisonError, Weak};
 }
 pub mod thread {
+    pub use crate::{Builder, spawn};
     pub use loom::thread::{JoinHandle, yield_now};
-    pub use {crate::spawn, real::thread::panicking};
+    pub use real::thread::{Result, available_parallelism, panicking};
 }
 
 #[path = "../../../impls/small/src/thread_pool.rs"]
@@ -46,7 +50,7 @@ fn the_model_is_safe() {
 const MODEL: ThreadPool = ThreadPool { workers: 0, capacity: usize::MAX, max_tasks: usize::MAX };
 
 // loom runs all its threads on one real thread, and switches only before its own operations. So its
-// threads share these variables, and a task starts right after its worker has unlocked the queue.
+// threads share these variables.
 thread_local! {
     static STATE: RefCell<State> = RefCell::default();
     static TRACE: RefCell<Vec<String>> = RefCell::default();
@@ -69,16 +73,22 @@ fn record(what: &str) {
     TRACE.with_borrow_mut(|trace| trace.push(format!("{who} {what}")));
 }
 
+/// Takes the recorded steps. A step that repeats, as in a loop, is shown once with its count.
+fn numbered_steps() -> String {
+    let line = |(number, steps): (u32, &[String])| match steps.len() {
+        1 => format!("{number:>4}  {}\n", steps[0]),
+        count => format!("{number:>4}  {} ({count} times)\n", steps[0]),
+    };
+    (1..).zip(TRACE.take().chunk_by(String::eq)).map(line).collect()
+}
+
 /// Runs some code. If it is the first to panic, saves the steps so far as the counterexample.
 fn watch(code: impl FnOnce()) {
     let Err(panic) = panic::catch_unwind(panic::AssertUnwindSafe(code)) else { return };
     let why = panic.downcast_ref::<String>().map(String::as_str);
     let why = why.or(panic.downcast_ref().copied()).unwrap_or("a panic");
     let why = if why.starts_with("deadlock") { "deadlock: every thread waits" } else { why };
-    let mut trace = TRACE.take();
-    trace.dedup(); // An endless loop repeats its step.
-    let steps = (1..).zip(trace).map(|(number, step)| format!("{number:>4}  {step}\n"));
-    let text = format!("counterexample:\n{}{why}", steps.collect::<String>());
+    let text = format!("counterexample:\n{}{why}", numbered_steps());
     FAILURE.set(FAILURE.take().or(Some(text)));
 }
 
@@ -88,6 +98,22 @@ fn follow(what: &str, action: Action) {
     let state = STATE.with_borrow(State::clone);
     let refuse = || panic!("{DIFFER}\nthe model refuses {action:?} in {state:?}");
     STATE.set(MODEL.next_state(&state, action).unwrap_or_else(refuse));
+}
+
+/// Lets the other idle workers of the model take the waiting tasks that are older than `task`.
+///
+/// The test sees when a task starts to run, but not when it leaves the queue. So if worker `id`
+/// passes over a task, another worker must have taken that task, and must run it next.
+fn pass_over_older_tasks(id: Id, task: Task) {
+    STATE.with_borrow_mut(|state| {
+        for other in (0..state.workers.len()).filter(|&other| other != id) {
+            if state.queue.front().is_some_and(|&oldest| oldest < task)
+                && let Some(next) = MODEL.next_state(state, Action::Start(other))
+            {
+                *state = next;
+            }
+        }
+    });
 }
 
 /// Starts a worker's thread, whose end is an action of the model.
@@ -100,17 +126,45 @@ pub fn spawn(work: impl FnOnce() + 'static) -> loom::thread::JoinHandle<()> {
     loom::thread::spawn(move || {
         WORKER.with(|own| own.set(Some(id)));
         work();
+        pass_over_older_tasks(id, Task::MAX);
         follow("ends", Action::End(id));
     })
+}
+
+/// A builder of threads that ignores its options.
+#[derive(Default)]
+pub struct Builder;
+
+impl Builder {
+    pub fn new() -> Self {
+        Self
+    }
+
+    pub fn name(self, _: String) -> Self {
+        self
+    }
+
+    pub fn stack_size(self, _: usize) -> Self {
+        self
+    }
+
+    pub fn spawn(self, work: impl FnOnce() + 'static) -> io::Result<thread::JoinHandle<()>> {
+        Ok(spawn(work))
+    }
 }
 
 /// Runs the `body` of a task, between its start and its finish in the model.
 fn run_task(task: Task, body: impl FnOnce()) {
     let id = WORKER.with(Cell::get).expect("only a worker may run a task");
-    let is_running = |worker: &Worker| matches!(worker, Worker::Running(_));
-    OVERLAPS
-        .set(OVERLAPS.get() + u64::from(STATE.with_borrow(|it| it.workers.iter().any(is_running))));
-    follow(&format!("starts task {task}"), Action::Start(id));
+    let workers = STATE.with_borrow(|state| state.workers.clone());
+    if workers[id] == Worker::Idle {
+        let overlaps = workers.iter().any(|worker| matches!(worker, Worker::Running(_)));
+        OVERLAPS.set(OVERLAPS.get() + u64::from(overlaps));
+        pass_over_older_tasks(id, task);
+        follow(&format!("starts task {task}"), Action::Start(id));
+    } else {
+        record(&format!("starts task {task}"));
+    }
     let due = STATE.with_borrow(|state| state.workers[id]);
     assert!(due == Worker::Running(task), "{DIFFER}\nin the model it is {due:?}");
     body();
@@ -118,7 +172,7 @@ fn run_task(task: Task, body: impl FnOnce()) {
 }
 
 /// A condition variable of loom that can also wake spuriously.
-#[derive(Default)]
+#[derive(Debug, Default)]
 pub struct Condvar(loom::sync::Condvar);
 
 impl ops::Deref for Condvar {
@@ -130,6 +184,10 @@ impl ops::Deref for Condvar {
 }
 
 impl Condvar {
+    pub fn new() -> Self {
+        Self::default()
+    }
+
     pub fn wait<'a, T>(&self, guard: MutexGuard<'a, T>) -> LockResult<MutexGuard<'a, T>> {
         let is_spurious = WAKES_SPURIOUSLY.take();
         record(if is_spurious { "sleeps, and wakes spuriously" } else { "sleeps" });

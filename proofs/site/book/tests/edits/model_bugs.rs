@@ -17,7 +17,11 @@ pub(crate) const CASES: &[Case] = &[
     case("mutex", "a woken thread drops the mark", Violates("no wake-up is lost"))
         .model(&[("Unlocked) => (Holding, Contended)", "Unlocked) => (Holding, Locked)")]),
     case("mutex", "sleeps without comparing", Violates("no wake-up is lost"))
-        .model(&[("(Waiting, Wait, Contended)", "(Waiting, Wait, _)")]),
+        .model(&[("Wait, Contended)", "Wait, _)")]),
+    case("mutex", "a spin lock stays locked", Violates("the word says whether the lock is held"))
+        .model(&[("(Idle, Unlocked)", "(Idle, word)"), ("Wait, Contended)", "Wait, _) if false")]),
+    case("mutex", "`try_lock` waits", Violates("`try_lock` takes a free lock or returns"))
+        .model(&[("Take, _) => (Idle, word)", "Take, _) => (Contending, word)")]),
 
     case("counter", "a stale sum", Violates("a reply has the latest count"))
         .model(&[("new.ok_or(count)",
@@ -25,7 +29,7 @@ pub(crate) const CASES: &[Case] = &[
     case("counter", "tests the old count", Violates("the count stays within the limit"))
         .model(&[("count.checked_add(amount).filter(|&sum| sum <= self.limit)",
             "Some(count + amount % 3).filter(|_| amount < 3 && count < self.limit)")]),
-    case("counter", "the sum wraps", Violates("a call adds all or nothing"))
+    case("counter", "the sum wraps", Violates("no update is lost"))
         .model(&[("count.checked_add(amount)", "Some(count.wrapping_add(amount))")]),
     case("counter", "stops below the limit", Violates("a call that fits is not refused"))
         .model(&[("sum <= self.limit", "sum < self.limit")]),
@@ -38,6 +42,8 @@ pub(crate) const CASES: &[Case] = &[
         .model(&[("pop_front()", "pop_back()")]),
     case("thread_pool", "abandons the queue", Violates("no task waits once a worker has ended"))
         .model(&[("state.is_closed && state.queue.is_empty()", "state.is_closed")]),
+    case("thread_pool", "one busy worker", Violates("an idle worker can start a waiting task"))
+        .model(&[("Start(id) if is_idle(id)", "Start(id) if (0..self.workers).all(is_idle)")]),
 
     case("paxos", "breaks a promise", Violates(AGREEMENT))
         .model(&[("require(proposal.ballot >= acceptors[from].promised)?;", "")]),
@@ -65,13 +71,16 @@ pub(crate) const CASES: &[Case] = &[
         .model(&[("if me.term_at(index) != term {", "if true {")]),
     case("raft", "an unclamped commit", Violates(COMPLETE))
         .model(&[("leader_commit.min(index)", "leader_commit.min(follower.log.len())")]),
+    case("raft", "a leader does not save its log", Violates("all servers commit the same entries"))
+        .model(&[("commit_index: 0,",
+            "log: if self.servers[id].leads() { vec![] } else { self.servers[id].log.clone() },")]),
     case("raft", "a stale acknowledgement", Violates(MAJORITY)).model(&[
         (REPLIES, "self.sent.iter().any(|it| it.from == from"),
         ("awaits(to, Role::Leader)", "true"),
     ]),
 
     case("hash_ring", "does not wrap around", Violates("a member owns each key"))
-        .model(&[("state.ring().min_by_key(", "state.ring().filter(|it| it.0 >= key).min_by_key(")]),
+        .model(&[(".min_by_key(", ".filter(|it| it.0 >= key).min_by_key(")]),
     case("hash_ring", "strictly after", Violates("a key on a point goes to a node there"))
         .model(&[("self.circle - key)", "self.circle - key - 1)")]),
     case("hash_ring", "the size of the ring breaks ties",

@@ -9,6 +9,8 @@ mod copy;
 #[path = "../../../../small/src/edits/mod.rs"]
 mod edits;
 mod model_bugs;
+mod pair_bugs;
+mod variants;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,8 +20,13 @@ use std::{env, fs};
 use bisim_test_support::output;
 use case::{Case, Expected, case};
 
-/// The tables of cases. [`cases`] adds the seeded edits of `proofs/small`.
-const TABLES: &[&[Case]] = &[model_bugs::CASES];
+/// The tables of cases. [`cases`] adds the seeded edits of `proofs/small`, and the manual's case.
+const TABLES: &[&[Case]] = &[model_bugs::CASES, pair_bugs::CASES, variants::CASES];
+
+/// The settings with which the workspace builds the tour. They make a rebuild quick.
+const TOUR_PROFILE: &str = "[profile.release.package]
+triples = { opt-level = 1, incremental = true, debug-assertions = true, overflow-checks = true }
+";
 
 const MODEL_TEST: &str = "the_model_is_safe";
 const CODE_TEST: &str = "the_code_follows_the_model";
@@ -47,6 +54,7 @@ fn selection() -> Option<String> {
 
 fn cases() -> Vec<Case> {
     let mut cases = TABLES.concat();
+    cases.extend(variants::worked_extension(read("docs/one-pair.md").leak()));
     for file in edits::FILES {
         cases.extend(file.edits.iter().map(|edit| {
             case(file.name, edit.slug, Expected::Fails("")).code(vec![(edit.from, edit.to)].leak())
@@ -85,63 +93,73 @@ fn cargo(folder: &Path, seed: u32, arguments: &[&str]) -> (Option<i32>, String) 
     (result.status.code(), text)
 }
 
-/// Builds only the test program of one pair, and runs one of its tests.
-fn run_test(folder: &Path, pair: &str, test: &str, seed: u32) -> (Option<i32>, String) {
-    cargo(folder, seed, &["test", "--release", &format!("--test=tour_{pair}"), test])
+/// Builds only one test program, and runs one of its tests.
+fn run_test(folder: &Path, program: &str, test: &str, seed: u32) -> (Option<i32>, String) {
+    cargo(folder, seed, &["test", "--release", "--test", program, test])
 }
 
-#[test]
-fn each_triple_passes_in_an_empty_crate() {
-    if selection().is_some() {
-        return;
+/// Writes a file. One that is already right keeps its time, so cargo does not build it again.
+fn write(path: PathBuf, text: &str) {
+    if !fs::read_to_string(&path).is_ok_and(|old| old == text) {
+        fs::create_dir_all(path.parent().expect("it has a folder")).expect("it can be created");
+        fs::write(path, text).expect("the file can be written");
     }
-    let folder = root().join("target/tmp/triples");
-    let write = |path: &str, text: &str| {
-        fs::create_dir_all(folder.join(path).parent().unwrap()).unwrap();
-        fs::write(folder.join(path), text).unwrap();
-    };
-    // The manual gives these dependencies.
+}
+
+/// Creates a crate with the dependencies that the manual gives.
+fn write_crate(folder: &Path, profile: &str) {
     let page = read("docs/one-pair.md");
     let tables = page.split("```toml\n").filter_map(|rest| rest.split("```").next());
-    let dependencies = tables.skip(1).find(|table| table.contains("loom")).unwrap();
+    let dependencies = tables.skip(1).find(|it| it.contains("loom")).expect("the page has them");
     let package = "[workspace]\n[package]\nname = \"triples\"\nedition = \"2024\"\n";
-    write("Cargo.toml", &format!("{package}{dependencies}"));
-    write("src/lib.rs", "");
-    for name in pairs() {
-        let mut test = read(&format!("proofs/tour/tests/{name}.rs"));
-        for (from, module) in [("impls", "code"), ("models", "model")] {
-            let (from, to) = (format!("{from}/small/src/{name}.rs"), format!("{name}/{module}.rs"));
-            write(&format!("tests/{to}"), &read(&from));
-            test = test.replace(&format!("../../../{from}"), &to);
-        }
-        write(&format!("tests/{name}.rs"), &test);
+    write(folder.join("Cargo.toml"), &format!("{package}{dependencies}{profile}"));
+    write(folder.join("src/lib.rs"), "");
+}
+
+/// Copies the three files of a case into that crate, as the manual says.
+fn write_triple(folder: &Path, case: &Case) {
+    let (name, files, tests) = (case.pair, edited_files(case), folder.join("tests"));
+    let mut test = files[&format!("proofs/tour/tests/{name}.rs")].clone();
+    for (from, module) in [("impls", "code"), ("models", "model")] {
+        let (from, to) = (format!("{from}/small/src/{name}.rs"), format!("{name}/{module}.rs"));
+        write(tests.join(&to), &files[&from]);
+        test = test.replace(&format!("../../../{from}"), &to);
     }
-    let (code, text) = cargo(&folder, 0, &["test", "--release"]);
-    assert!(code == Some(0) && text.matches("2 passed").count() == pairs().len(), "{text}");
+    write(tests.join(format!("{name}.rs")), &test);
 }
 
 #[test]
-fn the_tour_fails_exactly_if_a_line_is_wrong() {
-    let folder = root().join("target/tmp/tour");
+fn each_triple_and_each_case_gives_its_result_in_an_empty_crate() {
+    let folder = root().join("target/tmp/triples");
     let title = |case: &Case| format!("{}: {}", case.pair, case.name);
     let mut cases = cases();
     cases.retain(|case| selection().is_none_or(|part| title(case).contains(&part)));
     assert!(!cases.is_empty(), "TOUR_CASES must be a part of a title, as in `raft: Figure 8`");
     // A replacement that no longer applies fails here, before the first build.
-    let files: Vec<_> = cases.iter().map(edited_files).collect();
+    cases.iter().map(edited_files).for_each(drop);
+    if selection().is_none() {
+        check_unchanged_triples(&folder);
+    }
 
+    write_crate(&folder, TOUR_PROFILE);
     let mut wrong = Vec::new();
-    for (case, files) in cases.iter().zip(files) {
-        copy::update(&root(), &folder, &files);
+    for case in &cases {
+        write_triple(&folder, case);
         let result = check_case(&folder, case);
         println!("{}: {}", title(case), if result.is_ok() { "ok" } else { "WRONG" });
         let report = |text| format!("{} must give {:?}:\n{text}", title(case), case.expected);
         wrong.extend(result.err().map(report));
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    if selection().is_none() {
-        check_command(&folder, &cases);
+}
+
+fn check_unchanged_triples(folder: &Path) {
+    write_crate(folder, "");
+    for pair in pairs() {
+        write_triple(folder, &case(pair.leak(), "unchanged", Expected::Passes));
     }
+    let (code, text) = cargo(folder, 0, &["test", "--release"]);
+    assert!(code == Some(0) && text.matches("2 passed").count() == pairs().len(), "{text}");
 }
 
 /// Runs the tests that a case needs. Returns the output of a run with the wrong result.
@@ -165,8 +183,12 @@ fn check_case(folder: &Path, case: &Case) -> Result<(), String> {
     }
 }
 
-/// Checks the exit codes and the output of `cargo tour`, and that no seed gives a false alarm.
-fn check_command(folder: &Path, cases: &[Case]) {
+#[test]
+fn the_tour_fails_exactly_if_a_line_is_wrong() {
+    if selection().is_some() {
+        return;
+    }
+    let (folder, cases) = (&root().join("target/tmp/tour"), cases());
     let in_model = cases.iter().find(|case| matches!(case.expected, Expected::Violates(_)));
     let in_code = pairs().into_iter().map(|pair| {
         let fails = |case: &&Case| matches!(case.expected, Expected::Fails(_));
@@ -181,7 +203,7 @@ fn check_command(folder: &Path, cases: &[Case]) {
     copy::update(&root(), folder, &BTreeMap::new());
     for pair in pairs() {
         for seed in 1..20 {
-            let (code, text) = run_test(folder, &pair, CODE_TEST, seed);
+            let (code, text) = run_test(folder, &format!("tour_{pair}"), CODE_TEST, seed);
             assert_eq!(code, Some(0), "a false alarm with seed {seed}:\n{text}");
         }
     }

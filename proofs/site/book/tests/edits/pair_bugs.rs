@@ -1,0 +1,89 @@
+//! Seeded bugs that are in a model and its code alike, and bugs of the code with a required report.
+
+use crate::case::Expected::{Fails, Violates};
+use crate::case::{Case, Replacements, case};
+
+const MODEL_TIMEOUT: &str = "require(!me.leads())?;";
+const CODE_TIMEOUT: &str = "if matches!(self.role, Role::Leader { .. }) {";
+const EXCHANGE: &str = "self.count.compare_exchange_weak(old, new, SeqCst, SeqCst)";
+const LOAD_THEN_STORE: Replacements = &[(EXCHANGE, "Ok(self.count.store(new, SeqCst))")];
+
+#[rustfmt::skip]
+pub(crate) const CASES: &[Case] = &[
+    case("raft", "a leader takes back an entry", Violates("a leader only appends to its log"))
+        .model(&[(MODEL_TIMEOUT, "if me.leads() {
+            let log = me.log[..me.log.len().saturating_sub(1).max(me.commit_index)].to_vec();
+            require(me.last_entry().0 == me.term)?;
+            return Some(self.after(id, Server { log, ..me.clone() }, []));
+        }")])
+        .code(&[(CODE_TIMEOUT, "if let Role::Leader { .. } = self.role {
+            if self.last_entry() > (self.durable.term, self.commit_index) {
+                self.durable.log.pop();
+            }")]),
+    case("raft", "a leader resigns and forgets its vote", Violates("a term has at most one leader"))
+        .model(&[(MODEL_TIMEOUT, "if me.leads() {
+            let follower = Server { role: Role::Follower, voted_for: None, ..me.clone() };
+            return Some(self.after(id, follower, []));
+        }")])
+        .code(&[(CODE_TIMEOUT, "if let Role::Leader { .. } = self.role {
+            (self.role, self.durable.voted_for) = (Role::Follower, None);")]),
+    case("raft", "half is a quorum", Fails("code and model both violate \""))
+        .model(&[("count() > self.servers.len() / 2", "count() * 2 >= self.servers.len()")])
+        .code(&[
+            ("count > servers / 2", "count * 2 >= servers"),
+            ("(self.servers - 1) / 2", "self.servers / 2"),
+        ]),
+    case("raft", "a panic", Fails("this step panics: attempt to subtract"))
+        .code(&[("old_next.saturating_sub(step)", "(old_next - step - 1)")]),
+
+    case("paxos", "half is a quorum", Fails("both violate \"at most one value is chosen\""))
+        .model(&[("count > self.acceptors / 2", "count * 2 >= self.acceptors")])
+        .code(&[("count > nodes / 2", "count * 2 >= nodes")]),
+    case("paxos", "a panic", Fails("this step panics: no vote"))
+        .code(&[("highest.map_or(&*wanted, |vote| &vote.value)",
+            "highest.expect(\"no vote\").value")]),
+
+    case("hash_ring", "the older node wins a tie", Violates("the order of joining does not matter"))
+        .model(&[
+            ("pub points: Vec<usize>,", "pub points: Vec<usize>, pub joined: Vec<Id>,"),
+            ("points: vec![0; self.nodes],", "points: vec![0; self.nodes], joined: vec![],"),
+            ("next.points[node] = points;", "next.points[node] = points;
+                next.joined.extend((state.points[node] == 0).then_some(node));
+                next.joined.retain(|&it| next.points[it] > 0);"),
+            ("(distance(position), node)",
+                "(distance(position), state.joined.iter().position(|&it| it == node))"),
+        ])
+        .code(&[
+            ("    hash: H,", "hash: H, joined: Vec<String>,"),
+            ("BTreeMap::new(), hash", "BTreeMap::new(), joined: vec![], hash"),
+            ("self.remove(node);", "self.remove(node); self.joined.retain(|it| it != node);
+                self.joined.push(node.to_owned());"),
+            ("let (_, node) = next", "let (at, _) = next"),
+            ("Some(node)",
+                "Some(self.joined.iter().find(|&it| self.points.contains(&(*at, it.clone())))?)"),
+        ]),
+    case("hash_ring", "a hash of 32 bits", Fails("the owner of position"))
+        .code(&[("(self.hash)(key)", "(self.hash)(key) as u32 as u64")]),
+    case("hash_ring", "one label for all points", Fails("a hash of its own"))
+        .code(&[("&index.to_le_bytes()", "&[]")]),
+
+    case("counter", "writes without comparing", Violates("no update is lost"))
+        .model(&[(" if old == count", "")])
+        .code(LOAD_THEN_STORE),
+    case("counter", "loads and then stores", Fails("this call finds the count"))
+        .code(LOAD_THEN_STORE),
+    case("counter", "tests and then adds", Fails("this call finds the count"))
+        .code(&[(EXCHANGE, "Ok(0)"), ("return Ok(new)", "{
+            let change = new.wrapping_sub(old);
+            return Ok(self.count.fetch_add(change, SeqCst).wrapping_add(change));
+        }")]),
+
+    case("mutex", "repeats a step", Fails("(2 times)"))
+        .code(&[("atomic_wait::wait(&self.state, CONTENDED);",
+            "for _ in 0..2 { self.state.swap(CONTENDED, Acquire); } break;")]),
+    case("mutex", "trusts a weak exchange", Fails("fails spuriously")).code(&[
+        ("compare_exchange(UNLOCKED, LOCKED, Acquire, Relaxed).ok()?;",
+            "compare_exchange_weak(UNLOCKED, LOCKED, Acquire, Relaxed)
+                .or_else(|found| if found == UNLOCKED { Ok(0) } else { Err(()) }).ok()?;"),
+    ]),
+];

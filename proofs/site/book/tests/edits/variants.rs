@@ -1,0 +1,87 @@
+//! Correct changes that a reader may make to the code. The tour must accept them.
+
+use crate::case::Expected::{Fails, Passes};
+use crate::case::{Case, Replacements, case};
+
+const MARK: &str = "while self.state.swap(CONTENDED, Acquire) != UNLOCKED {";
+const CONDVAR: &str = "changed: Condvar,";
+
+#[rustfmt::skip]
+pub(crate) const CASES: &[Case] = &[
+    case("mutex", "spins as std does", Passes).code(&[(MARK, "
+        let spin = || {
+            let mut loads = (0..=100).map(|_| { std::hint::spin_loop(); self.state.load(Relaxed) });
+            loads.find(|&state| state != LOCKED).unwrap_or(LOCKED)
+        };
+        let mut state = spin();
+        if state == UNLOCKED {
+            match self.state.compare_exchange(UNLOCKED, LOCKED, Acquire, Relaxed) {
+                Ok(_) => return Guard { mutex: self, access: PhantomData },
+                Err(found) => state = found,
+            }
+        }
+        while state == CONTENDED || self.state.swap(CONTENDED, Acquire) != UNLOCKED {"),
+        ("wait(&self.state, CONTENDED);", "wait(&self.state, CONTENDED); state = spin();"),
+    ]),
+    case("mutex", "tries three times", Passes)
+        .code(&[("= self.try_lock()", "= (0..3).find_map(|_| self.try_lock())")]),
+    case("mutex", "a weak exchange", Passes).code(&[("compare_exchange", "compare_exchange_weak")]),
+    case("mutex", "wakes all", Passes).code(&[("wake_one", "wake_all")]),
+
+    case("counter", "loads again after a failure", Passes)
+        .code(&[("Err(current) => old = current", "Err(_) => old = self.get()")]),
+
+    case("thread_pool", "counts its tasks", Passes).code(&[
+        (CONDVAR, "changed: Condvar, started: std::sync::atomic::AtomicUsize,"),
+        ("let mut result =",
+            "self.started.fetch_add(1, std::sync::atomic::Ordering::Relaxed); let mut result ="),
+    ]),
+    case("thread_pool", "bounds its queue", Passes).code(&[
+        (CONDVAR, "changed: Condvar, room: Condvar,"),
+        ("self.shared.lock().tasks",
+            "self.shared.room.wait_while(self.shared.lock(), |it| it.tasks.len() >= 2)
+                .unwrap().tasks"),
+        ("let mut result =", "self.room.notify_one(); let mut result ="),
+    ]),
+    case("thread_pool", "`Condvar::new` and `thread::Builder`", Passes).code(&[
+        ("Arc::default()", "Arc::new(Shared { queue: Mutex::default(), changed: Condvar::new() })"),
+        ("thread::spawn(move || shared.work())",
+            "thread::Builder::new().name(\"worker\".into()).spawn(move || shared.work()).unwrap()"),
+    ]),
+
+    case("paxos", "broadcasts in reverse order", Passes)
+        .code(&[("(0..self.nodes)", "(0..self.nodes).rev()")]),
+    case("paxos", "sends no refusals", Passes)
+        .code(&[("self.message(from, self.durable.promised, Body::Refused)", "")]),
+
+    case("raft", "broadcasts in reverse order", Passes)
+        .code(&[("(0..self.servers)", "(0..self.servers).rev()")]),
+    case("raft", "probes with one entry", Passes).code(&[(".take(MAX_ENTRIES)",
+        ".take(if followers[&to].match_index < prev_index { 1 } else { MAX_ENTRIES })")]),
+
+    case("hash_ring", "labels its points with text", Passes)
+        .code(&[("&index.to_le_bytes()", "format!(\"#{index}\").as_bytes()")]),
+];
+
+/// Returns the two stages of the extension in `docs/one-pair.md`, which has a diff of the code, the
+/// failure that it causes, and a diff of the test.
+pub(crate) fn worked_extension(page: &'static str) -> [Case; 2] {
+    let blocks = |fence| page.split(fence).skip(1).filter_map(|rest| rest.split("\n```").next());
+    let diffs: Vec<_> = blocks("```diff\n").map(replacements).collect();
+    let [code, test] = diffs[..] else { panic!("the page must have two diffs") };
+    let failure = blocks("```text\n").last().expect("the page shows the failure");
+    let why = failure.lines().find(|line| line.contains("differ")).expect("it is a difference");
+    [
+        case("raft", "a no-op entry without its mapping", Fails(why)).code(code),
+        Case { test, ..case("raft", "a no-op entry", Passes).code(code) },
+    ]
+}
+
+/// Returns the old and the new text of each hunk of a diff.
+fn replacements(diff: &str) -> Replacements {
+    let without = |sign: char, hunk: &str| -> &'static str {
+        let lines = hunk.lines().filter(|line| !line.starts_with(sign));
+        lines.map(|line| &line[1..]).collect::<Vec<_>>().join("\n").leak()
+    };
+    Vec::from_iter(diff.split("@@\n").map(|hunk| (without('+', hunk), without('-', hunk)))).leak()
+}
