@@ -134,6 +134,12 @@ impl Model for Counter {
                     reply.is_ok() || !(0..=counter.limit.into()).contains(&wanted)
                 })
             }),
+            // A reply that came from a later read could include the changes of other calls.
+            Property::always("a write decides its call's reply", |counter: &Self, state| {
+                counter.next_steps(state).into_iter().all(|((id, _), next)| {
+                    next.count == state.count || matches!(next.threads[id], Thread::Applied(_))
+                })
+            }),
             Property::sometimes("a thread loses a race", |_, State { count, threads, .. }| {
                 threads.iter().any(|it| matches!(it, Thread::Ready { old, .. } if old != count))
             }),

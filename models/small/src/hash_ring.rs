@@ -107,6 +107,12 @@ impl Model for HashRing {
                     (0..ring.circle).all(|key| ring.owner(state, key) == ring.owner(&other, key))
                 })
             }),
+            // The number of points is a node's weight, which decides its share of the keys.
+            Property::always("a node gets the points that it asks for", |ring: &Self, state| {
+                ring.next_steps(state).iter().all(|(change, next)| {
+                    next.ring().filter(|&(_, node)| node == change.node).count() == change.points
+                })
+            }),
             Property::sometimes("two nodes collide", |_, state: &State| state.has_collision()),
         ]
     }

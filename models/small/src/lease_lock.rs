@@ -207,8 +207,10 @@ impl LeaseLock {
         let Some((id, token)) = abandoned else { return true };
         let mut state = state.clone();
         state.clients[id].has_asked = false;
+        // Another client may keep asking for the lock meanwhile.
+        let rival = Action::Grant((id + 1) % self.clients, token + 1);
         for _ in 0..self.ttl {
-            for action in [Action::Ask(id), Action::Renew(id, token), Action::Tick] {
+            for action in [Action::Ask(id), Action::Renew(id, token), rival, Action::Tick] {
                 state = self.next_state(&state, action).unwrap_or(state);
             }
         }

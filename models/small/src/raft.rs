@@ -185,6 +185,12 @@ impl Model for Raft {
             Property::always("a majority has all committed entries", |_, state: &State| {
                 state.is_majority(|id| state.servers[id].log.starts_with(&state.history.committed))
             }),
+            // If two logs in conflict refused each other, a majority might never elect a leader.
+            Property::always("of two servers, one can get the other's vote", |_, state: &State| {
+                let conflict =
+                    |a: &Server, b: &Server| a.log.iter().zip(&b.log).any(|(a, b)| a < b);
+                state.pairs().all(|(a, b)| !conflict(a, b) || can_vote(a, b) || can_vote(b, a))
+            }),
             // Bounds that never let two logs conflict would show little.
             Property::sometimes("a committed entry overrules another", |_, state: &State| {
                 state
@@ -342,6 +348,15 @@ impl History {
         let newly_committed = new.log.iter().take(new.commit_index).skip(self.committed.len());
         self.committed.extend(newly_committed);
     }
+}
+
+/// Returns whether `voter` would vote for `candidate` in a new term.
+fn can_vote(voter: &Server, candidate: &Server) -> bool {
+    let term = voter.term.max(candidate.term) + 1;
+    let body = Body::RequestVote { last_entry: candidate.last_entry() };
+    let servers = vec![Server { term, log: voter.log.clone(), ..Server::default() }; 2];
+    let sent = BTreeSet::from([Message { from: 1, term, body }]);
+    State { servers, sent, history: History::default() }.vote(0, 1).is_some()
 }
 
 /// Returns whether some server can still act on a message. Dropping the others only saves states.

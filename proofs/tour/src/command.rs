@@ -13,7 +13,7 @@ cargo tour                 checks eight models and their code, and shows a seede
 cargo tour NAME...         checks only these algorithms
 cargo tour NAME --explore  serves the model in Stateright's Explorer, on loopback
 The exit code is 2 if a check fails, 1 if the arguments are wrong, and 101 if the build fails.
-PROPTEST_RNG_SEED=7 draws other cases.";
+PROPTEST_RNG_SEED=7 draws other cases, and PROPTEST_CASES=5000 draws more.";
 
 const BEGINNING: &str =
     "Stateright searches each model. Then proptest runs the code, and the model follows each step.";

@@ -86,4 +86,18 @@ pub(crate) const CASES: &[Case] = &[
             "compare_exchange_weak(UNLOCKED, LOCKED, Acquire, Relaxed)
                 .or_else(|found| if found == UNLOCKED { Ok(0) } else { Err(()) }).ok()?;"),
     ]),
+
+    // The search finds these whatever the code does, so they change only the model.
+    case("counter", "the reply is a second read", Violates("a write decides its call's reply"))
+        .model(&[("Thread::Applied(Ok(new))", "total = new.into(); Thread::Called(Call::Get)")]),
+    case("hash_ring", "a weight stays", Violates("a node gets the points that it asks for"))
+        .model(&[("next.points[node] = points;",
+            "if points == 0 || state.points[node] == 0 { next.points[node] = points; }")]),
+    case("lease_lock", "a refusal restarts the timer", Violates("an abandoned lock becomes free"))
+        .model(&[("Action::Ask(id) => {",
+            "Action::Grant(..) if state.timer > 0 => next.timer = self.ttl,
+            Action::Ask(id) => {")]),
+    case("raft", "a vote needs length", Violates("of two servers, one can get the other's vote"))
+        .model(&[("last_entry >= me.last_entry()",
+            "last_entry.0 >= me.last_entry().0 && last_entry.1 >= me.log.len()")]),
 ];

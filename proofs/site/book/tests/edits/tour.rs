@@ -8,6 +8,7 @@ mod copy;
 #[allow(dead_code, unreachable_pub)]
 #[path = "../../../../small/src/edits/mod.rs"]
 mod edits;
+mod lease_bugs;
 mod model_bugs;
 mod pair_bugs;
 mod variants;
@@ -21,7 +22,8 @@ use bisim_test_support::output;
 use case::{Case, Expected, case};
 
 /// The tables of cases. [`cases`] adds the seeded edits of `proofs/small`, and the manual's case.
-const TABLES: &[&[Case]] = &[model_bugs::CASES, pair_bugs::CASES, variants::CASES];
+const TABLES: &[&[Case]] =
+    &[model_bugs::CASES, pair_bugs::CASES, lease_bugs::CASES, variants::CASES];
 
 /// The settings with which the workspace builds the tour. They make a rebuild quick.
 const TOUR_PROFILE: &str = "[profile.release.package]
