@@ -44,7 +44,7 @@ fn new_slots_without_phase_1() -> Bug {
         let Action::Phase2a { bal, slot, val } = *action else { return None };
         let proposed =
             |m: &Sent| matches!(m, Sent::TwoA { bal: b, slot: s, .. } if (*b, *s) == (bal, slot));
-        // It has led before, and has proposed in the first slot.
+        // A ballot that has proposed in slot 0 may use any later slot, whatever phase 1 found.
         let leads = |m: &Sent| matches!(m, Sent::TwoA { bal: b, slot: 0, .. } if *b == bal);
         if slot == 0 || slot >= model.slots || state.msgs.iter().any(proposed) {
             return None;
@@ -91,7 +91,7 @@ fn small_quorum() -> Bug {
         let small = MultiPaxos { quorums: [1, model.quorums[1]], ..model.clone() };
         matches!(action, Action::Phase2a { .. }).then(|| small.step(state, action))
     });
-    // A candidate counts one promise that nobody has given.
+    // The code's mutant forges one promise whenever a node becomes a candidate.
     let code = Code::on_event(|node, event| {
         let next = after(node, &event);
         let campaigns = event == Event::Fired(Timer::Election);

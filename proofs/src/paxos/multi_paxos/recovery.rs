@@ -1,4 +1,4 @@
-//! No dead state of Multi-Paxos nodes, and the bugs that harm only their progress.
+//! Checks that Multi-Paxos nodes make progress once faults end, and seeds bugs that prevent it.
 
 use bisim::consensus::Managed as _;
 use bisim::paxos::multi_paxos::{Members, Message, Node, Timer};
@@ -10,14 +10,13 @@ use crate::evidence::{Bug, known};
 use crate::shared::consensus::recovery::{CLAIM, of_cores};
 use crate::simulation::Rng;
 
-/// The check.
 pub(super) type Check = Recoveries<Acceptors>;
 type Code = NodeMutation<Node<u64>>;
 
 pub(super) struct Acceptors;
 
 scope! {
-    /// A cluster of nodes.
+    /// The size of the cluster, and of its batches, in the recovery check.
     Size {
         nodes: count("the number of nodes", (1, 7), [3; 3]),
         tight: flag("each message carries at most one command", false),

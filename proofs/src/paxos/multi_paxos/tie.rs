@@ -91,7 +91,7 @@ impl Tie for MultiPaxos {
                 shadow.has("one_b", elements![acc, bal])?;
                 (0..self.slots).zip(votes).try_for_each(|(slot, vote)| match *vote {
                     Some((b, val)) => shadow.has("one_b_vote", elements![acc, bal, slot, b, val]),
-                    // The guards of phase 2a notice a vote that the model has not reported.
+                    // If only the specification has a vote here, its guards of phase 2a detect it.
                     None => Ok(()),
                 })
             }

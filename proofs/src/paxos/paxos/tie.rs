@@ -91,7 +91,7 @@ impl Tie for Paxos {
         })
     }
 
-    /// Small ballots tend to come first, or the largest one would end the walk early.
+    /// Makes a random walk prefer low ballots. Starting the highest one would end the walk early.
     fn weight(_: &State, action: &Action) -> u64 {
         match action {
             Action::Phase1a { bal } => 1 + (32 >> bal),

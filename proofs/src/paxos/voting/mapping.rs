@@ -1,5 +1,7 @@
-//! The map from voting to consensus: the instance `C` of `Voting.tla`, whose theorem
-//! `Implementation` is checked on every edge.
+//! The refinement mapping from `voting` to `consensus`: the instance `C` of `Voting.tla`.
+//!
+//! The `VoteFor` that first completes a quorum for a value is `Choose`, and all else is a stutter
+//! step. Each transition compares the set of chosen values (the theorem `Implementation`).
 
 use bisim_models::common::{Parameter, Params, Preset, Spec};
 use bisim_models::paxos::consensus::{self, Consensus};
@@ -38,8 +40,8 @@ impl BoundedRefinement for VotingRefinesConsensus {
 }
 
 impl VotingRefinesConsensus {
-    /// The ballots in which a quorum may still vote for `val`, as far as promises and the votes
-    /// of the same ballot go.
+    /// Returns the ballots in which a quorum may still vote for `val`. Considers only the promises
+    /// and the votes in that ballot, and not whether `val` is safe.
     fn open_ballots(&self, state: &voting::State, val: ValueId) -> Vec<Ballot> {
         let constants = &self.voting.constants;
         let may_vote = |bal, acc: usize| {
@@ -64,8 +66,8 @@ impl VotingRefinesConsensus {
     fn other_value_is_locked(&self, state: &voting::State, action: &consensus::Action) -> bool {
         let consensus::Action::Choose { val } = *action;
         let open = self.open_ballots(state, val);
-        // The last vote below an open ballot is for another value in every quorum, whatever else
-        // the acceptors will promise.
+        // Let every acceptor promise the highest ballot. If `val` is still safe in no open ballot,
+        // earlier votes for another value rule it out.
         let mut promised = state.clone();
         let last = Some(self.voting.constants.max_ballot);
         promised.acceptors.iter_mut().for_each(|voter| voter.max_bal = last);
@@ -97,7 +99,7 @@ impl Refinement for VotingRefinesConsensus {
         self.voting.consensus(state.get())
     }
 
-    /// The vote that makes its value chosen, where it was not, is the step that chooses it.
+    /// Maps the vote that first makes its value chosen to `Choose`, and all else to no action.
     fn label(
         &self,
         before: &Untyped,
@@ -122,7 +124,7 @@ impl Refinement for VotingRefinesConsensus {
                      the ballots, unlike the published model",
             applies: |this: &Self, state, action| this.ballots_are_used_up(state.get(), action),
         }];
-        // With two ballots, a value that two acceptors voted for is chosen or in one ballot each.
+        // This exception takes votes in two ballots, and a third ballot that is still open.
         if self.voting.constants.max_ballot >= 2 {
             classes.push(Exception {
                 name: "another value is locked in",

@@ -2,18 +2,18 @@
 
 use bisim_models::raft::{Durable, Log};
 
-/// The states that may be on a node's disk, each with its line. The first is known to be durable.
+/// The states that a node's disk may hold, each with its trace line. The first is surely durable.
 #[derive(Default)]
 pub(super) struct Disk(pub(super) Vec<(usize, Durable)>);
 
 impl Disk {
-    /// Notes that the node's state at a line is durable.
+    /// Records that the node's state at trace line `line` is durable, and drops the older states.
     pub(super) fn confirm(&mut self, line: usize) {
         self.0.retain(|(written, _)| *written >= line);
     }
 
-    /// Returns the possible logs of a length, the latest first, each with the last line whose
-    /// entries it has for sure. The last resort is a write that the crash has cut short.
+    /// Returns the logs of `len` entries that the disk may hold, newest first, each with the last
+    /// trace line whose entries it surely has. Logs that a torn write leaves come last.
     pub(super) fn logs(&self, len: usize) -> Vec<(usize, Log)> {
         let whole = self.0.iter().rev().filter(|(_, durable)| durable.log.len() == len);
         let whole = whole.map(|(line, durable)| (*line, durable.log.clone()));

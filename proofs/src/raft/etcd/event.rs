@@ -70,7 +70,7 @@ pub(super) enum Status {
     Leader,
 }
 
-/// A message. `entries` is their number; in a snapshot it is the last index.
+/// A logged message. `entries` is the number of entries, or the last index of a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct Msg {
@@ -115,7 +115,7 @@ pub(super) struct Event {
     pub(super) nid: Id,
     pub(super) state: HardState,
     pub(super) role: Status,
-    /// The last index.
+    /// The last index of the node's log.
     pub(super) log: u64,
     /// The voters, and the outgoing ones of a joint configuration.
     pub(super) conf: [Vec<Id>; 2],
@@ -123,7 +123,7 @@ pub(super) struct Event {
     pub(super) prop: Option<Properties>,
 }
 
-/// A line of a logger.
+/// One JSON line of the logger's output, which may hold an event.
 #[derive(Deserialize)]
 struct Record {
     event: Option<Event>,
@@ -146,7 +146,7 @@ fn event(line: usize, text: &str) -> Result<Option<Event>, String> {
     let mut event = match record.event {
         Some(event) => event,
         None if record.nid.is_some() => json_line(line, text)?,
-        // Another message of the same logger.
+        // Skip an ordinary log message that is not a trace event.
         None if record.msg.is_string() && record.tag != "trace" => return Ok(None),
         None => return Err(format!("line {line}: missing field `event`")),
     };

@@ -74,7 +74,7 @@ impl Run {
         }
         self.node(i).request = None;
         match msg.kind {
-            // The step is taken at the response. Without one, the request counts as lost.
+            // The model receives a request only when the node responds. Otherwise it is lost.
             Kind::Vote | Kind::App | Kind::Heartbeat | Kind::Snap => {
                 self.node(i).request = Some((msg, event.state.commit));
             }
@@ -141,7 +141,7 @@ impl Run {
         expect("msg.logTerm", msg.log_term, term)
     }
 
-    /// A leader has appended what was proposed. It may have dropped a change of members.
+    /// Appends the leader's pending proposals in the model. etcd may drop a membership change.
     fn append_proposals(&mut self, i: ServerId, msg: &Msg) -> Outgoing {
         let (normal, changes) = std::mem::take(&mut self.node(i).proposed);
         let appended = msg.index.saturating_sub(self.last_index(i));
@@ -155,7 +155,7 @@ impl Run {
 
     fn answer_leader(&mut self, i: ServerId, j: ServerId, msg: &Msg) -> Outgoing {
         let (request, commit) = self.answered(i, msg, &[Kind::App, Kind::Heartbeat, Kind::Snap])?;
-        // An empty acknowledgement tells a deposed leader the term.
+        // The node responds to a deposed leader with an empty `AppResp` that carries the new term.
         if request.term < msg.term {
             expect("msg.type", msg.kind, Kind::AppResp)?;
             return expect("msg.index", msg.index, 0).map(|()| None);
@@ -169,8 +169,8 @@ impl Run {
         let is_old = request.kind == Kind::App && request.index < commit
             || request.kind == Kind::Snap && request.entries <= commit;
         let mut model = self.in_model(&request);
-        // The node ignores the request and acknowledges its commit index. In the model the request
-        // is lost, and an empty one at that index arrives, if the sender still has a use for that.
+        // etcd ignores a request below its commit index, and acknowledges that index. The model
+        // loses the request, and delivers an empty one at that index if the sender still leads.
         if is_old {
             expect("msg.index", msg.index, commit)?;
             if !self.leads(j, request.term) {
@@ -188,7 +188,7 @@ impl Run {
         Ok(response)
     }
 
-    /// Takes the request that a response answers.
+    /// Takes the pending request that `msg` responds to, with the commit index at its arrival.
     fn answered(&mut self, i: ServerId, msg: &Msg, kinds: &[Kind]) -> Result<(Msg, u64), Stop> {
         let request = self.node(i).request.take().filter(|(request, _)| {
             request.from == msg.to && request.term <= msg.term && kinds.contains(&request.kind)
@@ -200,7 +200,7 @@ impl Run {
         self.sent.get(msg)?.model.clone()
     }
 
-    /// Describes the latest of the most similar messages.
+    /// Returns the error for a `msg` that is not in flight. It names the most similar sent message.
     fn unsent(&self, msg: &Msg) -> Stop {
         let logged = to_value(msg);
         let similar = self.sent.iter().filter(|(other, _)| other.kind == msg.kind);

@@ -7,7 +7,7 @@ use super::disk::Disk;
 use super::event::{Event, Status};
 use super::run::{Node, Run, Stop, require};
 
-/// The number of writes that a crash can undo one by one.
+/// The maximum number of possible disk states that are kept for each node.
 const MOST_WRITES: usize = 64;
 
 impl Run {
@@ -56,7 +56,7 @@ impl Run {
                 msg.from != event.nid || !msg.is_promise() || sent.line <= survived
             });
         }
-        // The node stores its commit index. In the model only a snapshot does.
+        // etcd persists its commit index. The model restores one only from a snapshot, so set that.
         self.state.server_mut(i).durable =
             Durable { log: log.clone(), synced: len, snapshot: commit, ..voted.clone() };
         self.step(&Action::Restart { i })?;

@@ -1,4 +1,4 @@
-//! The run of the model that follows the events.
+//! Steps the Raft model through the events of an etcd trace.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -13,17 +13,17 @@ use super::event::{Event, Id, Msg, Name, Status};
 
 pub(super) const MERGE: &str = "merge the traces of all nodes, sorted by time";
 
-/// The reason why the run does not follow an event.
+/// The reason why validation stops at an event.
 pub(super) enum Stop {
     Violated(String),
-    /// This node has not sent the message that another receives.
+    /// The event receives a message that its sender, the given node, has not sent.
     Unsent(Id, String),
     /// The model cannot express the event.
     Undecided(String),
     Malformed(String),
 }
 
-/// The part of a node that the model does not have.
+/// The state of an etcd node that the model does not track.
 #[derive(Default)]
 pub(super) struct Node {
     /// `None` until the node takes part. The model has no step from candidate back to follower, so
@@ -33,16 +33,16 @@ pub(super) struct Node {
     pub(super) loads: bool,
     /// The request that the node handles, with the node's commit index when it arrived.
     pub(super) request: Option<(Msg, u64)>,
-    /// The normal entries and the changes of members that it is about to append.
+    /// The numbers of normal entries and of membership changes that the leader has yet to append.
     pub(super) proposed: (u64, u64),
-    /// Its vote for itself, until it sends it.
+    /// The candidate's vote for itself, kept until the trace shows the node sending it.
     pub(super) own_vote: Option<Message>,
     pub(super) disk: Disk,
 }
 
 /// A message in the network.
 pub(super) struct Sent {
-    /// The line that first sent it.
+    /// The trace line at which the message was first sent.
     pub(super) line: usize,
     /// The model's message; `None` if the receiver can learn only a term from it.
     pub(super) model: Option<Message>,
@@ -52,12 +52,12 @@ pub(super) struct Run {
     model: Raft,
     /// The state of the model. Between events its messages are in `sent`.
     pub(super) state: State,
-    /// The members, sorted: the servers of the model.
+    /// The sorted ids of the members. The model's server `i` is the node `ids[i]`.
     pub(super) ids: Vec<Id>,
     pub(super) nodes: Vec<Node>,
     /// The last index at the start, which is the model's index 0.
     pub(super) base: u64,
-    /// The term of that entry, once a message has named it.
+    /// The term of the entry at index `base`, once a message has revealed it.
     pub(super) base_term: Option<u64>,
     /// All messages so far: the network may deliver each any number of times.
     pub(super) sent: BTreeMap<Msg, Sent>,
@@ -119,7 +119,7 @@ impl Run {
         })
     }
 
-    /// Takes the steps of an event.
+    /// Takes the model's steps for `event`, and checks the state that the event reports.
     pub(super) fn follow(&mut self, event: &Event) -> Result<(), Stop> {
         let i = match self.server(event.nid) {
             Ok(i) if self.node(i).status.is_some() => i,
@@ -158,7 +158,7 @@ impl Run {
     }
 
     fn handle(&mut self, i: ServerId, event: &Event) -> Result<(), Stop> {
-        // Only these events count a majority. A node that replays its log has other voters.
+        // Check the voters only at events that need a majority: they differ during a log replay.
         let counts = matches!(event.name, Name::BecomeLeader | Name::Commit);
         if counts && (event.conf[0] != self.ids || !event.conf[1].is_empty()) {
             return Err(other_members());
@@ -201,8 +201,8 @@ impl Run {
         self.compare(i, event)
     }
 
-    /// A node may learn a term from a pre-vote, which the trace leaves out. So the model reaches
-    /// the term by timeouts, and asks for no vote.
+    /// Makes server `i` a follower in `term`. The node may have learned the term from a pre-vote,
+    /// which the trace omits, so the model reaches it by timeouts and requests no votes.
     fn become_follower(&mut self, i: ServerId, term: u64) -> Result<(), Stop> {
         let all_joined = self.nodes.iter().all(|node| node.status.is_some());
         require(term <= self.highest_term || !all_joined, "no node has had that term")?;
@@ -227,7 +227,7 @@ impl Run {
         self.expect_index("commit", event.state.commit, server.volatile.commit_index)
     }
 
-    /// Compares an index. The model does not tell the entries from before the start apart.
+    /// Compares a logged index with the model's. The model's 0 matches any index up to `base`.
     pub(super) fn expect_index(&self, field: &str, logged: u64, model: Index) -> Result<(), Stop> {
         if model == 0 && logged <= self.base {
             return Ok(());

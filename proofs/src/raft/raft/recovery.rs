@@ -1,4 +1,4 @@
-//! No dead state of Raft's replicas, and the bugs that harm only their progress.
+//! Checks that Raft replicas make progress once faults end, and seeds bugs that prevent it.
 
 use bisim::consensus::{Consensus as _, Managed as _, Request};
 use bisim::protocol::{Effect, Event};
@@ -14,13 +14,12 @@ use crate::evidence::{Bug, known};
 use crate::shared::consensus::recovery::{CLAIM, NEW, round, running, timer};
 use crate::simulation::Rng;
 
-/// The check.
 pub(super) type Check = Recoveries<Replicas>;
 type Code = NodeMutation<RaftNode>;
 
 pub(super) struct Replicas;
 
-/// Figure 2 alone. Of the bounds of a scope, only those on nodes and commands apply here.
+/// Raft without optional features. This check ignores the bounds on terms, logs and messages.
 const PLAIN: RaftScope = RaftScope { nodes: 3, no_op: false, crashes: CRASHES, ..SMALL };
 
 const RECOMMENDED: RaftScope = RaftScope {

@@ -14,7 +14,7 @@ pub(super) fn theorem() -> Theorem {
 }
 
 impl Tie for Raft {
-    /// One election from the start, and then the elections of Figure 8.
+    /// Two searches of one election from the initial state, and one that starts in Figure 8 (e).
     const REFINED: &'static [Exhausted] = &[
         Exhausted { settings: &refined(0, 2, 1, 2), faults: 0 },
         Exhausted { settings: &refined(0, 2, 2, 2), faults: 0 },
@@ -65,7 +65,7 @@ impl Tie for Raft {
         let (durable, volatile) = (&state.server(i).durable, &state.server(i).volatile);
         let (t, end, u) = (durable.current_term, durable.log.len(), last_term(&durable.log));
         let quorums = || Quorums::majorities(state.servers.len());
-        // The commit index with its reason, which is a ghost.
+        // `c` is the commit index. Ghosts justify it: the leader of term `s` committed index `k`.
         let [c, s, k] = shadow.find("commit_index", elements![i])?;
         match *action {
             Action::Restart { .. } => shadow.fire("restart", elements![i]),
@@ -105,7 +105,7 @@ impl Tie for Raft {
                 shadow.fire("update_term", elements![i, t, m.mterm()])
             }
             Action::Receive { ref m } if m.mterm() == t => receive(state, m, next, shadow),
-            // A stale message, nextIndex, and the faults of the network.
+            // Stale messages and changes of `nextIndex` are stutter steps of the specification.
             _ => Ok(()),
         }
     }
@@ -170,7 +170,7 @@ impl Tie for Raft {
     }
 }
 
-/// Three servers with the extensions that the code always has, and with snapshots.
+/// Returns settings for three servers, with snapshots and the extensions that the code always has.
 const fn refined(start: u32, terms: u32, log: u32, entries: u32) -> [(&'static str, u32); 9] {
     [
         ("servers", 3),
@@ -185,7 +185,7 @@ const fn refined(start: u32, terms: u32, log: u32, entries: u32) -> [(&'static s
     ]
 }
 
-/// A model with all extensions.
+/// Returns settings for `servers` servers, with all extensions of the model enabled.
 const fn extended(servers: u32) -> [(&'static str, u32); 11] {
     [
         ("servers", servers),
@@ -202,7 +202,7 @@ const fn extended(servers: u32) -> [(&'static str, u32); 11] {
     ]
 }
 
-/// The term at an index of a log that begins with the sentinel.
+/// Returns the term at the 1-based `index` of `log`. Index 0 is a sentinel with term 0.
 fn term_at(log: &[Entry], index: usize) -> Option<usize> {
     if index == 0 { Some(0) } else { log.get(index - 1).map(|entry| entry.term.into()) }
 }
@@ -226,7 +226,7 @@ fn advance_commit(
     shadow.fire("advance_commit", elements![i, leader.durable.current_term, index, term, quorum])
 }
 
-/// A server receives a message of its own term. A refusal is a stutter.
+/// Fires the transitions for receiving `m` in the receiver's own term. A rejection fires none.
 fn receive(state: &State, m: &Message, next: &State, shadow: &mut Shadow<'_>) -> Checked {
     let (i, j, t) = (m.mdest(), m.msource(), m.mterm());
     let (old, new) = (state.server(i), next.server(i));
@@ -294,7 +294,7 @@ fn votes(state: &State) -> u32 {
     state.messages.iter().filter(|(m, _)| m.vote().is_some()).map(|(_, copies)| copies).sum()
 }
 
-/// Checks that the shadow has everything that a message in flight says.
+/// Checks that the specification's state has every fact that `message` implies.
 fn was_sent(message: &Message, shadow: &Shadow<'_>) -> Checked {
     let (t, from, to) = (message.mterm(), message.msource(), message.mdest());
     let entries = |previous: u16, entries: &[Entry]| {
@@ -333,7 +333,7 @@ fn was_sent(message: &Message, shadow: &Shadow<'_>) -> Checked {
     }
 }
 
-/// Leads the shadow from `Init` to the state of Figure 8 in which the model starts.
+/// Steps the specification from its initial state to the model's start state in Figure 8.
 fn figure_8(constants: &Constants, shadow: &mut Shadow<'_>) -> Checked {
     for (leader, term, value) in [(0, 2, 0), (2, 3, usize::from(constants.values) - 1)] {
         campaign(leader, term, &[leader, 1], shadow)?;
@@ -349,7 +349,7 @@ fn figure_8(constants: &Constants, shadow: &mut Shadow<'_>) -> Checked {
     campaign(0, 4, &[0], shadow)
 }
 
-/// One of three servers collects these votes in term `t`, and leads if they are a majority.
+/// Fires an election of server `i` by `voters` in term `t`. It wins with two of the three votes.
 fn campaign(i: usize, t: usize, voters: &[usize], shadow: &mut Shadow<'_>) -> Checked {
     let ([before], [end, u]) = (shadow.find("current", &[i])?, shadow.find("log", &[i])?);
     shadow.fire("step_down", &[i])?;

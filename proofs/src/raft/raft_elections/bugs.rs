@@ -30,8 +30,8 @@ pub(super) fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// Returns a mutant whose servers follow `react` instead of [`Rules::react`]. It has the bounds of
-/// a scope, whose baseline shows that the correct model passes there.
+/// Returns a mutant whose servers follow `react` instead of [`Rules::react`]. It must violate
+/// `property` within the named `scope`, in which the unmodified model passes.
 fn reacting(
     react: impl Fn(&Rules, u8, &Server, Input) -> Reacted + Send + Sync + 'static,
     property: &'static str,
@@ -95,7 +95,7 @@ fn drops_old_pre_vote() -> Bug {
 }
 
 fn pre_vote_in_voters_term() -> Bug {
-    // The candidate would drop such a response, so the voter might as well send none.
+    // The candidate would drop a response from a term below its own, so the mutant sends none.
     let react = ignoring(|server, message| {
         matches!(message.body, Body::PreVote(_)) && message.term > server.current_term + 1
     });

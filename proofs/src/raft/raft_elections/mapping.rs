@@ -1,7 +1,9 @@
 //! The mapping from a real Raft node to one server of the model.
 //!
-//! Node and model take each input together. They must then agree on the state, the messages, the
-//! running timers, and the timers that the step has started. Writes are durable at once.
+//! The model's inputs `Receive`, `Timeout`, `Propose` and `Restart` are the node's events
+//! `Message`, `Fired`, `Request` and `Recover`. `Transfer` calls `resign`, and a received
+//! `TimeoutNow` calls `campaign`. After each input, node and model must agree on the state, the
+//! sent messages, the running timers, and the timers just started. Writes are durable at once.
 
 use std::collections::BTreeMap;
 use std::fmt::Debug;
@@ -104,13 +106,13 @@ impl Pair {
         let (Input::Receive(mut message), Some(real)) = (input, real) else { return Some(input) };
         let is_current = message.term == self.model.current_term;
         match real {
-            // Entries that do not match the log are a mere heartbeat.
+            // For the model, a request that does not match the log is a heartbeat without entries.
             RealMessage::AppendEntries(request) | RealMessage::CommitIndex(request)
                 if !self.server().log().contains(request.prev_log_index, request.prev_log_term) =>
             {
                 message.body = Body::AppendEntries(None);
             }
-            // A new commit index from the known leader is no heartbeat.
+            // `CommitIndex` from a known leader does not count as a heartbeat: the model skips it.
             RealMessage::CommitIndex(_) if is_current && self.model.knows_leader => return None,
             // A rejection does not count if the leader no longer waits for that request.
             RealMessage::AppendEntriesResponse(response) if is_current => {
@@ -201,8 +203,8 @@ impl Pair {
         self.node.server().expect("the node has started")
     }
 
-    /// Maps the node's state. It does not show who has responded to a leader, so that set is the
-    /// model's. A difference in it shows at the next quorum check.
+    /// Maps the node's state. A leader does not expose which peers have responded, so `responded`
+    /// is copied from the model. A difference in that set shows at the next quorum check.
     fn map_server(&self) -> Server {
         let (server, mut mapped) = (self.server(), Server::default());
         let those = |test: &dyn Fn(u32, &Peer) -> bool| {

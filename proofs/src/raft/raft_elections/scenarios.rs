@@ -1,4 +1,4 @@
-//! Random runs of real Raft nodes beside the model, with faults and mixed options.
+//! Random runs of real Raft nodes in lockstep with the model, with faults and mixed options.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -15,13 +15,13 @@ use crate::simulation::Rng;
 
 const TARGET: &str = "raft-elections";
 const EVENTS_PER_RUN: usize = 1_500;
-/// A server stops at this term, or this many entries of a term. The model counts both in a byte.
+/// The limit on a server's term and on its entries per term. The model stores each in a byte.
 const MAX_COUNT: u8 = 250;
 
-/// A test of a step: of the model's server before it, the input, and that server after it.
+/// A predicate on a step. It takes the model's server before, the input, and the server after.
 type Goal = fn(&Server, Input, &Server) -> bool;
 
-/// The kinds of step without which a sample is vacuous.
+/// The kinds of step that the random runs must reach. Otherwise the verdict is `Vacuous`.
 const GOALS: [(&str, Goal); 6] = [
     ("elections won", |old, _, new| !old.leads() && new.leads()),
     ("pre-votes won", |old, input, new| {
@@ -102,7 +102,7 @@ impl Run {
             Event::Timeout(timer) => (Input::Timeout(timer), None),
             Event::Propose => (Input::Propose, None),
             Event::Transfer(to) => {
-                // `Member` decides when a leader resigns. Here the model's guard takes its place.
+                // In production `Member` decides when a leader may resign. Here the model does.
                 let is_allowed = || rules.react(id, &old, Input::Transfer(to)).is_ok();
                 let can_happen = to < rules.servers && (!old.leads() || is_allowed());
                 (can_happen.then_some(Input::Transfer(to))?, None)

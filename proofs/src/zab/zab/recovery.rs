@@ -1,4 +1,4 @@
-//! No dead state of Zab's servers, and the bugs that harm only their progress.
+//! Checks that Zab servers make progress once faults end, and seeds bugs that prevent it.
 
 use bisim::consensus::Managed as _;
 use bisim::protocol::{Effect, Event, NodeId};
@@ -10,14 +10,13 @@ use crate::evidence::{Bug, known};
 use crate::shared::consensus::recovery::{CLAIM, of_cores};
 use crate::simulation::Rng;
 
-/// The check.
 pub(super) type Check = Recoveries<Servers>;
 type Code = NodeMutation<Node<u64>>;
 
 pub(super) struct Servers;
 
 scope! {
-    /// A cluster of servers.
+    /// The size of the cluster in the recovery check.
     Size {
         nodes: count("servers", (1, 7), [3; 3]),
     }

@@ -105,7 +105,7 @@ impl Tie for Zab {
         }
     }
 
-    /// The links are not compared: the guards check each message when it arrives.
+    /// Compares only the servers. The specification's guards check each message when it arrives.
     fn compare(&self, state: &State, shadow: &Shadow<'_>) -> Checked {
         let servers = &state.servers;
         shadow.agrees("accepted", |[n, e]| usize::from(servers[n].accepted_epoch) == e)?;
@@ -147,7 +147,7 @@ impl Tie for Zab {
         }
     }
 
-    /// With `links` the model bounds no fault, and three servers have too many states.
+    /// Selects the faults that a search limits. Without a limit three servers have too many states.
     fn is_fault(state: &State, action: &Action) -> bool {
         let leads = |server: &Server| server.state == Role::Leading;
         match *action {
@@ -172,12 +172,13 @@ impl Tie for Zab {
     }
 }
 
-/// Three servers with links.
+/// Returns the model's settings for three servers with `links`.
 const fn three(epochs: u32, transactions: u32) -> [(&'static str, u32); 4] {
     [("links", 1), ("servers", 3), ("max_epoch", epochs), ("max_transactions", transactions)]
 }
 
-/// Leader `i` counts follower `j`, establishes its epoch with a quorum, and sends its history.
+/// Fires the transitions for ACKEPOCH: leader `i` counts follower `j` and, once it has a quorum,
+/// establishes its epoch and sends its history.
 fn ack_epoch(
     state: &State,
     (i, j): (ServerId, ServerId),
@@ -205,7 +206,7 @@ fn ack_epoch(
     followers.try_for_each(|to| shadow.fire("send_history", elements![i, e, to, end, u]))
 }
 
-/// Leader `i` commits on the acknowledgements of these servers, and delivers.
+/// Fires `commit` and `deliver` for leader `i`, with a quorum of the servers that satisfy `acked`.
 fn commit(
     next: &State,
     i: ServerId,

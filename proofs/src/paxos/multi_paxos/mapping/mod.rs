@@ -1,9 +1,12 @@
-//! The map from clusters of shipped nodes to the model `multi-paxos`.
+//! The refinement mapping from a cluster of Multi-Paxos nodes to the model `multi-paxos`.
 //!
-//! An acceptor of the model is the content of a node's disk. The model's messages are the steps
-//! that the nodes have taken: a promise is told with all votes, although the shipped one leaves out
-//! what the candidate knows, and each slot has messages of its own. What leaders and learners know
-//! is no part of the image: each decision is checked against the values that the model has chosen.
+//! Each `Step` that a node records is the model's action of the same name. A resent proposal is a
+//! stutter step, as is any event that records no step.
+//!
+//! The check compares acceptors and messages. An acceptor is the promise and the votes on a node's
+//! disk. The messages come from the recorded steps: phase 2 has one for each slot, and a promise
+//! lists all votes, even those that the real message omits. The model has no state for leaders or
+//! learners, so `output` checks each decision against the values that the model has chosen.
 
 mod output;
 mod paxos;
@@ -41,7 +44,7 @@ fn last_ballot(scope: &Bounds) -> u64 {
     u64::from(scope.nodes * scope.timeouts).min(100)
 }
 
-/// The slots of the model. An event can add three to a log that is within the bounds.
+/// Returns the model's number of slots: the longest log in bounds, plus three that one event adds.
 fn slots(scope: &Bounds) -> model::Slot {
     small(scope.max + 4)
 }
@@ -75,7 +78,7 @@ impl<N: Network<Message<u64>> + Sync> NodeMapping for MultiPaxosNodes<N> {
                     server.log().last_index() <= slots && server.promised().0 <= u8::MAX.into()
                 })
             });
-        // Nothing depends on heartbeats but the time that the rest takes.
+        // Heartbeats affect only timing, so a scope without network faults drops them.
         let heartbeats = |message: &Message<u64>| match message {
             Message::Accept(accept) => accept.entries.is_empty(),
             _ => false,
@@ -93,9 +96,9 @@ impl<N: Network<Message<u64>> + Sync> NodeMapping for MultiPaxosNodes<N> {
 
     fn model(scope: &Bounds) -> MultiPaxos {
         let last_ballot = small(last_ballot(scope) + u64::from(scope.nodes));
-        // Value 0 is the command that does nothing.
+        // The model needs one more value than there are commands: value 0 is the no-op.
         let constants = Constants::new(small(scope.nodes), small(scope.max + 1), last_ballot);
-        // It takes a vote that a quorum of the next leader does not report.
+        // `Forget` needs a vote that the next leader's quorum misses: three nodes and two ballots.
         let forgets = scope.nodes > 2 && scope.timeouts > 1;
         let majority = scope.nodes as usize / 2 + 1;
         MultiPaxos { constants, slots: slots(scope), quorums: [majority; 2], forgets }
@@ -120,7 +123,7 @@ impl<N: Network<Message<u64>> + Sync> NodeMapping for MultiPaxosNodes<N> {
         _: NodeId,
         step: &Step<u64>,
     ) -> Vec<Action> {
-        // A leader proposes again what a follower lacks.
+        // Resending a proposal to a lagging follower is a stutter step.
         let repeats = matches!(step, Step::Phase2a(..)) && before.taken.contains(step);
         if repeats { Vec::new() } else { vec![action(step)] }
     }
@@ -157,7 +160,7 @@ impl<N: Network<Message<u64>> + Sync> NodeMapping for MultiPaxosNodes<N> {
 impl SnapshotMapping for FaultyMultiPaxos {
     const INSTALLS_FIRST: bool = true;
 
-    /// The entries that a log keeps before the end of its snapshot are still votes.
+    /// Returns the last discarded slot. Entries that the log retains still count as votes.
     fn snapshot(log: &Log<u64>) -> LogIndex {
         log.discarded()
     }
@@ -172,8 +175,8 @@ impl SnapshotMapping for FaultyMultiPaxos {
         promises.collect()
     }
 
-    /// In every other ballot, a batch has room for only half of its proposals. A batch that repeats
-    /// decided slots for a late acceptor may have room for only one.
+    /// Imitates large commands: in odd ballots, cuts each batch to half of its proposals. In most
+    /// of those ballots, a batch that repeats decided slots is cut to one.
     fn large_commands() -> Option<NodeMutation<Self::Node>> {
         Some(NodeMutation::on_sending(|_, message| {
             if let Message::Accept(accept) = message
@@ -191,7 +194,7 @@ impl SnapshotMapping for FaultyMultiPaxos {
     }
 }
 
-/// The action that a recorded step names.
+/// Returns the model's action for a step that a node recorded.
 pub(super) fn action(step: &Step<u64>) -> Action {
     match step {
         Step::Phase1a(ballot) => Action::Phase1a { bal: small(ballot.0) },
@@ -211,7 +214,7 @@ pub(super) fn action(step: &Step<u64>) -> Action {
     }
 }
 
-/// No node leads in ballot 0.
+/// Maps a promised ballot. No node leads in ballot 0, so it stands for no promise.
 pub(super) fn promised(ballot: Ballot) -> Option<u8> {
     (ballot > Ballot(0)).then(|| small(ballot.0))
 }
@@ -224,7 +227,7 @@ fn slot(at: LogIndex) -> model::Slot {
     small(at.0 - 1)
 }
 
-/// The last vote in each slot.
+/// Returns the vote that `log` holds in each of the model's slots.
 pub(super) fn votes(log: &Log<u64>, slots: model::Slot) -> Vec<Vote> {
     let vote = |at| log.get(at).map(|entry| (small(entry.term.0), value(entry.command)));
     let mut votes = vec![None; slots.into()];

@@ -102,7 +102,7 @@ impl<C: Opaque + 'static> Core for Node<C> {
         [Timer::Election].into_iter().chain(self.leads().then_some(Timer::Heartbeat)).collect()
     }
 
-    /// A preempted node does not put off another's ballot.
+    /// A request in a ballot below the node's promise must not reset the node's timer.
     fn may_arm(&self, _timer: &Timer, _from: NodeId, message: &Message<C>) -> bool {
         match *message {
             Message::Prepare(ballot, _) | Message::Accept(Accept { ballot, .. }) => {
@@ -118,7 +118,7 @@ impl<C: Opaque + 'static> Core for Node<C> {
         matches!(message, Message::Accepted(..) | Message::Behind(..))
     }
 
-    /// It decides the slots of phase 1 together with its opening no-op.
+    /// A leader decides the slots before its opening no-op only together with that no-op.
     fn decides(&self, slot: LogIndex) -> bool {
         self.is_own(slot.0 + 1)
     }

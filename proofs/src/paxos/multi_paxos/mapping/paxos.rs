@@ -1,4 +1,7 @@
-//! The map from Multi-Paxos to Paxos: each slot is an instance of it.
+//! The refinement mapping from one slot of the model `multi-paxos` to the model `paxos`.
+//!
+//! Each action of phase 1, and of phase 2 in this slot, is the Paxos action of the same name. The
+//! others are stutter steps. The check compares the acceptors and messages, projected to the slot.
 
 use bisim_models::common::{Parameter, Params, Preset, Spec};
 use bisim_models::paxos::multi_paxos::{self, MultiPaxos, Slot, State};
@@ -42,7 +45,7 @@ impl BoundedRefinement for SlotRefinesPaxos {
     const PARAMETERS: &'static [Parameter] = &PARAMETERS;
     const SYSTEM: &'static str = "each slot refines paxos";
 
-    /// Each slot.
+    /// Returns the parameters of one search for each slot, or none in a quick run.
     fn bounds(options: &ConformOptions) -> Vec<Params> {
         let preset = if options.exhaustive { Preset::Standard } else { Preset::Quick };
         let params = Params::preset(&PARAMETERS, preset);

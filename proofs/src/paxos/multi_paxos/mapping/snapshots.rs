@@ -13,7 +13,7 @@ use crate::shared::consensus::snapshots::{Extended, Snapshots};
 use crate::shared::ties::{Checked, Quorums, Tie as _, elements};
 
 impl Snapshots for MultiPaxos {
-    /// Each promise with the length of its snapshot.
+    /// The acceptor and the ballot of each promise, with the length of the snapshot it reports.
     type Reports = SortedSet<(Acceptor, Ballot, Slot)>;
 
     fn extent(&self) -> (u8, u8) {
@@ -95,7 +95,7 @@ impl Snapshots for MultiPaxos {
     }
 }
 
-/// Returns the state without the promises whose snapshots include a slot.
+/// Returns the model's state without the promises whose snapshots include `slot`.
 fn promises_for(state: &Extended<MultiPaxos>, slot: Slot) -> State {
     let counts = |message: &&Message| match **message {
         Message::OneB { acc, bal, .. } => {

@@ -16,7 +16,7 @@ use crate::shared::consensus::one_step::{Run, require, same};
 use crate::shared::consensus::snapshots::{Extended, Extension, WithSnapshots, whole};
 use crate::shared::ties::{Checked, elements};
 
-/// A step adds at most two slots.
+/// The model's number of slots: the longest drawn log, plus the two that one step can add.
 const SLOTS: u8 = LIMITS.length[1] as u8 + 2;
 
 pub(super) fn step(
@@ -58,7 +58,7 @@ fn image(disk: &Durable<u64>) -> (Voter, u8) {
     (voter, small(disk.log.discarded().0))
 }
 
-/// Returns whether a message speaks only of slots that its sender has.
+/// Returns whether `message` reports only votes and decisions that `sender` has.
 fn is_within(message: &Message<u64>, sender: &Server) -> bool {
     match message {
         Message::Accept(accept) => accept.decided <= sender.decided && shows_ballot(accept),
@@ -68,7 +68,7 @@ fn is_within(message: &Message<u64>, sender: &Server) -> bool {
     }
 }
 
-/// Returns the state in which the slots are chosen, and the node and the message are right.
+/// Returns a model state with `context`'s chosen slots, and the facts that node and input imply.
 fn start(
     model: &MultiPaxos,
     context: &Context,
@@ -84,7 +84,7 @@ fn start(
         facts.extend(votes.chain([Sent::TwoA { bal, slot, val }]).map(Fact::Sent));
     }
     facts.extend(facts::of_node(me, &server, &disk.log));
-    // An answer to another ballot or role says nothing that the node may use.
+    // Assume nothing from a response that the node does not await: the node must not use it.
     let awaits = |role, ballot| (server.role, server.durable.hard) == (role, ballot);
     let counts = |&(from, message): &(NodeId, &Message<u64>)| match *message {
         Message::Promise(ballot, _) => {
@@ -100,14 +100,14 @@ fn start(
     Ok(state)
 }
 
-/// Takes the steps of one write. The cores record no step for a snapshot, which comes first.
+/// Takes the model's steps for one write. A snapshot, for which nodes record no step, goes first.
 fn take(run: &mut Run<WithSnapshots<MultiPaxos>>, me: NodeId, stage: &Stage<Node<u64>>) -> Checked {
     let (node, length) = (small(me.0), small(stage.disk.log.discarded().0));
     if length != run.state.snapshots[me.0 as usize] {
         run.take(&Extension::Snapshot { node, length })?;
     }
     for step in &stage.released.steps {
-        // A leader proposes again what a follower lacks.
+        // Resending a proposal to a lagging follower is a stutter step.
         let repeats = matches!(mapping::message(step, SLOTS),
             Some(message @ Sent::TwoA { .. }) if run.state.base.msgs.contains(&message));
         if !repeats {
@@ -117,7 +117,7 @@ fn take(run: &mut Run<WithSnapshots<MultiPaxos>>, me: NodeId, stage: &Stage<Node
     Ok(())
 }
 
-/// Gives an initial shadow this state.
+/// Adds the facts of the model's `state` to an initial state of the specification.
 fn assume(state: &Extended<MultiPaxos>, shadow: &mut Shadow<'_>) -> Checked {
     for (n, Voter { max_bal, votes }) in state.base.acceptors.iter().enumerate() {
         for b in max_bal.iter().flat_map(|last| 0..=*last) {

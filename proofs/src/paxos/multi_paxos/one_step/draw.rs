@@ -12,7 +12,7 @@ use super::facts::known;
 use super::{AnyState, Context, LIMITS, Peer, Server, owner};
 use crate::shared::consensus::one_step::{self, Plan, Setting, Storage, convert};
 
-/// A case while it is drawn. Its numbers are small.
+/// A test case under construction. Its ballots and slots are relative to the bases of `Setting`.
 struct Draw<'c> {
     choices: &'c mut Choices,
     context: Context,
@@ -23,12 +23,12 @@ struct Draw<'c> {
     own: Vec<Entry<u64>>,
     /// The slot after which a candidate has asked for votes.
     asked: u64,
-    /// A leader's opening slot.
+    /// The slot of the no-op with which the node opened its ballot as leader.
     opened: u64,
     /// The proposals so far, each with its slot.
     proposed: Vec<(u64, Entry<u64>)>,
-    /// In an enumeration: whether the input is another node's request. The node does not read its
-    /// peers then, so they do not vary.
+    /// Whether the input is another node's request, or `None` when sampling. A node handles a
+    /// request without reading its `peers`, so an enumeration does not vary them then.
     is_asked: Option<bool>,
 }
 
@@ -56,8 +56,8 @@ impl Draw<'_> {
         owner(self.context.setting.term(ballot), self.context.setting.nodes as usize)
     }
 
-    /// Returns the one value that a ballot proposes in a slot. In an enumeration each ballot has
-    /// its own.
+    /// Returns the proposal of `ballot` in `slot`, and draws it on first use. In an enumeration the
+    /// value depends only on the ballot.
     fn proposal(&mut self, ballot: u64, slot: u64) -> Entry<u64> {
         let term = Ballot(ballot);
         if let Some((_, entry)) = self.proposed.iter().find(|of| (of.0, of.1.term) == (slot, term))
@@ -69,7 +69,7 @@ impl Draw<'_> {
         entry
     }
 
-    /// Returns a log with more votes up to a slot, in ascending ballots up to `most`.
+    /// Returns `log` extended with votes up to slot `last`, in ascending ballots up to `most`.
     fn extended(&mut self, log: &[Entry<u64>], last: u64, most: u64) -> Option<Vec<Entry<u64>>> {
         let mut log = log.to_vec();
         for slot in log.len() as u64 + 1..=last {
@@ -88,8 +88,8 @@ impl Draw<'_> {
         Some(())
     }
 
-    /// Lets a later ballot than that of the node's vote choose the slots that the node knows to be
-    /// chosen. That ballot is at most the promised one, and precedes the node's own.
+    /// Sometimes makes the slots that the node knows to be chosen be chosen in a later ballot than
+    /// its vote's. That ballot is at most a follower's promise, and below a proposer's own ballot.
     fn delay_choice(&mut self, decided: LogIndex) {
         let known = known(&self.own, self.context.setting.small_index(decided));
         let slots = &mut self.context.chosen[..known as usize];
@@ -112,7 +112,7 @@ impl Draw<'_> {
         if older < length && self.owner(promised) == self.me {
             self.opened = self.choices.within(older + 1..=length);
             stored = self.choices.mostly(length, self.opened - 1..=length);
-            // The opening is in flight. It replaces the votes of an earlier ballot.
+            // The ballot's first write is in flight, so the disk may still hold older votes.
             if stored < self.opened {
                 let (last, prefix) = (self.choices.within(older..=stored), &own[..older as usize]);
                 stale = self.extended(prefix, last, promised - 1)?.split_off(older as usize);
@@ -195,7 +195,7 @@ impl Draw<'_> {
         let first = if self.is_asked == Some(true) { 4 } else { 0 };
         let event = match self.choices.mostly(4, first..=4) {
             0 => {
-                // The writes that a leader waits for are older than its opening.
+                // A leader waits only for writes that end before the slot of its opening no-op.
                 let leads = self.role == Role::Leader;
                 let earlier = if leads { self.opened - 1 } else { setting.length };
                 return Some(setting.disk_input(self.choices, state, earlier));
@@ -250,17 +250,17 @@ impl Draw<'_> {
         self.own.last().is_some_and(|vote| vote.term.0 == self.promised)
     }
 
-    /// Makes the node's own votes chosen, up to a slot.
+    /// Marks the node's own votes up to slot `last` as chosen.
     fn decide_own(&mut self, last: u64) {
         let more = self.own.iter().take(last as usize).skip(self.context.chosen.len());
         self.context.chosen.extend(more.cloned());
     }
 
-    /// Draws any part of another leader's proposals. They repeat the values that are chosen.
+    /// Draws an `Accept` from the leader of `ballot`. In a chosen slot it has the chosen value.
     fn accept(&mut self, server: &multi_paxos::Server<u64>, ballot: u64) -> Option<Accept<u64>> {
         let setting = self.context.setting;
         if self.role == Role::Leader {
-            // The node's own ballot chooses these slots, at the latest with its writes in flight.
+            // Mark as chosen each slot that has a majority once this leader's writes are durable.
             let voted = server.peers().iter().map(multi_paxos::Peer::accepted);
             let last = one_step::stored(voted, self.me, server.log().last_index());
             self.decide_own(setting.small_index(last));
@@ -300,7 +300,7 @@ impl Draw<'_> {
     }
 }
 
-/// Returns the steps that wait for a write behind.
+/// Returns the votes that a node records when the background write of `record` becomes durable.
 fn votes(me: NodeId, record: &Record<u64>) -> Vec<Step<u64>> {
     let slots = (record.last_index.0 + 1 - record.append.len() as u64..).map(LogIndex);
     let vote = |(of, slot): (&Entry<u64>, _)| Step::Phase2b(me, of.term, slot, of.command);

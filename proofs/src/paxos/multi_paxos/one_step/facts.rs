@@ -12,7 +12,7 @@ use super::Server;
 use crate::cluster::small;
 use crate::shared::consensus::snapshots::{Extended, whole};
 
-/// A claim about the messages of the model. A slot counts from 0, as there.
+/// A claim about the messages of the model. Slots count from 0, as in the model.
 #[derive(Debug)]
 pub(super) enum Fact {
     /// The message was sent.
@@ -22,11 +22,11 @@ pub(super) enum Fact {
     /// The acceptor has voted for the value in this ballot, unless a ballot up to it has chosen the
     /// value.
     Holds { acc: u8, bal: u8, slot: u8, val: u8 },
-    /// The acceptor has promised the ballot, and has reported these votes from a slot on.
+    /// Acceptor `acc` has promised `bal`, and has reported `votes` for the slots from `from` on.
     Promised { acc: u8, bal: u8, from: u8, votes: Vec<Vote> },
-    /// A quorum has promised the ballot, and has reported no vote from a slot on.
+    /// A quorum has promised `bal`, and has reported no vote in slot `from` or later.
     Free { bal: u8, from: u8 },
-    /// The ballot has no proposal from a slot on.
+    /// Ballot `bal` has no proposal in slot `from` or later.
     Unproposed { bal: u8, from: u8 },
 }
 
@@ -65,14 +65,14 @@ impl Fact {
         }
     }
 
-    /// Adds the messages that make the fact true. The draw decides which slots are chosen.
+    /// Adds the messages that make the fact true. `Chosen` adds none: the test case sets those up.
     pub(super) fn assume(&self, model: &MultiPaxos, state: &mut Extended<MultiPaxos>) {
         match *self {
             Self::Sent(ref message) => _ = state.base.msgs.insert(message.clone()),
             Self::Holds { acc, bal, slot, val } if !self.is_true(model, state) => {
                 state.base.msgs.insert(Sent::TwoB { acc, bal, slot, val });
             }
-            // The earlier votes are unknown. As part of a snapshot, they count for no quorum.
+            // The votes before `from` are unknown. Report a snapshot, so that no quorum uses them.
             Self::Promised { acc, bal, from, ref votes } => {
                 let mut votes = [&vec![None; from.into()], &votes[..]].concat();
                 votes.resize(model.slots.into(), None);
@@ -87,25 +87,25 @@ impl Fact {
     }
 }
 
-/// Returns the number of slots that are chosen with the values of a whole log: the decided ones,
-/// and those before the votes of its last ballot.
+/// Returns the length of the prefix of an uncompacted `log` that is known to be chosen: the decided
+/// slots, and all slots before the first vote of the log's last ballot.
 pub(super) fn known(log: &[Entry<u64>], decided: u64) -> u64 {
     let older = log.iter().filter(|vote| Some(vote.term) < log.last().map(|last| last.term));
     decided.max(older.count() as u64)
 }
 
-/// Returns the slot, the ballot and the value of the entries that follow so many slots.
+/// Returns the slot, the ballot and the value of each entry. The first entry is in slot `after`.
 pub(super) fn slots(after: u64, entries: &[Entry<u64>]) -> impl Iterator<Item = (u8, u8, u8)> {
     entries.iter().zip(small(after)..).map(|(of, slot)| (slot, small(of.term.0), small(of.command)))
 }
 
-/// The first slots of a log are chosen, in ballots up to `ballot`.
+/// Returns the claims that the first `last` slots of `log` are chosen, in ballots up to `ballot`.
 fn chosen(log: &[Entry<u64>], last: u64, ballot: Ballot) -> impl Iterator<Item = Fact> {
     let by = small(ballot.0);
     slots(0, log).take(last as usize).map(move |(slot, _, val)| Fact::Chosen { slot, val, by })
 }
 
-/// The leader of a ballot has asked for promises.
+/// Returns the claim that the leader of `ballot` has sent its 1a message.
 fn begun(ballot: Ballot) -> Fact {
     Fact::Sent(Sent::OneA { bal: small(ballot.0) })
 }
@@ -119,7 +119,7 @@ fn holds(acc: u8, ballot: Ballot, log: &[Entry<u64>], last: u64) -> impl Iterato
     slots(0, log).take(last as usize).map(holds)
 }
 
-/// The slots of a snapshot are chosen, in ballots up to `ballot`.
+/// Returns the claims that the slots in `prefix`'s snapshot are chosen, in ballots up to `ballot`.
 fn included(prefix: &Suffix<u64>, ballot: Ballot) -> impl Iterator<Item = Fact> {
     let by = small(ballot.0);
     let pairs = prefix.snapshot.iter().flat_map(|snapshot| snapshot.state.as_chunks().0);
@@ -132,7 +132,7 @@ fn promised(acc: u8, ballot: Ballot, suffix: &Suffix<u64>) -> impl Iterator<Item
     included(suffix, ballot).chain([Fact::Promised { acc, bal, from, votes }])
 }
 
-/// Returns the claims of a node with this log on its disk.
+/// Returns the facts that a node's memory, `server`, and its durable log, `disk`, imply.
 pub(super) fn of_node(me: NodeId, server: &Server, disk: &Log<u64>) -> Vec<Fact> {
     let (ballot, memory) = (server.durable.hard, &server.durable.log);
     let (acc, bal, log, stored) = (small(me.0), small(ballot.0), whole(memory), whole(disk));
@@ -163,7 +163,7 @@ pub(super) fn of_node(me: NodeId, server: &Server, disk: &Log<u64>) -> Vec<Fact>
     facts
 }
 
-/// Returns the claims of a message. `log` has the values of its ballot, as far as they are known.
+/// Returns the facts that `message` implies. `log` holds the known values of the message's ballot.
 pub(super) fn of_message(from: NodeId, message: &Message<u64>, log: &[Entry<u64>]) -> Vec<Fact> {
     match message {
         Message::Prepare(ballot, _) => vec![begun(*ballot)],

@@ -23,17 +23,17 @@ const LIMITS: Limits = Limits { nodes: [3, 5], terms: [2, 5], length: [2, 4], sp
 
 static SPECIFIED: Specified = Specified::new(super::tie::theorem);
 
-/// Adds the check and its mutants. One step shows every bug of the code.
+/// Adds the one-step check and its mutants to `target`. No seeded bug is exempt from it.
 pub(super) fn add(target: Target) -> Target {
     one_step::add::<AnyState, Compacting<FaultyMultiPaxos>>(target, &[])
 }
 
 pub(super) struct AnyState;
 
-/// What has happened elsewhere, in small numbers.
+/// The part of a test case that lies outside the node: its size, and the chosen slots.
 pub(super) struct Context {
     setting: Setting,
-    /// The first slots, which are chosen: each with the first ballot that chose it, and the value.
+    /// The chosen prefix of the log: each slot's value, with the first ballot that chose it.
     chosen: Vec<Entry<u64>>,
 }
 
@@ -130,7 +130,7 @@ impl OneStep for AnyState {
         draw::case(choices)
     }
 
-    /// The clauses about other nodes are in [`facts`].
+    /// Checks the node's local invariant. Its claims about other nodes are in [`facts`].
     fn invariant(state: &State<Self::Node>) -> Clauses {
         let (me, server) = (state.node.id(), Server::of(&state.node)?);
         let Durable { hard: ballot, log } = &server.durable;
@@ -192,7 +192,7 @@ impl OneStep for AnyState {
     }
 }
 
-/// Returns whether an acceptor that takes a request's snapshot then has a vote in its ballot.
+/// Returns false if `accept` has no proposals, and a snapshot that ends in another ballot.
 fn shows_ballot(accept: &Accept<u64>) -> bool {
     let snapshot = accept.snapshot.as_ref().and_then(|prefix| prefix.snapshot.as_ref());
     !accept.entries.is_empty() || snapshot.is_none_or(|of| of.last_included_term == accept.ballot)

@@ -1,4 +1,4 @@
-//! The steps that the model allows and the nodes leave out. Each class says in which states.
+//! The steps that the model allows but the nodes omit, with the states in which they may do so.
 
 use bisim::paxos::Ballot as Number;
 use bisim::paxos::multi_paxos::{Ballot, LogIndex, Message, Node, Role, Server};

@@ -1,4 +1,4 @@
-//! Multi-Paxos as it is explored, and under the fault simulator.
+//! The clusters of Multi-Paxos nodes that are explored and simulated.
 
 pub(super) mod exceptions;
 pub(super) mod prepared;
@@ -20,16 +20,16 @@ use crate::simulation::{Algorithm, Micros, Observer, ReplicaSettings, Replicas, 
 /// Two nodes, each of which may lead.
 const SMALL: Bounds = Bounds { timeouts: 2, crashes: 1, ..Bounds::SMALL };
 
-/// Three nodes, of which two are enough.
+/// Three nodes in one election without a crash, so that a quorum can leave one node out.
 const THREE: Bounds = Bounds { nodes: 3, timeouts: 1, crashes: 0, ..SMALL };
 
 /// The clusters that are explored exhaustively.
 pub(super) const EXPLORED: &[Bounds] = &[SMALL, THREE];
 
-/// A batch of about two commands, as if they were large.
+/// A batch limit, in bytes, that fits about two commands. It imitates large commands.
 const SMALL_BATCH: usize = 100;
 
-/// Returns whether a simulated node has such batches.
+/// Returns whether the simulated node `id` limits its batches to `SMALL_BATCH`.
 fn has_small_batches(id: NodeId) -> bool {
     id.0 % 2 == 1
 }

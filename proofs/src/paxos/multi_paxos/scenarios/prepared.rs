@@ -34,7 +34,7 @@ pub fn leader_changes() -> [Prepared<Nodes<FaultyMultiPaxos>>; 2] {
     ]
 }
 
-/// Returns the searches in which a snapshot arrives behind the decisions of its receiver.
+/// Returns two searches in which a node receives a snapshot that ends before its last decision.
 pub(crate) fn stale_snapshots() -> [Prepared<Compacting<FaultyMultiPaxos>>; 2] {
     let [a, b, c] = THREE_NODES;
     let timeout = |node| ClusterAction::Fire { node, timer: Timer::Election };
@@ -90,7 +90,7 @@ fn has_stale_snapshot(state: &StateOf<FaultyMultiPaxos>) -> bool {
     })
 }
 
-/// Returns whether a leader has decided a slot in a later ballot than the first, which is 3.
+/// Returns whether a leader of a later ballot than the first, 3, has decided its whole log.
 fn new_leader_has_decided(state: &StateOf<FaultyMultiPaxos>) -> bool {
     state.sites.iter().any(|site| {
         let node = site.node.as_ref().filter(|node| node.leads() && site.disk.hard.0 > 3);

@@ -7,7 +7,7 @@ use super::has_small_batches;
 use crate::cluster::{Scene, Situation};
 use crate::shared::consensus::{Host, situations};
 
-/// Returns the situations of sampled schedules.
+/// Returns the situations that random schedules must reach.
 pub(in crate::paxos::multi_paxos) fn sampled<C: Opaque + 'static, P: Host<Node<C>>>()
 -> Vec<Situation<P>> {
     let shared = [situations::of_leaders(), situations::of_disks()];
@@ -144,7 +144,7 @@ pub(in crate::paxos::multi_paxos) fn batches<C: Opaque + 'static, P: Host<Node<C
     ]
 }
 
-/// Returns whether the first batch of a ballot leaves no gap, but ends before needed votes do.
+/// Returns whether a ballot's first batch leaves no gap, but ends before votes it must replace.
 fn is_too_short<C>(server: &Server<C>, accept: &Accept<C>) -> bool {
     let last = LogIndex(accept.after.0 + accept.entries.len() as u64);
     accept.ballot > server.log().last_term()
@@ -168,7 +168,7 @@ pub(super) fn rare<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>>
     ]
 }
 
-/// Returns whether an acceptor has not voted in a ballot, and has decided beyond its snapshot.
+/// Returns whether `accept` begins a ballot for `server` with a snapshot older than its decisions.
 pub(super) fn opens_with_stale_snapshot<C>(server: &Server<C>, accept: &Accept<C>) -> bool {
     accept.ballot > server.log().last_term()
         && accept.snapshot.is_some()
@@ -181,7 +181,7 @@ fn arrival<'a, C: Opaque + 'static, P: Host<Node<C>>>(
     Some((scene.node.core().server()?, scene.message()?.1))
 }
 
-/// Returns a promise for the ballot of a candidate.
+/// Returns the server and the reported votes, if a candidate receives a promise for its ballot.
 fn promise<'a, C: Opaque + 'static, P: Host<Node<C>>>(
     scene: &Scene<'a, P>,
 ) -> Option<(&'a Server<C>, &'a Suffix<C>)> {
@@ -189,7 +189,7 @@ fn promise<'a, C: Opaque + 'static, P: Host<Node<C>>>(
     (server.role() == Role::Candidate && *ballot == server.promised()).then_some((server, votes))
 }
 
-/// Returns proposals of a ballot that the acceptor may vote in.
+/// Returns the server and the arriving `Accept`, unless the server has promised a higher ballot.
 fn accept<'a, C: Opaque + 'static, P: Host<Node<C>>>(
     scene: &Scene<'a, P>,
 ) -> Option<(&'a Server<C>, &'a Accept<C>)> {

@@ -14,8 +14,8 @@ use crate::evidence::{Bug, explored, known};
 use crate::paxos::paxos::Proposal;
 use crate::refinement::Failure::{Disabled as DisabledStep, Missing, WrongEnd};
 
-/// A restarted acceptor remembers its vote, but no later promise. In the model a message that the
-/// promise forbids to answer finds the acceptor restarted.
+/// A restarted acceptor remembers its vote, but no later promise. The model has no restarts, so its
+/// mutant forgets the promise whenever that would block a step.
 pub(super) fn forgets_promise() -> Bug {
     let model = Mutation::new(|paxos, state, action| {
         let (Action::Phase1b { acc, .. } | Action::Phase2b { acc, .. }) = *action else {
@@ -43,8 +43,8 @@ pub(super) fn forgets_promise() -> Bug {
         ])
 }
 
-/// A restarted acceptor remembers its promise, but not its vote. In the model a `1a` finds the
-/// acceptor restarted.
+/// A restarted acceptor remembers its promise, but not its vote. The model has no restarts, so its
+/// mutant forgets the vote before each `Phase1b`.
 pub(super) fn forgets_vote() -> Bug {
     let model = Mutation::new(|paxos, state, action| {
         let Action::Phase1b { acc, .. } = *action else { return None };
@@ -65,7 +65,7 @@ pub(super) fn forgets_vote() -> Bug {
         ])
 }
 
-/// `Phase2b` with another guard than that on the promise.
+/// Takes `Phase2b` with `allows` in place of the guard on the acceptor's promise.
 fn phase_2b(state: &State, action: &Action, allows: impl Fn(&AcceptorState) -> bool) -> Step {
     let Action::Phase2b { acc, bal, val } = *action else { return None };
     if !state.msgs.contains(&ModelMessage::TwoA { bal, val }) {
@@ -80,7 +80,7 @@ fn phase_2b(state: &State, action: &Action, allows: impl Fn(&AcceptorState) -> b
     Some(Ok(next))
 }
 
-/// The ballot and value of a `2a`, and the acceptor's memory, as if it were to recover now.
+/// If `event` is an `Accept`, returns its ballot, its value, and the acceptor's state as a disk.
 fn accepting(
     node: &ShippedNode,
     event: &NodeEvent,
@@ -93,7 +93,6 @@ fn accepting(
     Some((*ballot, *value, Durable { tried: None, promised, accepted }))
 }
 
-/// An acceptor that has promised a higher ballot accepts all the same.
 pub(super) fn accept_ignores_promise() -> Bug {
     let model = Mutation::new(|_, state, action| phase_2b(state, action, |_| true));
     let code = Code::on_event(|node, event| match accepting(node, &event) {
@@ -112,7 +111,7 @@ pub(super) fn accept_ignores_promise() -> Bug {
         ])
 }
 
-/// An acceptor votes only in the very ballot that it has promised.
+/// The mutant votes only in exactly the ballot that it has promised.
 pub(super) fn rejects_newer_accept() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let Action::Phase2b { bal, .. } = *action else { return None };
@@ -133,7 +132,7 @@ pub(super) fn rejects_newer_accept() -> Bug {
         .note("This is safe, but an acceptor that missed the 1a message cannot vote.")
 }
 
-/// A vote leaves the promise as it was, in memory and on disk.
+/// The mutant votes without raising its promise, in memory or on disk.
 pub(super) fn vote_is_no_promise() -> Bug {
     let model = Mutation::new(|paxos, state, action| {
         let Action::Phase2b { acc, .. } = *action else { return None };

@@ -1,4 +1,4 @@
-//! Bugs that only nodes can have: of learners, and of the order of writes and messages.
+//! Bugs that the model cannot have: in learners, refusals, and the order of writes and messages.
 
 use bisim::paxos::{Ballot, Learner, Message};
 use bisim::protocol::{Effect, Event};
@@ -7,7 +7,7 @@ use super::{Code, PROGRESS, SMALL, edges, schedules};
 use crate::evidence::{Bug, known};
 use crate::refinement::Failure::{Property, SilentChange, WrongEnd};
 
-/// A learner counts the acceptors that have accepted, in any ballot.
+/// The mutant sets the ballot of each arriving vote to 0, so the learner counts them together.
 pub(super) fn mixes_ballots() -> Bug {
     let code = Code::on_arrival(|_, _, message| {
         if let Message::Accepted { ballot, .. } = message {
@@ -22,7 +22,7 @@ pub(super) fn mixes_ballots() -> Bug {
         .note("The model has no learner.")
 }
 
-/// A learner counts votes, not the acceptors that cast them.
+/// The mutant attributes a duplicated vote to an acceptor that the learner has not counted.
 pub(super) fn counts_vote_twice() -> Bug {
     let code = Code::on_event(|node, event| {
         let voters = node.learner().map(Learner::voters);

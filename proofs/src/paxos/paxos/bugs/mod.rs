@@ -39,35 +39,35 @@ pub fn bugs() -> Vec<Bug> {
 const PAXOS_MADE_SIMPLE: &str = "Lamport, Paxos Made Simple, 2001, section 2.2";
 const AGREEMENT: &str = "agreement";
 
-/// The bounds for bugs of a restart,
+/// The bounds for bugs that need a crash and a restart.
 const CRASH: PaxosScope = SMALL.with_crashes(1);
-/// and for those of messages that only progress needs.
+/// The bounds for bugs in the messages that only liveness needs, such as refusals.
 const PROGRESS: PaxosScope = PaxosScope { acceptors: 2, progress: true, ..SMALL };
 
 type Mutation = crate::checker::Mutation<Paxos>;
-/// A step of a model with a bug, or `None` for the right step.
+/// The result of a mutated step of the model, or `None` to take the unmodified step.
 type Step = Option<Result<State, Disabled>>;
 
 type ShippedNode = Node<Proposal>;
 type Code = NodeMutation<ShippedNode>;
 type NodeEvent = Event<ShippedNode>;
 
-/// The model with a bug, killed by agreement.
+/// Returns a mutant of the model that must violate agreement.
 fn disagrees(bug: &Mutation) -> Mutant {
     explored(bug.clone(), AGREEMENT)
 }
 
-/// The model with a bug, killed where it no longer refines voting.
+/// Returns a mutant of the model that must fail `check` in its refinement of `voting`.
 fn model_edges(bug: &Mutation, check: Failure) -> Mutant {
     Edges::<PaxosRefinesVoting>::mutant(bug.clone(), None, check)
 }
 
-/// Shipped nodes with a bug, killed where they no longer refine the model.
+/// Returns a mutant of the code that must fail `check` in an exhaustive search of `scope`.
 fn edges(bug: Code, scope: PaxosScope, check: Failure) -> Mutant {
     Edges::<Implementation<Published>>::mutant(bug, Some(scope.params()), check)
 }
 
-/// The same on random schedules.
+/// Returns a mutant of the code that must fail `check` on random schedules.
 fn schedules(bug: Code, check: Failure) -> Mutant {
     Schedules::<Implementation<Faulty>>::mutant(bug, check)
 }
@@ -85,7 +85,7 @@ fn counted(node: &ShippedNode) -> Option<(Vec<NodeId>, Option<NodeId>)> {
     Some((promises.keys().copied().collect(), others.next_back().copied()))
 }
 
-/// The message of an event, if it is a promise, with its sender.
+/// Returns the sender and the message if `event` delivers a promise.
 fn promise(event: &NodeEvent) -> Option<(NodeId, &Message<Proposal>)> {
     match event {
         Event::Message { from, message: message @ Message::Promise { .. } } => {

@@ -16,7 +16,7 @@ use crate::refinement::Failure::Disabled as DisabledStep;
 
 type ModelBallot = bisim_models::paxos::Ballot;
 
-/// `Phase2a` with another guard in place of the one on promises.
+/// Takes `Phase2a` with `allows` in place of the guard on a quorum's promises.
 fn phase_2a(
     paxos: &Paxos,
     state: &State,
@@ -39,8 +39,8 @@ fn reported(state: &State, quorum: SmallSet, bal: ModelBallot) -> Vec<(ModelBall
     promises.filter_map(|(_, mbal, mval)| mbal.zip(mval)).collect()
 }
 
-/// Puts another value into a proposal that the node has just issued: `choose` makes it of the
-/// reported votes and the node's own value.
+/// Replaces the value of the proposal that `node` has just issued. `choose` computes the new value
+/// from the reported votes and the node's own value.
 fn propose_instead(
     node: &ShippedNode,
     event: &NodeEvent,
@@ -67,7 +67,7 @@ fn propose_instead(
     }
 }
 
-/// The value of any report will do; in the code, that of the lowest ballot.
+/// The model's mutant adopts any reported value. The code's adopts that of the lowest ballot.
 pub(super) fn adopts_any_value() -> Bug {
     let model = Mutation::new(|paxos, state, action| {
         phase_2a(paxos, state, action, |quorum, bal, val| {
@@ -87,14 +87,13 @@ pub(super) fn adopts_any_value() -> Bug {
         .killed_by([
             disagrees(&model).from(Preset::Standard),
             model_edges(&model, DisabledStep).from(Preset::Standard),
-            // Within small bounds, reports from two ballots need a third to choose wrongly between
-            // them.
+            // The bug needs three ballots and `SMALL` has two, so the code's mutant is sampled.
             schedules(code, DisabledStep),
         ])
         .note("The bug needs three ballots: with two, all reported votes are for one value.")
 }
 
-/// A quorum of promises is enough, and the reports in it are ignored.
+/// The mutant waits for a quorum of promises, but ignores the votes that they report.
 pub(super) fn ignores_reported_values() -> Bug {
     let model = Mutation::new(|paxos, state, action| {
         phase_2a(paxos, state, action, |quorum, bal, _| state.all_promised(quorum, bal))
@@ -113,7 +112,7 @@ pub(super) fn ignores_reported_values() -> Bug {
         ])
 }
 
-/// The number of the ballot says whether there was a vote, and 0 says no.
+/// The mutant uses ballot 0 to mean "no vote", and so overlooks a real vote in ballot 0.
 pub(super) fn takes_ballot_0_for_none() -> Bug {
     let model = Mutation::new(|paxos, state, action| {
         phase_2a(paxos, state, action, |quorum, bal, val| {
@@ -140,7 +139,7 @@ pub(super) fn takes_ballot_0_for_none() -> Bug {
         ])
 }
 
-/// A proposer does not look whether the ballot is taken; in the code, after a restart.
+/// The model's mutant may propose twice in a ballot. The code's forgets its ballot in a restart.
 pub(super) fn reuses_ballot() -> Bug {
     let model = Mutation::new(|paxos, state, action| {
         let Action::Phase2a { bal, val } = *action else { return None };
@@ -157,13 +156,13 @@ pub(super) fn reuses_ballot() -> Bug {
         .killed_by([
             disagrees(&model),
             model_edges(&model, DisabledStep),
-            // The schedules are of nodes with all roles, which survive: the own acceptor of such a
-            // node remembers the ballot.
+            // Random schedules miss this bug: their nodes have all roles, so the proposer's own
+            // acceptor remembers the ballot.
             edges(code, CRASH, DisabledStep),
         ])
 }
 
-/// One half is enough, rounded down; in the code, the first promise counts for two.
+/// The model's mutant needs half of the promises, rounded down. The code's counts the first twice.
 pub(super) fn half_is_a_quorum() -> Bug {
     let model = Mutation::new(|paxos, state, action| {
         let half = usize::from(paxos.constants.acceptors / 2).max(1);
@@ -198,7 +197,7 @@ fn first_promise_counts_twice(node: &ShippedNode, event: NodeEvent) -> Vec<NodeE
     }
 }
 
-/// Promises are counted, not collected.
+/// The mutant attributes a duplicated promise to an acceptor that the proposer has not counted.
 pub(super) fn counts_promise_twice() -> Bug {
     let code = Code::on_event(|node, event| match (promise(&event), counted(node)) {
         (Some((from, message)), Some((counted, Some(other)))) if counted.contains(&from) => {

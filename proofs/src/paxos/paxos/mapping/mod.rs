@@ -1,11 +1,12 @@
-//! The map from clusters of shipped nodes to the model `paxos`.
+//! The refinement mapping from a cluster of Paxos nodes to the model `paxos`.
 //!
-//! An acceptor of the model is the content of the acceptor's disk; the model's messages are the
-//! messages that were sent, without their addresses. The memory of a node is no part of the image:
-//! the votes that a learner has heard, the promises that a proposer has collected, and the writes
-//! that are not durable yet. Steps that change only that are stutters. So are refusals and the
-//! questions of learners, which the model does not need: its leaders may begin any ballot at any
-//! time, and its messages never disappear.
+//! Each `Step` that a node records, `Phase1a` to `Phase2b`, is the model's action of the same name.
+//! The check compares acceptors and messages. An acceptor is the content of its node's disk. The
+//! messages `1a` to `2b` are each `Prepare`, `Promise`, `Accept` and `Accepted` ever sent.
+//!
+//! A node's memory is not mapped, so counting a promise or a vote, or starting a write, is a
+//! stutter step. So are refusals and learners' queries, which the model does not need: its leaders
+//! may begin any ballot at any time, and its messages never disappear.
 
 mod voting;
 
@@ -61,12 +62,12 @@ impl<N: Remembers<Message<Proposal>>> NodeRefinement for Implementation<N> {
 }
 
 impl<N: Remembers<Message<Proposal>>> Implementation<N> {
-    /// The proposers, by rank.
+    /// Returns the ids of the proposers. Of `n` proposers, the one at `b % n` owns ballot `b`.
     pub(super) fn proposers(&self) -> &[NodeId] {
         self.cluster.nodes().first().map_or(&[], |node| node.members().proposers())
     }
 
-    /// The acceptors: the model's acceptor `i` is the one at place `i`.
+    /// Returns the ids of the acceptors. The model's acceptor `i` is at index `i`.
     pub(super) fn acceptors(&self) -> &[NodeId] {
         self.cluster.nodes().first().map_or(&[], |node| node.members().acceptors())
     }
@@ -115,7 +116,7 @@ impl<N: Remembers<Message<Proposal>>> Implementation<N> {
     }
 }
 
-/// The model's ballots are one byte: more than any scope reaches.
+/// Converts a ballot to the model's single byte, which suffices for every scope.
 fn number(ballot: shipped::Ballot) -> Ballot {
     Ballot::try_from(ballot.0).expect("a scope bounds the ballots far below 256")
 }
@@ -147,7 +148,7 @@ impl<N: Remembers<Message<Proposal>>> Refinement for Implementation<N> {
         };
         let sent = state.network.sent().iter();
         let mut msgs: Vec<_> = sent.filter_map(|envelope| self.message(envelope)).collect();
-        // One message to three nodes is one message, and the three are neighbours.
+        // The copies of a broadcast are adjacent, and map to a single message of the model.
         msgs.dedup();
         let acceptors = self.acceptors().iter().map(acceptor).collect();
         model::State { acceptors, msgs: SortedSet::from(msgs) }
@@ -163,7 +164,7 @@ impl<N: Remembers<Message<Proposal>>> Refinement for Implementation<N> {
         steps.iter().flatten().filter_map(|step| self.action(step)).collect()
     }
 
-    /// One run gives both.
+    /// Runs `action` only once to get both the next state and the model's actions.
     fn edge(
         &self,
         before: &PaxosState<N>,
@@ -174,8 +175,8 @@ impl<N: Remembers<Message<Proposal>>> Refinement for Implementation<N> {
         (state != *before || !steps.is_empty()).then_some((state, label))
     }
 
-    /// The model may begin a ballot twice, and forbids only its second proposal. Few schedules get
-    /// that far, so each new ballot is compared with the proposer's last one.
+    /// Checks that each new ballot of a proposer is above its last one. The model rejects a reused
+    /// ballot only at its second proposal, which few schedules reach.
     fn observe(
         &self,
         before: &PaxosState<N>,

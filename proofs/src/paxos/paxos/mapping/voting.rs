@@ -1,5 +1,7 @@
-//! The map from Paxos to voting: the instance `V` of `Paxos.tla`, whose theorem `Implementation` is
-//! checked on every edge.
+//! The refinement mapping from `paxos` to `voting`: the instance `V` of `Paxos.tla`.
+//!
+//! `Phase1b` is `IncreaseMaxBal`, a new `Phase2b` is `VoteFor`, and all else is a stutter step.
+//! Each transition compares the acceptors' `maxBal` and votes (the theorem `Implementation`).
 
 use bisim_models::common::{Parameter, Params, Preset, Spec};
 use bisim_models::paxos::Constants;
@@ -25,7 +27,7 @@ impl BoundedRefinement for PaxosRefinesVoting {
     const PARAMETERS: &'static [Parameter] = Paxos::PARAMETERS;
     const SYSTEM: &'static str = "paxos refines voting";
 
-    /// Ballots 0..1; exhaustively, ballots 0..2.
+    /// Returns bounds with two ballots, or three in an exhaustive run. A quick run has none.
     fn bounds(options: &ConformOptions) -> Vec<Params> {
         let preset = if options.exhaustive { Preset::Standard } else { Preset::Quick };
         let params = Params::preset(Paxos::PARAMETERS, preset);
@@ -83,8 +85,7 @@ impl Refinement for PaxosRefinesVoting {
         self.paxos.voting(state.get())
     }
 
-    /// The steps of leaders are no steps of voting. An acceptor that accepts the same proposal
-    /// again repeats its `2b` and takes no step either.
+    /// Maps an action of Paxos. A leader's actions and a repeated vote are stutter steps.
     fn label(
         &self,
         before: &Untyped,
@@ -121,7 +122,7 @@ impl Refinement for PaxosRefinesVoting {
                 },
             },
         ];
-        // A ballot between two others is needed: votes below it, and acceptors that skip it.
+        // This exception needs three ballots: one that acceptors skip, one below it and one above.
         if self.paxos.constants.max_ballot >= 2 {
             classes.push(Exception {
                 name: "the promises report another value",

@@ -1,7 +1,8 @@
 //! Follows one step of a node through the model and the specification.
 //!
 //! The model starts with the messages that the node remembers, the one that arrives, and a proposal
-//! in every ballot in which the node may not propose. The same must fit the node afterwards.
+//! in every ballot in which the node may not propose. After the step, the model must have each
+//! message that the node remembers, and no proposal in a ballot that the node may still use.
 
 use std::sync::LazyLock;
 
@@ -19,10 +20,10 @@ use crate::refinement::Refinement as _;
 use crate::shared::consensus::one_step::{MOST_NODES, require, same};
 use crate::shared::ties::{Checked, elements};
 
-/// One of two proposers may begin a ballot two above the drawn ones.
+/// The model's highest ballot. With two proposers, a step can exceed the drawn ballots by two.
 const LAST_BALLOT: u64 = LIMITS.terms[1] + 2;
 
-/// The mapping for each number of acceptors from 1.
+/// The refinement mappings. Element `n - 1` is for a cluster of `n` acceptors.
 static MAPPINGS: LazyLock<Vec<Implementation<Faulty>>> = LazyLock::new(|| {
     let all = PaxosScope { all_roles: true, max_ballot: LAST_BALLOT as u32, ..SMALL };
     let scope = |nodes| PaxosScope { proposers: nodes, acceptors: nodes, learners: nodes, ..all };
@@ -79,8 +80,8 @@ fn acceptor_of(disk: &Durable<Proposal>) -> AcceptorState {
     AcceptorState { max_bal: disk.promised.map(|ballot| small(ballot.0)), max_vbal, max_val }
 }
 
-/// Returns whether a node with small numbers may still propose in a ballot. The real number decides
-/// who owns it.
+/// Returns whether `node` may still propose in ballot `small`. Both count ballots from the base of
+/// the `Setting`, but the absolute ballot determines the owner.
 fn may_propose(context: &Context, node: &Node<Proposal>, small: u64) -> bool {
     owns(node, Ballot(context.setting.ballot(small))) && is_open(node, Ballot(small))
 }
@@ -115,7 +116,7 @@ fn assumed(context: &Context, node: &Node<Proposal>) -> Vec<Sent> {
     messages
 }
 
-/// Gives an initial shadow this state.
+/// Adds the facts of the model's `state` to an initial state of the specification.
 fn assume(state: &model::State, shadow: &mut Shadow<'_>) -> Checked {
     let up_to = |last: Option<u8>| last.into_iter().flat_map(|last| 0..=last);
     for (n, &AcceptorState { max_bal, max_vbal, max_val }) in state.acceptors.iter().enumerate() {

@@ -26,11 +26,11 @@ struct Acceptor {
     accepted: Option<Vote<Proposal>>,
 }
 
-/// A case while it is drawn.
+/// A test case under construction.
 struct Draw<'c> {
     choices: &'c mut Choices,
     context: Context,
-    /// The small ballot that the node is busy with, which most messages name.
+    /// The ballot that the node works on, relative to the base. Most drawn messages carry it.
     focus: u64,
 }
 
@@ -42,7 +42,7 @@ pub(super) fn case(choices: &mut Choices) -> Option<Case<AnyState>> {
         true => choices.one_of([[true, false, false], [false, true, false], [false, false, true]]),
         false => [(); 3].map(|()| !choices.seldom()),
     };
-    // The acceptors are the first nodes. One of them also proposes and learns.
+    // The acceptors have the lowest ids. Another node, `peer`, always proposes and learns.
     let me = if accepts { setting.node(choices) } else { NodeId(setting.nodes) };
     let peer = setting.other(choices, me);
     let with_me = |plays: bool| [peer].into_iter().chain(plays.then_some(me));
@@ -76,7 +76,7 @@ impl Draw<'_> {
         Vote { ballot: self.ballot(small), value: self.context.values[small as usize] }
     }
 
-    /// Chooses no ballot, or a small one below `end`.
+    /// Draws `None`, or a ballot or an index below `end`.
     fn below(&mut self, end: u64) -> Option<u64> {
         self.choices.within(0..=end).checked_sub(1)
     }

@@ -18,13 +18,13 @@ const LIMITS: Limits = Limits { nodes: [3, 7], terms: [2, 5], length: [0, 0], sp
 
 static SPECIFIED: Specified = Specified::new(super::tie::theorem);
 
-/// The bugs of the code that one step cannot show.
+/// The seeded bugs that a check of a single step cannot detect, each with the reason.
 const CANNOT_SHOW: &[(&str, &str)] = &[
     ("paxos/rejects-newer-accept", "ignoring a proposal looks like message loss"),
     ("paxos/refusal-is-too-low", "the model has no refusals, because safety needs none"),
 ];
 
-/// Adds the check and its mutants.
+/// Adds the one-step check and its mutants to `target`.
 pub(super) fn add(target: Target) -> Target {
     one_step::add::<AnyState, Implementation<Faulty>>(target, CANNOT_SHOW)
 }
@@ -33,9 +33,9 @@ struct AnyState;
 
 struct Context {
     setting: Setting,
-    /// The value of each small ballot that may have a proposal.
+    /// The value that each ballot proposes, if it does. Ballots count from the base of `setting`.
     values: Vec<Proposal>,
-    /// The small ballot that has chosen the value which the node has learned.
+    /// The ballot that chose the node's learned value, if it has one, as an index into `values`.
     chosen_in: Option<u64>,
 }
 
@@ -53,7 +53,7 @@ impl Learner {
         node.learner().map(convert).unwrap_or_default()
     }
 
-    /// Returns the vote that it counts.
+    /// Returns the ballot and the value for which the learner is counting votes.
     fn vote(&self) -> Option<Vote<Proposal>> {
         Some(Vote { ballot: self.ballot?, value: self.proposal? })
     }
@@ -82,8 +82,8 @@ fn votes(node: &Node<Proposal>) -> Vec<Vote<Proposal>> {
     votes
 }
 
-/// Returns whether a vote has the one value of its ballot, as far as the node knows, and is not in
-/// a ballot in which the node has yet to propose.
+/// Returns whether `vote` can exist: it agrees with the `known` votes of its ballot, and that is
+/// not a ballot in which `node` has yet to propose.
 fn is_possible(node: &Node<Proposal>, known: &[Vote<Proposal>], vote: &Vote<Proposal>) -> bool {
     !(owns(node, vote.ballot) && is_open(node, vote.ballot))
         && known.iter().all(|other| other.ballot != vote.ballot || other.value == vote.value)
@@ -183,7 +183,7 @@ impl OneStep for AnyState {
         SPECIFIED.transitions()
     }
 
-    /// A proposal depends only on the write of its ballot, for which the promises have waited.
+    /// `Accept` waits for no write: its ballot was durable before any acceptor could promise it.
     fn message_waits(message: &Message<Proposal>) -> bool {
         matches!(
             message,

@@ -12,7 +12,7 @@ use crate::paxos::paxos::Implementation;
 use crate::refinement::{Exception, Refinement};
 
 impl<N: Remembers<Message<Proposal>>> Implementation<N> {
-    /// The classes that occur within the scope.
+    /// Returns the exceptions that can apply within this scope's bounds.
     pub(in crate::paxos::paxos) fn classes(&self) -> Vec<Exception<Self>> {
         let mut classes = vec![
             Exception {
@@ -74,8 +74,8 @@ impl<N: Remembers<Message<Proposal>>> Implementation<N> {
         })
     }
 
-    /// The node is down, or has begun a higher ballot, or rests since this one. A proposer that
-    /// has only failed to propose has not given up.
+    /// Returns whether the proposer of this `Phase2a` is down, has begun a higher ballot, or is
+    /// `Resting` after this one. A proposer that merely fails to propose is not excused.
     fn gave_the_ballot_up(&self, state: &PaxosState<N>, action: &Action) -> bool {
         let Action::Phase2a { bal, .. } = *action else { return false };
         let Some(id) = self.proposer_of(bal) else { return false };
@@ -87,9 +87,8 @@ impl<N: Remembers<Message<Proposal>>> Implementation<N> {
         })
     }
 
-    /// The value is not the proposer's own, and no quorum that the proposer can still complete
-    /// reports it: each that allows it allows any. The value that the proposer would propose is not
-    /// excused.
+    /// Returns whether this `Phase2a` has a value that the proposer would never pick: it is not its
+    /// client's value, and the quorums that the proposer can complete allow it but do not force it.
     fn has_its_own_value(&self, state: &PaxosState<N>, action: &Action) -> bool {
         let Action::Phase2a { bal, val } = *action else { return false };
         let Some((wanted, counted)) = self.collecting(state, bal) else { return false };
@@ -130,7 +129,7 @@ impl<N: Remembers<Message<Proposal>>> Implementation<N> {
         }
     }
 
-    /// Returns whether a quorum that a proposer can still complete satisfies a condition.
+    /// Returns whether some quorum includes the `counted` acceptors and satisfies `condition`.
     fn can_complete(&self, counted: SmallSet, condition: impl Fn(SmallSet) -> bool) -> bool {
         let constants = &self.specification().constants;
         constants.some_quorum(|quorum| quorum.is_superset(counted) && condition(quorum))

@@ -1,4 +1,4 @@
-//! The clusters of shipped Paxos nodes that are explored and sampled.
+//! The clusters of Paxos nodes that are explored and sampled.
 
 mod exceptions;
 mod scope;
@@ -46,7 +46,7 @@ impl Scheduled for Implementation<Faulty> {
         kind_of(action)
     }
 
-    /// 3 values, up to 20 crashes, and more ballots than a schedule can use.
+    /// Draws scopes with 3 values, up to 20 crashes, and more ballots than a schedule can use.
     fn scopes() -> impl Strategy<Value = PaxosScope> {
         (3..=7_u32).prop_map(|nodes| PaxosScope {
             proposers: nodes,

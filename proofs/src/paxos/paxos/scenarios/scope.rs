@@ -1,4 +1,4 @@
-//! Clusters of the shipped Paxos node at small bounds, and their properties.
+//! Bounded clusters of Paxos nodes, and their properties.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -21,14 +21,14 @@ pub type PaxosState<N> = ClusterState<Node<Proposal>, N>;
 scope! {
     /// The bounds of a check of a Paxos cluster.
     PaxosScope {
-        // Ballot `b` is of proposer `b mod proposers`.
+        // Ballot `b` belongs to proposer `b % proposers`.
         proposers: count("the number of proposers", (1, 16), [2; 3]),
         acceptors: count("the number of acceptors", (1, 16), [3; 3]),
         learners: count("the number of learners", (1, 16), [1; 3]),
         all_roles: flag("each node is a proposer, an acceptor and a learner", false),
         max_ballot: count("the highest ballot that is tried", (0, 254), [1, 1, 2]),
         crashes: count("the most crashes in a run", (0, 1_000), [0, 1, 0]),
-        // The client of a proposer proposes the value of the rank of the proposer, modulo this.
+        // The client of proposer `i` proposes the value `i % values`.
         values: count("the number of distinct values that clients propose", (1, 16), [2; 3]),
         progress: flag("deliver refusals and learners' queries, which only liveness needs", false),
     }
@@ -75,7 +75,7 @@ impl PaxosScope {
         }
     }
 
-    /// The requests of clients: each proposer has a value of its own.
+    /// Returns one client request for each proposer, cycling through the values.
     fn requests(&self, members: &Members) -> Vec<(NodeId, Propose<Proposal>)> {
         let values = u8::try_from(self.values.max(1)).unwrap_or(u8::MAX);
         let ids = members.proposers().iter().zip((0..values).cycle());
@@ -118,12 +118,12 @@ impl fmt::Display for PaxosScope {
     }
 }
 
-/// Returns whether safety does not need a message.
+/// Returns whether `message` is needed only for liveness, and not for safety.
 fn is_for_progress(message: &Message<Proposal>) -> bool {
     matches!(message, Message::Refused { .. } | Message::Learn | Message::Propose { .. })
 }
 
-/// The properties of every state, and of some.
+/// Returns the invariants and the reachability property of a cluster.
 fn properties<N: Remembers<Message<Proposal>>>() -> Vec<Property<PaxosCluster<N>>> {
     vec![
         Property::always("agreement", agreement),
@@ -134,7 +134,7 @@ fn properties<N: Remembers<Message<Proposal>>>() -> Vec<Property<PaxosCluster<N>
     ]
 }
 
-/// All replies have the same value, also those of a node that has crashed in between.
+/// Checks that all replies, even across crashes, have the same value. `replies` has no duplicates.
 fn agreement<N: Remembers<Message<Proposal>>>(_: &PaxosCluster<N>, state: &PaxosState<N>) -> bool {
     state.replies.len() <= 1
 }
@@ -159,8 +159,8 @@ fn at_most_one_chosen<N: Remembers<Message<Proposal>>>(
     chosen(cluster, state).len() <= 1
 }
 
-/// A proposer that is refused can go above the ballot that the refusal names: it is higher than one
-/// that the proposer has begun.
+/// Checks that each refusal names a ballot above one that its receiver has begun, so that the
+/// proposer can skip ahead.
 fn refusals_name_higher_ballots<N: Remembers<Message<Proposal>>>(
     _: &PaxosCluster<N>,
     state: &PaxosState<N>,

@@ -14,7 +14,7 @@ use crate::raft::raft::scenarios::{FAR_BEHIND, SNAPSHOTS};
 use crate::raft::raft::{Add, RaftNode};
 use crate::refinement::Failure::WrongEnd;
 
-/// The last chunk of a snapshot, if the event is one.
+/// Returns the request in `event` if it carries the last chunk of a snapshot.
 fn last_chunk(event: &NodeEvent) -> Option<&InstallSnapshot<Add>> {
     match event {
         Event::Message { message: Message::InstallSnapshot(request), .. } if request.done => {
@@ -24,7 +24,7 @@ fn last_chunk(event: &NodeEvent) -> Option<&InstallSnapshot<Add>> {
     }
 }
 
-/// The model's step of a server that receives a snapshot, with a change.
+/// Takes the model's step that receives a snapshot, and then applies `change` to the next state.
 fn installing(
     raft: &Raft,
     state: &State,
@@ -34,7 +34,7 @@ fn installing(
     let Action::Receive { m } = action else { return None };
     let ModelMessage::InstallSnapshotRequest { msnapshot, .. } = m else { return None };
     receiving(raft, state, action, |next, i| {
-        // The last of the steps for a message takes it out of the network.
+        // A message may take several `Receive` steps. Change only the last, which consumes it.
         if !msnapshot.is_empty() && !next.messages.contains(m) {
             change(next, i, msnapshot);
         }
@@ -109,7 +109,7 @@ pub(super) fn installs_below_applied() -> Bug {
         ])
 }
 
-/// The disk has the old log, which ends before the snapshot.
+/// The mutant's disk keeps its old log if that log ends before the new snapshot.
 pub(super) fn snapshot_without_log() -> Bug {
     let code = Code::on_write(|durable, record| {
         let before = durable.log.clone();

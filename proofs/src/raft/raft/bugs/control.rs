@@ -1,4 +1,4 @@
-//! Mutants whose kill depends on a guard of the shipped code.
+//! A control run for mutants, which checks that the unmodified code passes their counterexample.
 
 use std::any::Any;
 
@@ -8,8 +8,8 @@ use crate::cluster::Schedules;
 use crate::evidence::{BugOptions, Fate, Mutant, Seeded};
 use crate::report::{Replayed, TraceError, TraceFile};
 
-/// Makes a sampled mutant survive if the shipped nodes fail on its counterexample too. They then
-/// have the bug themselves, and the kill would say nothing.
+/// Makes a sampled mutant survive if the unmodified nodes fail on its counterexample too. They then
+/// have the bug themselves, and the kill would prove nothing.
 pub(super) fn controlled(mutant: Mutant) -> Mutant {
     Mutant { system: Box::new(Controlled(mutant.system)), ..mutant }
 }

@@ -1,4 +1,4 @@
-//! Bugs of the order of writes and messages, and of sessions, of which the model knows nothing.
+//! Bugs of Raft in the order of disk writes and messages, and in client sessions.
 
 use bisim::consensus::Request;
 use bisim::protocol::Event;
@@ -24,7 +24,7 @@ pub(super) fn answers_before_write() -> Bug {
         .note(ONE_STEP)
 }
 
-/// In the code, the leader is told at once that its log is on the disk.
+/// The code's mutant tells the node after each event that its whole log is durable.
 pub(super) fn counts_before_write() -> Bug {
     let model = Mutation::new(|raft: &Raft, state: &State, action| {
         let Action::AdvanceCommitIndex { i } = *action else { return None };
@@ -57,10 +57,11 @@ pub(super) fn never_writes() -> Bug {
         .note("The model's servers are durable by definition.")
 }
 
-/// A number that maps a sequence number to one of the same command, for every scope.
+/// The offset for a retry's sequence number. It is divisible by each number of commands from 1 to
+/// 16, so the retry maps to the same value of the model.
 const RETRY: u64 = 720_720;
 
-/// A command that is sent again comes under a new number.
+/// The mutant gives a retried command a new sequence number, so the session does not recognize it.
 pub(super) fn no_session() -> Bug {
     let code = Code::on_event(|node, event| {
         let Event::Request(Request::Propose(mut command)) = event else { return vec![event] };
@@ -73,7 +74,7 @@ pub(super) fn no_session() -> Bug {
     known("raft/no-session", "T35")
         .title("a server applies a command twice when the client retries it")
         .source("Ongaro 2014, 6.3")
-        // On schedules, few of many commands are sent again while the first copy is in the log.
+        // Only the search is used: random schedules seldom retry a command that is in the log.
         .killed_by([edges(code, RETRIES, Property("a command has its effect once"))])
         .note("The model has neither clients nor a state machine.")
 }

@@ -15,7 +15,7 @@ use crate::raft::raft::{RaftNode, SMALL};
 use crate::refinement::Failure::{Disabled as DisabledStep, Missing, Property, WrongEnd};
 use crate::shared::consensus::after;
 
-/// A candidate that learns of the leader of its term becomes a follower.
+/// The mutant clears a candidate's vote when it steps down for the leader of the same term.
 pub(super) fn cleared_vote() -> Bug {
     let bug = Mutation::new(|raft, state, action| {
         receiving(raft, state, action, |next, i| {
@@ -81,7 +81,7 @@ fn leader_regardless(raft: &Raft, state: &State, i: ServerId) -> Result<State, D
     Ok(next)
 }
 
-/// The memory is the number of votes that each server has counted, eight bits each.
+/// The model's mutant keeps each server's vote count in `counts`, with eight bits per server.
 pub(super) fn counted_twice() -> Bug {
     let bug = Mutation::remembering(|raft: &Raft, state: &State, action, counts| {
         let count = |i: ServerId| counts >> (8 * i) & 0xff;
@@ -118,8 +118,7 @@ pub(super) fn counted_twice() -> Bug {
         ])
 }
 
-/// A vote that arrives twice is two votes: the second one counts for a server that has not
-/// answered.
+/// Attributes a duplicated vote to a server that has not responded, so that it counts twice.
 fn second_vote_of_another(node: &RaftNode, event: NodeEvent) -> Vec<NodeEvent> {
     let Event::Message { from, message: message @ Message::RequestVoteResponse(_) } = event else {
         return vec![event];
@@ -148,7 +147,7 @@ pub(super) fn half_is_a_quorum() -> Bug {
         .killed_by([model(&bug, "ElectionSafety", ELECTION), edges(code, SMALL, DisabledStep)])
 }
 
-/// A candidate that has the votes of half of the servers after the event gets one more.
+/// Adds a forged vote if `event` leaves a candidate with the votes of exactly half of the servers.
 fn one_vote_more(node: &RaftNode, event: NodeEvent) -> Vec<NodeEvent> {
     let next = after(node, &event);
     let candidate = next.core().server().filter(|server| server.role() == Role::Candidate);
@@ -162,7 +161,7 @@ fn one_vote_more(node: &RaftNode, event: NodeEvent) -> Vec<NodeEvent> {
     std::iter::once(event).chain(vote).collect()
 }
 
-/// In the model the leader adopts the term, in the code it ignores the response.
+/// The model's mutant adopts the higher term and still leads. The code's ignores the response.
 pub(super) fn stays_leader() -> Bug {
     let bug = Mutation::new(|raft: &Raft, state: &State, action| {
         let Action::Receive { m } = action else { return None };
@@ -205,7 +204,7 @@ pub(super) fn pre_vote_is_a_vote() -> Bug {
         .note(NO_PRE_VOTES)
 }
 
-/// The server behaves as if all others had promised their votes, and asks none of them.
+/// The mutant sends no `PreVote`, and acts as if all other servers had granted one.
 pub(super) fn skips_pre_vote() -> Bug {
     let code = Code {
         events: promised_by_all,

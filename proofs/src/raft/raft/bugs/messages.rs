@@ -41,7 +41,7 @@ pub(super) fn stale_acknowledgement() -> Bug {
         .note("The bug needs a server that leads twice, and a log that loses entries in between.")
 }
 
-/// The model's follower stores the value 0, and the code's the first command of the first client.
+/// The model's mutant always stores the value 0, and the code's the first client's first command.
 pub(super) fn wrong_command() -> Bug {
     let bug = Mutation::new(|raft, state: &State, action| {
         receiving(raft, state, action, |next, i| {

@@ -101,39 +101,39 @@ const RE_ELECTED: Constants = constants!(2, 3, 1, 1, 0);
 const TWO_VALUES: Constants = &[("values", 2), ("max_term", 2), ("max_log", 1), ("max_msgs", 1)];
 /// Two servers, one leader, two entries.
 const ENTRIES: Constants = constants!(2, 2, 2, 2, 0);
-/// The same, with more than the published rule promises.
+/// Like `ENTRIES`, but a stale message must not lower `matchIndex` or `commitIndex`.
 const HARDENED: Constants = constants!(2, 2, 2, 2, 0, ("hardened", 1));
 /// Two servers, one leader, two entries, and snapshots of them.
 const COMPACTED: Constants = constants!(2, 2, 2, 2, 0, ("hardened", 1), ("snapshots", 1));
 /// Figure 8 (c), with leaders that send entries while they write them.
 const UNSYNCED: Constants = constants!(3, 5, 2, 1, 1, ("hardened", 1), ("sync", 1));
-/// Figure 8 (c).
+/// Three servers that start in Figure 8 (c) of the Raft paper.
 const FIGURE_8_C: Constants = constants!(3, 5, 1, 1, 1);
-/// Figure 8 (c), with room for an entry of the new leader, and a memory of all logs.
+/// Like `FIGURE_8_C`, with room for the new leader's entry, and with a history of all past logs.
 const FIGURE_8_C_LOGS: Constants = constants!(3, 5, 2, 1, 1, ("history", 1));
-/// Figure 8 (e).
+/// Three servers that start in Figure 8 (e) of the Raft paper.
 const FIGURE_8_E: Constants = constants!(3, 4, 1, 1, 2);
 /// Figure 8 (e), with leaders that send heartbeats also when there are entries to send.
 const HEARTBEATS: Constants = constants!(3, 4, 1, 1, 2, ("max_entries", 2));
 
-/// Two nodes, room for a command that is sent again, and nothing else.
+/// Two nodes without crashes or no-ops, whose logs have room for a command and its retry.
 const RETRIES: RaftScope = RaftScope { no_op: false, writes: 1, crashes: 0, ..SMALL };
 /// Two elections, with room for a message from the first one.
 const TWO_ELECTIONS: RaftScope =
     RaftScope { max_term: 3, max_log: 1, writes: 1, crashes: 0, no_op: false, ..SMALL };
-/// Two elections, whose logs can go apart, and Figure 2 alone.
+/// Two elections in which logs can diverge, without pipelining or fast backtracking.
 const REJECTIONS: RaftScope = RaftScope { window: 1, fast_backtracking: false, ..BACKTRACKING };
 /// Three nodes in one election, whose leader has nothing to send but heartbeats.
 const OF_THREE: RaftScope =
     RaftScope { max_log: 0, crashes: 0, clients: 0, commands: 0, ..FIGURE_2 };
-/// Two nodes that may each ask once whether they could win.
+/// Two nodes with empty logs, and enough pre-vote rounds for one each.
 const ONE_POLL: RaftScope =
     RaftScope { max_term: 2, max_log: 0, polls: 2, clients: 0, commands: 0, ..POLLS };
 
 const FIGURE_2_PAPER: &str = "Ongaro & Ousterhout 2014, Figure 2, persistent state";
 
 type Mutation = crate::checker::Mutation<Raft>;
-/// A step of a model with a bug, or `None` for the right step.
+/// The result of a mutated step of the model, or `None` to take the unmodified step.
 type Step = Option<Result<State, Disabled>>;
 
 type Code = NodeMutation<RaftNode>;
@@ -141,22 +141,22 @@ type NodeEvent = Event<RaftNode>;
 type Effects = Vec<Effect<RaftNode>>;
 type Steps = Vec<Taken<ShippedStep<Add>>>;
 
-/// The model with a bug, killed by this property at these constants.
+/// Returns a mutant of the model that must violate `property` in a search with `constants`.
 fn model(bug: &Mutation, property: &'static str, constants: Constants) -> Mutant {
     explored_at(bug.clone(), property, constants)
 }
 
-/// Shipped nodes with a bug, killed where they no longer refine the model.
+/// Returns a mutant of the code that must fail `check` in an exhaustive search of `scope`.
 fn edges(bug: Code, scope: RaftScope, check: Failure) -> Mutant {
     Edges::<Implementation>::mutant(bug, Some(scope.params()), check)
 }
 
-/// The same on random schedules.
+/// Returns a mutant of the code that must fail `check` on random schedules.
 fn schedules(bug: Code, check: Failure) -> Mutant {
     Schedules::<Implementation>::mutant(bug, check)
 }
 
-/// The model's step for a message that a server receives.
+/// Takes the model's `Receive` step, and then calls `change` with the next state and the receiver.
 fn receiving(
     raft: &Raft,
     state: &State,
@@ -167,14 +167,14 @@ fn receiving(
     step_with(raft, state, action, |next| change(next, m.mdest()))
 }
 
-/// The server loses its memory, and has this log on its disk. Then the event happens.
+/// Returns events that restart `server` with `log` on its disk, and then deliver `event`.
 fn with_log(server: &Server<Add>, log: Log<Add>, event: NodeEvent) -> Vec<NodeEvent> {
     let (current_term, voted_for) = (server.current_term(), server.voted_for());
     let hard = HardState { current_term, voted_for };
     vec![Event::Recover(Durable { hard, log }), event]
 }
 
-/// The last of the other members.
+/// Returns the last member of the cluster other than `node`.
 fn last_other(node: &RaftNode) -> Option<NodeId> {
     node.core().config().members.ids().iter().copied().rfind(|id| *id != node.core().id())
 }

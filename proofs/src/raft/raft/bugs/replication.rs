@@ -18,7 +18,7 @@ use crate::evidence::{Bug, known};
 use crate::raft::raft::{Add, RaftNode, SMALL};
 use crate::refinement::Failure::{Disabled, WrongEnd};
 
-/// The model takes the step of a leader whose entries are all of its own term.
+/// The model's mutant advances its commit index as if all its entries were of the current term.
 pub(super) fn commits_old_term() -> Bug {
     let bug = Mutation::new(|raft: &Raft, state: &State, action| {
         let Action::AdvanceCommitIndex { i } = *action else { return None };
@@ -40,8 +40,8 @@ pub(super) fn commits_old_term() -> Bug {
         .note("The model starts in Figure 8 (c), some forty steps from the initial state.")
 }
 
-/// A leader tells its followers that all is committed which a majority stores. That differs from
-/// its own commit index only where `advance_commit_index` has refused an entry for its term.
+/// Raises `leader_commit` in `message` to the last index that a majority stores. That exceeds the
+/// real commit index only if `advance_commit_index` has refused an entry of an earlier term.
 fn announces_by_counting(node: &RaftNode, message: &mut Message<Add>) {
     if let Message::AppendEntries(request) | Message::CommitIndex(request) = message
         && let Some(server) = node.core().server().filter(|server| server.role() == Role::Leader)
@@ -55,7 +55,7 @@ fn announces_by_counting(node: &RaftNode, message: &mut Message<Add>) {
     }
 }
 
-/// The message that a step sends.
+/// Returns the message that the step from `state` to `next` has sent, if any.
 fn sent(state: &State, next: &State) -> Option<ModelMessage> {
     let count = |of: &State, m: &ModelMessage| {
         of.messages.iter().find(|(known, _)| *known == m).map_or(0, |(_, count)| count)
@@ -64,8 +64,8 @@ fn sent(state: &State, next: &State) -> Option<ModelMessage> {
     more.map(|(m, _)| m.clone())
 }
 
-/// The receiver's last step for a request of entries, the one that answers success, with a change
-/// by the request and the response.
+/// Takes the model's `Receive` step. If the receiver responds with success, calls `wrong` with the
+/// next state, the request and the response.
 fn when_done(
     raft: &Raft,
     state: &State,
@@ -82,8 +82,8 @@ fn when_done(
     })
 }
 
-/// The request of an event, if the node accepts it as a follower of its own term, with the place of
-/// its last entry.
+/// Returns the `AppendEntries` in `event` and the index of its last entry, if `server` is a
+/// follower in the same term and accepts it.
 fn accepted<'e>(
     server: &Server<Add>,
     event: &'e NodeEvent,
@@ -97,7 +97,7 @@ fn accepted<'e>(
     (log_ok && follows).then_some((request, last_new))
 }
 
-/// The entries behind those of the request are cut off, also if all of its entries agree.
+/// The mutant truncates the log after the request's entries, even if none of them conflicts.
 pub(super) fn truncates_match() -> Bug {
     let bug = Mutation::new(|raft, state, action| {
         when_done(raft, state, action, |next, m, response| {
@@ -118,7 +118,7 @@ pub(super) fn truncates_match() -> Bug {
         ])
 }
 
-/// A follower first cuts its log off after the entry before the new ones.
+/// Truncates a follower's log after `prev_log_index` before it handles a request for a prefix.
 fn cut_before_new_entries(node: &RaftNode, event: NodeEvent) -> Vec<NodeEvent> {
     let Some(server) = node.core().server() else { return vec![event] };
     let cut = accepted(server, &event).filter(|(request, last_new)| {
@@ -155,18 +155,16 @@ pub(super) fn stale_tail() -> Bug {
     known("raft/stale-tail", "T12")
         .title("a follower overwrites a conflicting entry, but keeps the entries after it")
         .source("mofa-org/mofa 1150")
-        // In the code, a log that is wrong behind the leader's entries needs three servers and
-        // three terms.
+        // The code needs three servers and three terms to get a stale tail, so it is sampled.
         .killed_by([model(&bug, "LogMatching", FIGURE_8_C_LOGS), schedules(code, WrongEnd)])
         .note("The check needs `history`, because no server still has the entries' source log.")
 }
 
-/// A mark of requests that no leader has sent.
+/// The `leader_commit` that marks a request as forged by the mutant.
 const MARK: LogIndex = LogIndex(u64::MAX);
 
-/// In the model a leader sends its commitIndex as it is, however few entries it sends along. In the
-/// code a follower commits as far as the leader, also entries that the request did not show to be
-/// the leader's.
+/// The model's mutant sends its `commitIndex` without limiting it to the entries in the request.
+/// The code's follower commits up to `leader_commit`, even entries that the request did not match.
 pub(super) fn unclamped_commit() -> Bug {
     let bug = Mutation::new(|raft: &Raft, state: &State, action| {
         let Action::AppendEntries { i, .. } = *action else { return None };
@@ -250,8 +248,8 @@ pub(super) fn own_length() -> Bug {
         ])
 }
 
-/// The rule as published in 2014, where the model promises more. In the code, a follower forgets
-/// its commit index before a request that holds a smaller one.
+/// The model's mutant uses the published rules in place of the `hardened` ones. The code's follower
+/// forgets its commit index before it handles a request with a smaller one.
 pub(super) fn goes_backwards() -> Bug {
     let bug = Mutation::new(|raft: &Raft, state, action| {
         let constants = Constants { hardened: false, ..raft.constants.clone() };
@@ -278,7 +276,7 @@ pub(super) fn goes_backwards() -> Bug {
         ])
 }
 
-/// In the code, the server cuts its log as soon as it campaigns.
+/// The code's mutant truncates its log already when its election timer fires.
 pub(super) fn leader_truncates() -> Bug {
     let bug = Mutation::new(|raft: &Raft, state: &State, action| {
         let Action::BecomeLeader { i } = *action else { return None };

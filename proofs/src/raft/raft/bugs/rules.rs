@@ -1,6 +1,5 @@
-//! Rules of Figure 2 that no published bug breaks, each broken in the code; and servers that do not
-//! send the messages that they should. The model allows these messages at any time, and never asks
-//! for them.
+//! Mutants of the code that break rules of Figure 2 for which no bug is published, or that omit
+//! messages. The model allows those messages at any time, but never requires them.
 
 use bisim::protocol::{Effect, Event};
 use bisim::raft::{
@@ -26,7 +25,7 @@ pub(super) fn silent_leader() -> Bug {
         .note("The model has no timers: it allows a heartbeat at any time, but requires none.")
 }
 
-/// Leaves out the messages of a kind to the last of the other members, with their steps.
+/// Drops the messages to the last other member that match `is_message`, and their recorded steps.
 fn silent_to_last(
     node: &RaftNode,
     effects: &mut Effects,

@@ -16,7 +16,7 @@ use crate::evidence::{Bug, known};
 use crate::raft::raft::{Add, RaftNode, SMALL};
 use crate::refinement::Failure::{Disabled, WrongEnd};
 
-/// The model whose servers lose more than their memory at a restart.
+/// Returns a mutation that applies `lose` to a server after each restart, to erase durable state.
 fn restarted(lose: fn(&mut State, ServerId)) -> Mutation {
     Mutation::new(move |raft, state, action| {
         let Action::Restart { i } = *action else { return None };
@@ -38,7 +38,7 @@ pub(super) fn forgotten_vote() -> Bug {
         .harming("ElectionSafety", &[("servers", 3), ("max_msgs", 1)])
 }
 
-/// In the code the vote is forgotten with the term.
+/// The code's mutant forgets its vote as well as its term.
 pub(super) fn forgotten_term() -> Bug {
     let bug = restarted(|next, i| next.server_mut(i).durable.current_term = 1);
     let code = Code::on_recovery(|durable| durable.hard = HardState::default());
@@ -53,8 +53,8 @@ pub(super) fn forgotten_term() -> Bug {
         .harming("ElectionSafety", &[("servers", 3), ("max_msgs", 1)])
 }
 
-/// `HandleRequestVoteRequest` with another check of the candidate's log. The request is given a
-/// term and a length that pass the right check if this one passes, and fail it if this one fails.
+/// Runs `HandleRequestVoteRequest` with `passes` in place of the up-to-date check. It rewrites the
+/// request's last term and index, so that the real check gives the same result as `passes`.
 fn with_log_check(
     raft: &Raft,
     state: &State,
@@ -91,8 +91,8 @@ pub(super) fn no_log_check() -> Bug {
         .killed_by([model(&bug, "LeaderCompleteness", FIGURE_8_E), schedules(code, Disabled)])
 }
 
-/// Lets a candidate whose log is behind pass the voter's check, if it `passes` another. That one is
-/// told whether the candidate's log is at least as long.
+/// Rewrites the request of a candidate with an outdated log to look up to date, if `passes` returns
+/// true. Its argument is whether the candidate's log is at least as long as the voter's.
 fn passes_log_check(node: &RaftNode, message: &mut Message<Add>, passes: fn(bool) -> bool) {
     if let Message::RequestVote(request) = message
         && let Some(log) = node.core().server().map(Server::log)

@@ -1,4 +1,4 @@
-//! The entries that servers have discarded: the model keeps them.
+//! Reconstructs compacted entries from sent messages, because the model's logs keep all entries.
 
 use bisim::raft::{Entry, LogIndex, Message, Term};
 use bisim_models::common::SortedSet;
@@ -34,7 +34,7 @@ impl Note<Message<Add>> for SentEntry {
     }
 }
 
-/// The entries up to one that was committed. Every one of them was sent to a majority.
+/// Reconstructs the log up to the committed entry at index `last` in `term` from the `sent` ones.
 pub(super) fn entries_up_to(
     sent: &SortedSet<SentEntry>,
     mut last: LogIndex,

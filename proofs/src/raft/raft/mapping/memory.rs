@@ -1,4 +1,4 @@
-//! The small parts of the map: numbers, and the memory of a server.
+//! Maps a server's volatile state, and its ids, terms and indices, to those of the model.
 
 use bisim::protocol::NodeId;
 use bisim::raft::{self as shipped, LogIndex};
@@ -7,7 +7,7 @@ use bisim_models::raft::{self as model, Indices, Role, Volatile};
 
 use super::Add;
 
-/// The part of a server that a restart forgets.
+/// Maps the state that a server loses in a restart.
 pub(super) fn volatile(node: &shipped::Server<Add>) -> Volatile {
     let peers = || node.peers().iter().enumerate();
     let voted = |grants: fn(bool) -> bool| -> SmallSet {
@@ -28,13 +28,12 @@ pub(super) fn volatile(node: &shipped::Server<Add>) -> Volatile {
     }
 }
 
-/// A number within the bounds of a scope; the largest one for the larger numbers of a node with a
-/// bug.
+/// Converts to `u16`, saturating. Only a mutant produces a number that does not fit.
 pub(super) fn number(value: u64) -> u16 {
     u16::try_from(value).unwrap_or(u16::MAX)
 }
 
-/// The last entry that a log's snapshot includes.
+/// Returns the last index that the log's snapshot includes, or 0 without a snapshot.
 pub(super) fn snapshot(log: &shipped::Log<Add>) -> model::Index {
     log.snapshot().map_or(0, |snapshot| index(snapshot.last_included_index))
 }
@@ -51,7 +50,7 @@ pub(super) fn index(index: LogIndex) -> model::Index {
     number(index.0)
 }
 
-/// The term at a place of the log: 0 for the place before the log, in both.
+/// Maps the term `at` of the entry at `index`. Index 0 has term 0 in both code and model.
 pub(super) fn term_before(index: LogIndex, at: shipped::Term) -> model::Term {
     if index == LogIndex(0) { 0 } else { term(at) }
 }

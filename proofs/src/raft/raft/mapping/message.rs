@@ -1,4 +1,4 @@
-//! The map of messages.
+//! Maps the implementation's messages to those of the model.
 
 use bisim::raft::{AppendResult, Message};
 use bisim_models::raft as model;

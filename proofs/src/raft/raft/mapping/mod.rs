@@ -1,17 +1,21 @@
-//! The map from clusters of shipped nodes to the model `raft`.
+//! The refinement mapping from a cluster of Raft nodes to the model `raft`.
 //!
-//! - A server of the model has the term and the vote that are on the *disk*. The rest of it is the
-//!   node's memory as it was before the oldest write that it waits for. A crash would undo all that
-//!   it has done since, and the rest of the cluster has seen none of it. A node that is down holds
-//!   the state after a restart.
+//! Each `Step` that a node records is the model's action of the same name. A crash is `Restart`, a
+//! duplicated message is `DuplicateMessage`, and a lost or ignored one is `DropMessage`. These
+//! actions must lead from the mapped state before an event to the mapped state after it:
+//!
+//! - A server has the term and the vote on the node's *disk*. Its other fields are the node's
+//!   memory before the oldest write that it waits for, because no other node has seen anything
+//!   later. A node that is down maps to its state after a restart.
 //! - A leader does not wait for the writes of its own entries: they are in the model's log at once,
 //!   and `synced` says how much of the log is on the disk.
-//! - A message is in the model's bag from the write that it waited for until the last step that it
-//!   leads to. Pre-votes are no messages of the model.
-//! - Terms count from 0 here and from 1 there. The leader's `leader_commit` is the figure's; the
-//!   specification's `mcommitIndex` ends with the entries of the message.
-//! - The hint of a rejection is no part of the model's message: the leader then takes a step of its
-//!   own, `SetNextIndex`.
+//! - A message is in the model's network from the end of the write that it waited for until the
+//!   receiver's last step for it. The model has no pre-votes.
+//! - Terms count from 0 in the code, and from 1 in the model. `mcommitIndex` is `leader_commit`,
+//!   limited to the last entry of the message.
+//! - The model's rejection has no conflict hint. A leader that uses one takes `SetNextIndex`.
+//!
+//! `output` also compares the node's state machine, snapshot and replies with its committed log.
 
 mod archive;
 mod memory;
@@ -59,8 +63,7 @@ impl NodeRefinement for Implementation {
             max_log: scope.max_log as usize,
             max_msgs: scope.room as usize,
             max_dup: 1,
-            // With 1, the published step, which must send an entry if there is one: heartbeats are
-            // empty.
+            // At 1 the model must send an entry if it has one, but real heartbeats may be empty.
             max_entries: scope.max_entries.max(2) as usize,
             history: false,
             hardened: true,
@@ -109,7 +112,7 @@ impl Implementation {
                 let of_client = command.client.0.saturating_mul(commands);
                 first.saturating_add(number(of_client.saturating_add(place)))
             }
-            // A no-op.
+            // A leader's no-op is the value 0.
             Logged::Internal(_) => 0,
         }
     }
@@ -184,8 +187,8 @@ impl Implementation {
         })
     }
 
-    /// The actions that an edge names: the one of the network or of a crash, the steps that the
-    /// nodes have recorded, and the loss of messages that were ignored.
+    /// Returns the model's actions for a transition, in order: a duplication or a restart, the
+    /// steps that the node recorded, and a `DropMessage` for each lost or ignored message.
     fn named(
         &self,
         action: &ClusterAction<RaftNode>,
@@ -243,7 +246,7 @@ impl Refinement for Implementation {
         transition.map_or_else(Vec::new, |transition| self.named(action, &transition))
     }
 
-    /// One run gives both.
+    /// Runs `action` only once to get both the next state and the model's actions.
     fn edge(
         &self,
         before: &RaftState,

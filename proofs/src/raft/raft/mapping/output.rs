@@ -104,7 +104,7 @@ impl<C: Opaque + 'static> Core for Node<C> {
         [timer].into_iter().chain(has_lease.then_some(Timer::Lease)).collect()
     }
 
-    /// Figure 2: only the current leader and a granted vote put off an election.
+    /// Only the current leader, a granted vote or a won pre-vote may reset the election timer.
     fn may_arm(&self, timer: &Timer, from: NodeId, message: &Message<C>) -> bool {
         let Some(server) = self.server().filter(|_| *timer == Timer::Election) else { return true };
         let (term, is_due) = match message {
@@ -121,7 +121,7 @@ impl<C: Opaque + 'static> Core for Node<C> {
         matches!(message, Message::AppendEntriesResponse(_))
     }
 
-    /// Pre-vote encourages no candidate while there is a leader, and none whose log is behind.
+    /// A server must not grant a pre-vote while it knows a leader, or to an outdated candidate.
     fn disrupts(&self, message: &Message<C>, answer: &Message<C>) -> bool {
         matches!((self.memory(), message, answer),
             (Some((_, log)), Message::PreVote(request), Message::PreVoteResponse { .. })

@@ -17,7 +17,7 @@ use crate::refinement::Refinement as _;
 use crate::shared::consensus::one_step::{Command as _, MOST_NODES, same};
 use crate::shared::ties::{Checked, elements};
 
-/// The mapping for each number of nodes from 1, to the model with all extensions.
+/// The mappings to the model with all extensions. Element `n - 1` is for a cluster of `n` nodes.
 static MAPPINGS: LazyLock<Vec<Implementation>> = LazyLock::new(|| {
     let all = RaftScope { commands: 2, snapshots: 1, max_entries: 3, window: 3, ..SMALL };
     let scope = |nodes| RaftScope { nodes, check_quorum: true, ..all };
@@ -96,7 +96,7 @@ fn cluster(nodes: u32, node: &RaftNode, disk: &Durable<Add>, network: RaftNetwor
     ClusterState { sites, network, crashes_left: 0, counted: 0, replies, taken }
 }
 
-/// Gives server `n` of an initial shadow this state. The reason of a commit index is a ghost: 0.
+/// Sets server `n` to `server` in an initial state of the specification. Ghost arguments are 0.
 fn assume_server(n: usize, server: &model::Server, shadow: &mut Shadow<'_>) -> Checked {
     let model::Server { durable, volatile } = server;
     shadow.assume("current", &[n, 1], 0)?;
@@ -120,7 +120,7 @@ fn assume_server(n: usize, server: &model::Server, shadow: &mut Shadow<'_>) -> C
     Ok(())
 }
 
-/// Adds what a message says, and no more.
+/// Adds only the facts that `message` implies to the specification's state.
 fn assume_message(message: &model::Message, shadow: &mut Shadow<'_>) -> Checked {
     let (t, from, to) = (message.mterm(), message.msource(), message.mdest());
     let (previous, entries, commit) = match *message {
@@ -151,7 +151,7 @@ fn assume_message(message: &model::Message, shadow: &mut Shadow<'_>) -> Checked 
     let entries = || (previous.0 + 1..).zip(entries.iter());
     for (i, u) in entries().map(|(i, entry)| (i, entry.term)).chain([previous]) {
         shadow.assume("sent", elements![t, i, u], 1)?;
-        // The invariant `sent_is_true`: an acknowledgement covers entries of this ghost.
+        // By the invariant `sent_is_true`, each sent entry is also in the ghost `term_log`.
         shadow.assume("term_log", elements![t, i, u], 1)?;
     }
     entries()

@@ -58,15 +58,15 @@ fn request(number: u64) -> state_machine::Command<u64> {
     state_machine::Command { client: ClientId(0), sequence: SequenceNumber(number), command: 1 }
 }
 
-/// A case while it is drawn. Its numbers are small.
+/// A test case under construction. Its terms and indices are relative to the bases of `Setting`.
 struct Draw<'c> {
     choices: &'c mut Choices,
     context: Context,
     me: NodeId,
     role: Role,
     term: u64,
-    /// In an enumeration: whether the input is another node's request. The node does not read its
-    /// peers then, so they do not vary.
+    /// Whether the input is another node's request, or `None` when sampling. A node handles a
+    /// request without reading its `peers`, so an enumeration does not vary them then.
     is_asked: Option<bool>,
 }
 
@@ -133,7 +133,7 @@ impl Draw<'_> {
             }),
         };
         let mut node = Replica::new(convert(&(me, self.config(), Some(server))));
-        // The replica then asks for a snapshot of all that is committed.
+        // Sometimes make the replica take a snapshot of all committed entries as soon as it can.
         if self.choices.detail(0..=3) == 3 {
             node = node.with_snapshots(1, self.choices.detail(0..=1));
         }
@@ -154,7 +154,7 @@ impl Draw<'_> {
         }
     }
 
-    /// An enumeration varies only the fields that the node reads in its role.
+    /// Draws the node's record of peer `id`. An enumeration varies only fields that its role reads.
     fn peer(&mut self, id: NodeId) -> Peer {
         let (setting, length) = (self.context.setting, self.context.own.len() as u64);
         let is_read = |role| self.role == role && id != self.me;
@@ -208,7 +208,7 @@ impl Draw<'_> {
         let setting = self.context.setting;
         let small = self.choices.mostly(self.term, 1..=setting.terms);
         let term = setting.term(small);
-        // The weights follow the order of the kinds below. Most go to the role's own work.
+        // Each weight is for one arm of the `match` below. They favour the role's usual messages.
         let kind = self.choices.weighted(match self.role {
             Role::Follower => [4, 1, 1, 8, 6, 6, 1, 1],
             Role::Candidate => [2, 8, 1, 3, 1, 2, 1, 1],
@@ -269,15 +269,15 @@ impl Draw<'_> {
         }
     }
 
-    /// Draws the log of a leader. Both assumptions are theorems: the two logs match up to any entry
-    /// that they share, and a leader that is not stale has the entries that the node has discarded.
+    /// Draws the log of the leader of `term`, and returns its length. Assumes two proved facts: Log
+    /// Matching, and that a leader that is not stale has the entries that the node has discarded.
     fn leader_log(&mut self, term: u64, discarded: u64) -> Option<u64> {
         let Context { setting, own, theirs } = &mut self.context;
         let (least, most) = (if term < self.term { 0 } else { discarded }, own.len() as u64);
         let shared = self.choices.within(least..=most);
         let length = self.choices.within(shared..=setting.length);
         theirs.extend_from_slice(&own[..shared as usize]);
-        // The node's entries mostly have early terms, so a late one makes a conflict.
+        // Prefer the leader's term to provoke a conflict: the node's entries are mostly older.
         let usual = if shared < most { term } else { 0 };
         Setting::extend_mostly(self.choices, theirs, length, usual, 1..=term, 0..=2)?;
         let mut rest = own.iter().zip(theirs.iter()).skip(shared as usize);
@@ -319,7 +319,7 @@ impl Draw<'_> {
     }
 }
 
-/// Returns the steps that wait for a write behind.
+/// Returns the steps that a server records when the background write of `record` becomes durable.
 fn steps(server: NodeId, record: &Record<Add>) -> Vec<Step<Add>> {
     match &record.compaction {
         Some(of) => vec![Step::TakeSnapshot { server, last: of.snapshot.last_included_index }],

@@ -21,7 +21,7 @@ static SPECIFIED: Specified = Specified::new(super::tie::theorem);
 
 const SILENCE: &str = "the bug only omits messages, and the model never requires one";
 
-/// The bugs of the code that one step cannot show.
+/// The seeded bugs that a check of a single step cannot detect, each with the reason.
 const CANNOT_SHOW: &[(&str, &str)] = &[
     ("raft/stays-leader", "ignoring a response looks like message loss"),
     ("raft/never-goes-back", "ignoring a rejection looks like message loss"),
@@ -31,14 +31,14 @@ const CANNOT_SHOW: &[(&str, &str)] = &[
     ("raft/no-session", "the bug is in the replica's client sessions, not in Raft's steps"),
 ];
 
-/// Adds the check and its mutants.
+/// Adds the one-step check and its mutants to `target`.
 pub(super) fn add(target: Target) -> Target {
     one_step::add::<AnyState, Implementation>(target, CANNOT_SHOW)
 }
 
 struct AnyState;
 
-/// The whole logs of the node and of the sender, in small numbers.
+/// The uncompacted logs of the node and of the sender, with terms relative to `setting`'s base.
 struct Context {
     setting: Setting,
     own: Vec<Entry<u64>>,

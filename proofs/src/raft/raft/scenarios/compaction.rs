@@ -7,7 +7,8 @@ use super::{Add, RaftState};
 use crate::raft::raft::Implementation;
 
 impl Implementation {
-    /// The model takes or sends a snapshot, or the leader has discarded the entries to be sent.
+    /// Returns whether `action` takes or sends a snapshot that is not due, or sends entries that
+    /// the leader has discarded.
     pub(super) fn is_no_snapshot_due(&self, state: &RaftState, action: &Action) -> bool {
         let not_due = match *action {
             Action::TakeSnapshot { i, last } => {
@@ -15,7 +16,7 @@ impl Implementation {
                 taken == self.site(state, i).disk.log.snapshot()
                     || taken.is_none_or(|taken| taken.last_included_index.0 != u64::from(last))
             }
-            // A heartbeat asks how much the follower has. Chunks follow the answers.
+            // A heartbeat only asks how much the follower has. Only a response triggers a chunk.
             Action::InstallSnapshot { i, j, last } => {
                 let asks =
                     |leader: &Server<Add>| needs_snapshot(leader, &leader.peers()[usize::from(j)]);
@@ -35,8 +36,8 @@ pub(super) fn needs_snapshot(leader: &Server<Add>, follower: &Peer) -> bool {
     follower.next_index() <= leader.log().discarded()
 }
 
-/// Returns whether a follower that has so much of a snapshot needs a chunk that the leader has not
-/// sent it since the last heartbeat.
+/// Returns whether a follower with `received` parts of a snapshot needs a chunk that the leader has
+/// not sent it since the last heartbeat.
 pub(super) fn needs_chunk(
     leader: &Server<Add>,
     follower: &Peer,
@@ -49,7 +50,7 @@ pub(super) fn needs_chunk(
     needs_snapshot(leader, follower) && follower.chunk() != Some(next)
 }
 
-/// The follower that a heartbeat of this leader goes to first.
+/// Returns the follower to which leader `i` sends its heartbeat first.
 pub(super) fn first_follower(i: ServerId) -> ServerId {
     u8::from(i == 0)
 }

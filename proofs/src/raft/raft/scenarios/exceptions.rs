@@ -13,7 +13,7 @@ use crate::cluster::{ClusterAction, Envelope, Move, NodeRefinement as _, Site};
 use crate::raft::raft::Implementation;
 use crate::refinement::{Exception, Refinement};
 
-/// Returns whether a class is the reason why an action is missing in a state.
+/// A predicate: whether an exception explains why the code cannot take an action in a state.
 type Applies = fn(&Implementation, &RaftState, &Action) -> bool;
 
 fn class(name: &'static str, reason: &'static str, applies: Applies) -> Exception<Implementation> {
@@ -21,7 +21,7 @@ fn class(name: &'static str, reason: &'static str, applies: Applies) -> Exceptio
 }
 
 impl Implementation {
-    /// The classes that occur within the scope.
+    /// Returns the exceptions that can apply with this scope's bounds and options.
     pub(in crate::raft::raft) fn classes(&self) -> Vec<Exception<Self>> {
         let scope = self.scope();
         let mut classes = Self::of_every_scope();
@@ -81,7 +81,7 @@ impl Implementation {
         classes
     }
 
-    /// The classes that need no switch.
+    /// Returns the exceptions that do not depend on any option of the scope.
     fn of_every_scope() -> Vec<Exception<Self>> {
         vec![
             class(
@@ -131,10 +131,10 @@ impl Implementation {
         self.site(state, i).node.as_ref()?.core().server()
     }
 
-    /// The server that acts has a write under way, and will take another step with it first.
+    /// Returns whether a pending write makes the server of `action` take another step first.
     pub(super) fn is_busy(&self, state: &RaftState, action: &Action) -> bool {
         let Some(i) = action.server() else { return false };
-        // A leader takes other steps while it writes entries and snapshots.
+        // Background writes delay only `Sync` and `TakeSnapshot`, not the server's other steps.
         let writes = matches!(action, Action::Sync { .. } | Action::TakeSnapshot { .. });
         let pending = self.site(state, i).pending.iter();
         let waits = pending.filter(|pending| writes || !pending.behind);
@@ -158,7 +158,7 @@ impl Implementation {
             && !self.is_busy(state, action)
     }
 
-    /// Returns whether the last promise that a server's poll needs can arrive within the bounds.
+    /// Returns whether the last pre-vote that server `i` needs can arrive within the bounds.
     fn wins_poll(&self, state: &RaftState, i: ServerId) -> bool {
         let Some(server) = self.running(state, i).filter(|server| server.is_polling()) else {
             return false;
@@ -179,7 +179,7 @@ impl Implementation {
         matches!(action, Action::Restart { .. }) && state.crashes_left == 0
     }
 
-    /// The action of the driver by which a running server takes a step that needs a write.
+    /// Returns the timeout, request or delivery that makes a running server begin `action`.
     fn driven(&self, state: &RaftState, action: &Action) -> Option<ClusterAction<RaftNode>> {
         match action {
             Action::Timeout { i } if !self.scope().pre_vote => {
@@ -204,8 +204,7 @@ impl Implementation {
         self.begun(state, action).is_some_and(|after| !self.cluster().within_boundary(&after))
     }
 
-    /// The server writes the step down, or would, after a snapshot or entries for which nothing
-    /// waits.
+    /// Returns whether the write for `action` is, or would be, queued behind a background write.
     fn writes_later(&self, state: &RaftState, action: &Action) -> bool {
         let Some(site) = action.server().map(|i| self.site(state, i)) else { return false };
         let behind = site.pending.first().is_some_and(|pending| pending.behind);
@@ -219,8 +218,8 @@ impl Implementation {
             }
     }
 
-    /// The state in which a server begins to write a step down, or has taken it, if it is not
-    /// writing another one down.
+    /// Triggers `action`, and returns the state in which its server has taken it or begun its
+    /// write. Returns `None` if the server waits for another write, or takes another step.
     fn begun(&self, state: &RaftState, action: &Action) -> Option<RaftState> {
         let i = action.server()?;
         let site = self.site(state, i);
@@ -240,8 +239,8 @@ impl Implementation {
         (next.as_ref() == Some(action)).then_some(after.state)
     }
 
-    /// A response that its receiver ignores: the receiver is not busy, and the response is of an
-    /// old term, or brings no news in the current one.
+    /// Returns whether `action` delivers a response that an idle server ignores, because the
+    /// response is of an earlier term or changes nothing.
     fn is_ignored(&self, state: &RaftState, action: &Action) -> bool {
         let Action::Receive { m } = action else { return false };
         let old = match m {
@@ -265,7 +264,7 @@ impl Implementation {
         self.running(state, i).is_some_and(|server| server.role() == role)
     }
 
-    /// The sender of a response, as the receiver knows it.
+    /// Returns the receiver's record of the peer that sent `m`.
     fn sender<'s>(&self, state: &'s RaftState, m: &Message) -> Option<&'s Peer> {
         self.running(state, m.mdest())?.peers().get(usize::from(m.msource()))
     }
@@ -277,9 +276,8 @@ impl Implementation {
         counted || !self.has_role(state, m.mdest(), Role::Candidate)
     }
 
-    /// Returns whether the leader has acted on every answer that this message of the model stands
-    /// for. A rejection is news if the leader has sent the rejected entries and does not know
-    /// better.
+    /// Returns whether the leader would ignore each response in flight that maps to `m`. It acts on
+    /// a rejection only if it still waits for a response to the rejected request.
     fn has_acted_on(&self, state: &RaftState, m: &Message) -> bool {
         let (Some(leader), Some(peer)) = (self.running(state, m.mdest()), self.sender(state, m))
         else {

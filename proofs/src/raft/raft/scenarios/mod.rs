@@ -1,4 +1,4 @@
-//! The clusters of shipped Raft nodes that are explored, sampled and simulated.
+//! The clusters of Raft nodes that are explored, sampled and simulated.
 
 mod compaction;
 mod exceptions;
@@ -44,7 +44,7 @@ pub const SMALL: RaftScope = RaftScope {
     check_quorum: false,
 };
 
-/// Three nodes in one election, with a crash: Figure 2 alone.
+/// Three nodes in one election, with a crash and without optional features.
 pub(in crate::raft::raft) const FIGURE_2: RaftScope =
     RaftScope { nodes: 3, max_log: 1, writes: 1, no_op: false, ..SMALL };
 
@@ -61,15 +61,15 @@ pub(in crate::raft::raft) const POLLS: RaftScope = RaftScope {
     ..SMALL
 };
 
-/// The same with a crash, a longer log, and one message under way.
+/// Like `POLLS`, with a crash, a longer log, and at most one message in flight.
 pub(in crate::raft::raft) const POLLS_AND_CRASH: RaftScope =
     RaftScope { max_log: 2, room: 1, crashes: 1, polls: 4, no_op: true, ..POLLS };
 
-/// Two nodes in two elections, whose logs can go apart: fast backtracking.
+/// Two nodes in two elections, so that their logs can diverge, with fast backtracking.
 pub(in crate::raft::raft) const BACKTRACKING: RaftScope =
     RaftScope { max_term: 3, room: 1, writes: 1, window: 2, fast_backtracking: true, ..SMALL };
 
-/// Two nodes in one election, whose leader sends ahead, and announces its commits at once.
+/// Two nodes in one election, whose leader pipelines entries and announces its commits at once.
 pub(in crate::raft::raft) const PIPELINING: RaftScope =
     RaftScope { crashes: 0, max_entries: 1, window: 2, eager_commit: true, ..SMALL };
 
@@ -93,7 +93,7 @@ pub(in crate::raft::raft) const RECOMMENDED: RaftScope = RaftScope {
     ..POLLS
 };
 
-/// The same with a crash, and a third round of pre-votes.
+/// Like `RECOMMENDED`, with a crash and a third round of pre-votes.
 pub(in crate::raft::raft) const RECOMMENDED_AND_CRASH: RaftScope =
     RaftScope { crashes: 1, polls: 3, ..RECOMMENDED };
 
@@ -134,18 +134,16 @@ impl Scheduled for Implementation {
         }
     }
 
-    /// Three clients with four commands each, up to 20 crashes, and each switch on or off.
+    /// Draws scopes with random options, three clients of four commands each, and up to 20 crashes.
     fn scopes() -> impl Strategy<Value = RaftScope> {
         let switches = (any::<bool>(), any::<bool>(), any::<bool>(), any::<bool>(), any::<bool>());
-        // Three nodes get through the most terms in a schedule.
+        // Prefer three nodes: a small cluster gets through the most terms in one schedule.
         let nodes = prop_oneof![3 => Just(3), 1 => 4..=7_u32];
         (nodes, 1..=4_u32, 1..=3_u32, 0..=3_u32, switches).prop_map(
             |(nodes, max_entries, window, snapshots, switches)| {
                 let (no_op, fast_backtracking, eager_commit, pre_vote, check_quorum) = switches;
                 RaftScope {
                     nodes,
-                    // A heartbeat holds all entries that fit: that is the published step for one
-                    // entry, too.
                     max_entries,
                     window,
                     snapshots,
@@ -177,7 +175,7 @@ impl Scheduled for Implementation {
     }
 }
 
-/// More of everything than a schedule can use.
+/// The base scope of random schedules. No schedule reaches its bounds on terms, logs or messages.
 const LONG: RaftScope = RaftScope {
     nodes: 3,
     max_term: 10_000,

@@ -9,8 +9,8 @@ use crate::cluster::{ClusterAction, Move, NodeRefinement as _};
 use crate::raft::raft::Implementation;
 
 impl Implementation {
-    /// Returns whether the leader takes the step with each answer under way that calls for it.
-    /// `Receive` comes first in such an event, so the search does not see the step as offered.
+    /// Returns whether the leader takes this `SetNextIndex` on each response in flight that calls
+    /// for it. Such an event begins with `Receive`, so the search would report the step as missing.
     pub(super) fn sets_next_index_when_due(&self, state: &RaftState, action: &Action) -> bool {
         let Action::SetNextIndex { i, j, next } = *action else { return false };
         let leader = self.running(state, i).filter(|_| !self.is_busy(state, action));
@@ -29,7 +29,7 @@ impl Implementation {
         })
     }
 
-    /// Returns the value that an answer calls for, if the model's `Receive` does not set it.
+    /// Returns the `nextIndex` that `answer` calls for, if the model's `Receive` does not set it.
     fn next_index_after(
         &self,
         leader: &Server<Add>,
@@ -38,18 +38,18 @@ impl Implementation {
     ) -> Option<LogIndex> {
         let (log, sent) = (leader.log(), peer.next_index().previous());
         match answer {
-            // Pipelining: the leader keeps its place while later entries are in flight,
+            // A pipelining leader keeps `nextIndex` while later entries are in flight.
             AppendResult::Success { match_index } if match_index < sent => {
                 (match_index >= peer.match_index()).then_some(sent.next())
             }
-            // and moves past the entries that it sends next.
+            // A pipelining leader moves `nextIndex` past the entries that it sends next.
             AppendResult::Success { match_index } => {
                 let unsent = log.entries_from(match_index.next()).len();
                 let count = unsent.min(self.scope().max_entries as usize);
                 let sends = self.scope().window > 1 && match_index > peer.match_index();
                 match_index.next().forward(count).filter(|_| sends && count > 0)
             }
-            // Fast backtracking: it skips the conflicting term.
+            // With fast backtracking, the leader skips the whole conflicting term.
             AppendResult::Failure { prev_log_index, conflict } => {
                 let conflict = conflict.filter(|_| prev_log_index == sent)?;
                 let own = conflict.term.and_then(|term| log.last_of_term(term));

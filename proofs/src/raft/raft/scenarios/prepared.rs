@@ -30,7 +30,7 @@ pub fn leader_changes() -> [Prepared<Implementation>; 3] {
         .exploring([timeout(b)]);
     let title = "3 nodes, Figure 8: two leaders replicate conflicting entries of earlier terms";
     let figure_8 = Prepared::new(title, SCOPE, first_entry_is_overwritten)
-        // (a) and (b): the leaders of terms 1 and 2 each keep an entry to themselves.
+        // Figure 8 (a), (b): the leaders of terms 1 and 2 each fail to replicate an entry.
         .take(timeout(a))
         .settle(&THREE_NODES)
         .take(request(a, 0))
@@ -39,7 +39,7 @@ pub fn leader_changes() -> [Prepared<Implementation>; 3] {
         .settle(&THREE_NODES)
         .take(request(c, 1))
         .lose_all()
-        // (c): the first leader campaigns again.
+        // Figure 8 (c): the first leader campaigns again.
         .take(timeout(a))
         .settle(&[a, c])
         .exploring([timeout(c)]);

@@ -1,4 +1,4 @@
-//! The properties of a cluster of shipped nodes, apart from the model.
+//! The properties that are checked directly on a cluster of Raft nodes, without the model.
 
 use std::collections::BTreeSet;
 
@@ -12,11 +12,11 @@ use stateright::Property;
 use super::{Add, RaftCluster, RaftNode, RaftScope, RaftState};
 use crate::cluster::{Before, Pending, Shared, Site};
 
-/// The purpose of pre-vote: no term begins without its poll.
+/// The name of the invariant that a server starts an election only after it wins a pre-vote.
 pub(in crate::raft::raft) const TERMS_BEGIN_BY_PROMISES: &str =
     "a term begins with the promises of a majority";
 
-/// The properties of every state, and of some.
+/// Returns the invariants and the reachability properties for `scope`.
 pub(super) fn properties(scope: RaftScope) -> Vec<Property<RaftCluster>> {
     let mut properties = vec![
         Property::always("at most one leader in a term", one_leader_in_a_term),
@@ -57,7 +57,7 @@ fn state_machine_safety(_: &RaftCluster, state: &RaftState) -> bool {
     let longest = servers(state).max_by_key(|(_, server)| server.commit_index());
     longest.is_none_or(|(_, longest)| {
         servers(state).all(|(_, server)| {
-            // One of the two may have discarded an entry.
+            // Skip an index that either server has compacted away.
             (1..=server.commit_index().0).map(LogIndex).all(|index| {
                 let (ours, theirs) = (server.log().get(index), longest.log().get(index));
                 ours.is_none() || theirs.is_none() || ours == theirs
@@ -66,7 +66,7 @@ fn state_machine_safety(_: &RaftCluster, state: &RaftState) -> bool {
     })
 }
 
-/// Each command adds 1: no server counts further than there are commands.
+/// Checks that no server's counter exceeds the number of commands, each of which adds 1.
 fn exactly_once(cluster: &RaftCluster, state: &RaftState) -> bool {
     let commands = cluster.requests().iter().filter_map(|(node, request)| match request {
         Request::Propose(_) if *node == NodeId(0) => Some(1),
@@ -77,7 +77,7 @@ fn exactly_once(cluster: &RaftCluster, state: &RaftState) -> bool {
     nodes.all(|node| node.machine().0 <= commands)
 }
 
-/// The answers to commands that were carried out, in order.
+/// Returns the replies to applied commands, in sorted order.
 fn answers(state: &RaftState) -> impl Iterator<Item = &Applied<u64>> {
     state.replies.iter().filter_map(|reply| match reply {
         Reply::Applied(applied) => Some(applied),
@@ -85,14 +85,14 @@ fn answers(state: &RaftState) -> impl Iterator<Item = &Applied<u64>> {
     })
 }
 
-/// A client that asks again gets the same answer.
+/// Checks that a client that retries a command gets the same reply.
 fn one_answer(_: &RaftCluster, state: &RaftState) -> bool {
     let command = |reply: &Applied<u64>| (reply.client, reply.sequence);
     let replies: Vec<_> = answers(state).map(command).collect();
     replies.windows(2).all(|pair| pair[0] != pair[1])
 }
 
-/// Returns whether an entry holds the command that was answered.
+/// Returns whether `entry` holds the command that `reply` responds to.
 fn is_command(entry: &Entry<Add>, reply: &Applied<u64>) -> bool {
     match &entry.command {
         Logged::Command(command) => {
@@ -102,8 +102,7 @@ fn is_command(entry: &Entry<Add>, reply: &Applied<u64>) -> bool {
     }
 }
 
-/// Returns whether a part of a snapshot is an answer that the client had after another one, or the
-/// same.
+/// Returns whether a snapshot's `part` is the session of `reply`'s client, at that reply or later.
 fn is_after(part: &Add, reply: &Applied<u64>) -> bool {
     let Logged::Internal(part) = part else { return false };
     match &**part {
@@ -112,7 +111,7 @@ fn is_after(part: &Add, reply: &Applied<u64>) -> bool {
     }
 }
 
-/// An answered command survives the loss of the memory of any minority.
+/// Checks that each command with a reply is on a majority of disks, in the log or in a snapshot.
 fn answers_are_durable(cluster: &RaftCluster, state: &RaftState) -> bool {
     let Some(members) = cluster.nodes().first().map(|node| &node.core().config().members) else {
         return true;
@@ -133,10 +132,9 @@ fn answers_are_durable(cluster: &RaftCluster, state: &RaftState) -> bool {
     })
 }
 
-/// The purpose of pre-vote (dissertation, section 9.6): a server increments its term only when it
-/// has learned from a majority that they would vote for it. A term begins with a write, which is
-/// kept with the server before it and with the message that has led to it: that must have been the
-/// last promise that was missing. A timer that fires is no message, so that no term begins by it.
+/// Checks that a server increments its term only with the pre-votes of a majority (dissertation,
+/// section 9.6). The pending write of a new term keeps the server's earlier state and the message
+/// that caused the write. That message must be a pre-vote that completes the majority.
 fn terms_begin_by_promises(_: &RaftCluster, state: &RaftState) -> bool {
     let pending = state.sites.iter().flat_map(|site| &site.pending);
     let begins = |pending: &&Pending<RaftNode>| {
@@ -145,7 +143,7 @@ fn terms_begin_by_promises(_: &RaftCluster, state: &RaftState) -> bool {
     pending.filter(begins).all(|begins| begins.before.as_ref().is_some_and(was_promised))
 }
 
-/// Returns whether a server that polls had the promises of a majority, with the one that came.
+/// Returns whether the server had the pre-votes of a majority, counting the one that just arrived.
 fn was_promised(before: &Before<RaftNode>) -> bool {
     let Before { node, arrived } = before;
     let members = &node.core().config().members;

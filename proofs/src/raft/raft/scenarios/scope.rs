@@ -1,4 +1,4 @@
-//! Clusters of the shipped Raft node at small bounds.
+//! The bounds and options of a check of Raft nodes, and the cluster that they define.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -37,8 +37,8 @@ scope! {
         room: count("the most messages in flight or waiting for a write", (0, 10_000), [2; 3]),
         writes: count("the most unfinished disk writes of a node", (0, 10_000), [2; 3]),
         crashes: count("the most crashes in a run", (0, 10_000), [1; 3]),
-        // Election timers that fire, and pre-votes that the network repeats. A poll that fails is
-        // no step of the model, and could be repeated for ever.
+        // `polls` counts election timeouts and duplicated pre-vote messages. A failed pre-vote is
+        // not a step of the model, and could repeat forever without this bound.
         polls: count("the most pre-vote rounds in a run", (0, 10_000), [0; 3]),
         clients: count("the number of clients", (0, 16), [1; 3]),
         commands: count("the number of commands that each client sends", (0, 16), [1; 3]),
@@ -69,7 +69,7 @@ impl RaftScope {
             eager_commit: self.eager_commit,
             pre_vote: self.pre_vote,
             check_quorum: self.check_quorum,
-            // About as many parts of a snapshot.
+            // Limit a chunk to about `max_entries` parts of a snapshot.
             max_bytes: if self.snapshots > 0 { 48 * small(self.max_entries) } else { usize::MAX },
             ..Config::figure_2(Members::first(self.nodes))
         }
@@ -88,7 +88,7 @@ impl RaftScope {
         (0..clients).flat_map(of)
     }
 
-    /// The requests: each command to each node, and the first two of a client together.
+    /// Returns the requests for each node: each command, and each client's first two as a batch.
     fn requests(&self) -> Vec<(NodeId, Request<Command<u64>>)> {
         let one = self.all_commands().map(Request::Propose);
         let first = |command: &Command<u64>| command.sequence.0 <= 2;
@@ -140,8 +140,7 @@ impl RaftScope {
         let under_way = state.network.under_way();
         let waiting = state.sites.iter().flat_map(|site| &site.pending);
         let waiting: usize = waiting.map(|pending| pending.messages.len()).sum();
-        // The arrived messages are bounded too: the network may deliver a message any number of
-        // times.
+        // Bound the received messages that wait for a write too: duplicates could pile up forever.
         let pending = state.sites.iter().flat_map(|site| &site.pending);
         let arrived = pending.filter_map(|pending| pending.before.as_ref());
         let arrived: usize = arrived.map(|before| before.arrived.len()).sum();
@@ -153,7 +152,7 @@ impl RaftScope {
     }
 }
 
-/// Returns whether an action begins a poll, or repeats the question.
+/// Returns whether `action` starts a pre-vote round, or duplicates a pre-vote message.
 fn polls(action: &ClusterAction<RaftNode>) -> bool {
     match action {
         ClusterAction::Fire { timer, .. } => *timer == Timer::Election,

@@ -37,8 +37,8 @@ impl Simulated for SimulatedRaft {
 
     const ASYNCHRONOUS: bool = true;
 
-    /// Most clusters have the same features everywhere; in some, each node has its own, as while
-    /// the features of a running cluster are being changed.
+    /// Draws the nodes' options. In a fifth of the clusters each node has its own, as during a
+    /// rolling change of the configuration.
     fn draw(rng: &mut Rng, nodes: u32) -> Self {
         let mixed = rng.permille(200);
         let one = Arc::new(features(rng, nodes));
@@ -58,7 +58,7 @@ impl Simulated for SimulatedRaft {
         self.settings.replica(node)
     }
 
-    /// Section 9.3: elections after 150 to 300 ms.
+    /// Returns the range of a timer. Elections time out after 150 to 300 ms (paper, section 9.3).
     fn timer(timer: &Timer) -> RangeInclusive<Micros> {
         match timer {
             Timer::Election => 150_000..=300_000,
@@ -85,7 +85,7 @@ impl Simulated for SimulatedRaft {
     }
 }
 
-/// The configuration of a node, by chance.
+/// Draws a random configuration for a node.
 fn features(rng: &mut Rng, nodes: u32) -> Config {
     Config {
         no_op: rng.permille(500),
@@ -122,23 +122,23 @@ fn describe(config: &Config) -> String {
 pub struct Figure3 {
     /// The leader of each term.
     leaders: BTreeMap<Term, NodeId>,
-    /// All entries that were ever committed, each with the first term in which it was.
+    /// Every entry that was ever committed, with the term in which it was first seen committed.
     committed: BTreeMap<LogIndex, (Entry, Term)>,
-    /// For each place and term, the one entry that was ever there, and the term before it.
+    /// The entry that was seen at each index and term, with the term of the preceding entry.
     entries: BTreeMap<(LogIndex, Term), (Entry, Term)>,
-    /// Each node at the last look.
+    /// The state of each node when it was last observed.
     seen: Vec<Seen>,
 }
 
 #[derive(Default)]
 struct Seen {
     disk: HardState,
-    /// The term that it leads, with the end of its log.
+    /// If the node leads: its term, and the index and the term of its last entry.
     leads: Option<(Term, LogIndex, Term)>,
-    /// The end of its log.
+    /// The index and the term of the node's last entry.
     last: (LogIndex, Term),
     commit_index: LogIndex,
-    /// The term in which it holds a part of a snapshot, and the size of the part.
+    /// If the node holds a partial snapshot: its current term, and the length received so far.
     chunks: Option<(Term, usize)>,
 }
 
@@ -157,7 +157,7 @@ impl Invariants<StoreNode> for Figure3 {
         seen.disk = now;
         match node.and_then(|node| node.core().server()) {
             Some(server) => {
-                // A commit counts when the server may announce it: after its latest write.
+                // Check the log and commits only with no write pending: a crash could undo them.
                 if !pending {
                     self.matches(id, server)?;
                     self.commits(id, server)?;
@@ -217,13 +217,13 @@ impl Invariants<StoreNode> for Figure3 {
     }
 }
 
-/// The place and the term of a log's last entry, which stand for all entries before it.
+/// Returns the index and the term of the last entry. By Log Matching they identify the whole log.
 fn end(log: &shipped::Log<LoggedOf<Store>>) -> (LogIndex, Term) {
     (log.last_index(), log.last_term())
 }
 
 impl Figure3 {
-    /// Log Matching: an entry is where it is with the same entries before it, in all logs.
+    /// Checks Log Matching: an index and a term determine an entry and its predecessors in any log.
     fn matches(&mut self, id: NodeId, server: &Server) -> Result<(), String> {
         let log = server.log();
         let last = end(log);
@@ -250,8 +250,8 @@ impl Figure3 {
         Ok(())
     }
 
-    /// State Machine Safety: no two servers ever commit different entries at one place; and no
-    /// commit is taken back while a server runs.
+    /// Checks State Machine Safety: no two servers commit different entries at the same index. Also
+    /// checks that the commit index of a running server never decreases.
     fn commits(&mut self, id: NodeId, server: &Server) -> Result<(), String> {
         let seen = &mut self.seen[id.0 as usize];
         let commit = server.commit_index();
@@ -260,7 +260,7 @@ impl Figure3 {
         }
         let first = seen.commit_index.next();
         seen.commit_index = commit;
-        // The log may have discarded an entry that it once had.
+        // Walk back through `self.entries`, because the server may have compacted its own log.
         let mut term = server.log().term_at(commit);
         for place in (first.0..=commit.0).rev().map(LogIndex) {
             let Some((entry, before)) = term.and_then(|term| self.entries.get(&(place, term)))
@@ -287,8 +287,8 @@ impl Figure3 {
         Ok(())
     }
 
-    /// A part of a snapshot is discarded with its term: another leader may list the same state in
-    /// another order. The simulated store never does, so the state would not show a mix of both.
+    /// Checks that a server drops a partial snapshot in a new term, as another leader may order the
+    /// state differently. The simulated store never does, so its state would not reveal the bug.
     fn receives(&mut self, id: NodeId, server: &Server) -> Result<(), String> {
         let now = server.partial_snapshot().map(|part| (server.current_term(), part.state.len()));
         let before = std::mem::replace(&mut self.seen[id.0 as usize].chunks, now);
@@ -300,7 +300,7 @@ impl Figure3 {
         }
     }
 
-    /// Election Safety, Leader Append-Only, and Leader Completeness.
+    /// Checks Election Safety, Leader Append-Only and Leader Completeness, if `server` leads.
     fn leads(&mut self, id: NodeId, server: &Server) -> Result<(), String> {
         let seen = &mut self.seen[id.0 as usize];
         let (term, log) = (server.current_term(), server.log());

@@ -8,7 +8,7 @@ use bisim::raft::{
 use crate::cluster::{Scene, Situation};
 use crate::shared::consensus::{Host, situations};
 
-/// Returns the situations of sampled schedules.
+/// Returns the situations that random schedules must reach.
 pub(super) fn sampled<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
     let shared = [situations::of_leaders(), situations::of_disks()];
     shared.into_iter().chain([elections(), replication(), snapshots()]).flatten().collect()
@@ -162,7 +162,7 @@ fn overwritten<'a, C: Opaque + 'static, P: Host<Node<C>>>(
     Some((index, server.log().get(index)?))
 }
 
-/// Returns a chunk of a snapshot that the server has begun to receive, after the length so far.
+/// Returns the length of the server's partial snapshot, and an arriving chunk of that snapshot.
 fn chunk<'a, C: Opaque + 'static, P: Host<Node<C>>>(
     scene: &Scene<'a, P>,
 ) -> Option<(usize, &'a InstallSnapshot<C>)> {

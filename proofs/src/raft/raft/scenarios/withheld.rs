@@ -1,5 +1,5 @@
-//! Messages that the model may send at any time, and a server sends at certain events only. The
-//! server is run to see that it does send them.
+//! Exceptions for messages that the model may send at any time, but a server only on certain
+//! events. The predicates run those events to confirm that the server does send the messages.
 
 use bisim::consensus::Opaque as _;
 use bisim::protocol::NodeId;
@@ -13,7 +13,7 @@ use crate::cluster::{ClusterAction, Envelope, Move, Network, NodeRefinement as _
 use crate::raft::raft::Implementation;
 
 impl Implementation {
-    /// The candidate asked this server for its vote in the event that began its term.
+    /// Returns whether the candidate already sent this `RequestVote` when it began its term.
     pub(super) fn has_asked(&self, state: &RaftState, action: &Action) -> bool {
         let Action::RequestVote { i, .. } = *action else { return false };
         let asked = || self.begins_again(state, i).unwrap_or_default();
@@ -21,10 +21,9 @@ impl Implementation {
             && asked().iter().any(|step| self.action(state, step).as_ref() == Some(action))
     }
 
-    /// The steps that wait for the write with which a server begins the term it is in. The servers
-    /// that it asks then follow from its disk and its members, so the beginning is run again: the
-    /// server starts from the disk of the term before, and its election timer fires. `None` if it
-    /// does not get that far.
+    /// Replays the start of server `i`'s term, and returns the steps that wait for its write. The
+    /// replay restarts the server in the previous term, fires its election timer, and grants its
+    /// pre-votes. Returns `None` if one of these events cannot happen.
     fn begins_again(&self, state: &RaftState, i: ServerId) -> Option<Vec<Step<Add>>> {
         let node = NodeId(i.into());
         let server = self.running(state, i)?;
@@ -42,14 +41,14 @@ impl Implementation {
         state = run(&state, ClusterAction::Fire { node, timer: Timer::Election })?;
         for promise in promises(self.scope(), node, server.current_term()) {
             state.network.send(promise.clone());
-            // The promises beyond a majority come too late and change nothing.
+            // The server ignores the pre-votes that arrive after it has a majority.
             state = run(&state, ClusterAction::Network(Move::Deliver(promise)))?;
         }
         let pending = &self.site(&state, i).pending;
         Some(pending.iter().flat_map(|pending| &pending.steps).cloned().collect())
     }
 
-    /// A heartbeat takes this step, after it was sent to another follower.
+    /// Returns whether the next heartbeat takes `action`, but sends to another follower first.
     pub(super) fn another_follower_first(&self, state: &RaftState, action: &Action) -> bool {
         let Action::AppendEntries { i, j, .. } = *action else { return false };
         if j == first_follower(i) || self.is_busy(state, action) {
@@ -61,7 +60,7 @@ impl Implementation {
         steps.any(|step| self.action(state, step).as_ref() == Some(action))
     }
 
-    /// The model may send this follower another number of entries than a heartbeat does.
+    /// Returns whether `action` sends a different number of entries than a heartbeat would.
     pub(super) fn holds_other_entries(&self, state: &RaftState, action: &Action) -> bool {
         let Action::AppendEntries { i, j, entries } = *action else { return false };
         let held = self.running(state, i).and_then(|leader| {
@@ -74,14 +73,14 @@ impl Implementation {
         held.is_some_and(|held| held != u64::from(entries)) && !self.is_busy(state, action)
     }
 
-    /// A leader makes its no-op when its term begins.
+    /// Returns whether `action` appends a no-op, which a real leader does only as its term begins.
     pub(super) fn is_a_no_op(&self, state: &RaftState, action: &Action) -> bool {
         let no_op = self.value(&Add::no_op());
         matches!(action, Action::ClientRequest { v, .. } if *v == no_op)
             && !self.is_busy(state, action)
     }
 
-    /// The leader has proposed the command, or its client has a session.
+    /// Returns whether `action` requests a command that the leader has already proposed or applied.
     pub(super) fn is_known(&self, state: &RaftState, action: &Action) -> bool {
         let Action::ClientRequest { i, v } = *action else { return false };
         let Some(leader) = &self.site(state, i).node else { return false };
@@ -93,7 +92,7 @@ impl Implementation {
     }
 }
 
-/// The promises by which a server begins this term with pre-vote: those of all others.
+/// Returns a pre-vote for `term` from each server other than `to`, or none if pre-vote is off.
 fn promises(
     scope: &RaftScope,
     to: NodeId,

@@ -1,5 +1,4 @@
-//! Bugs that a crash or a snapshot shows: the simulator finds them in a replica, and one step in
-//! the core.
+//! Bugs of Zab that need a crash or a snapshot. The simulator and the one-step check find them.
 
 use bisim::consensus::Opaque;
 use bisim::zab::{Entries, LogIndex, Message, Node};
@@ -30,7 +29,7 @@ pub(super) fn acknowledges_before_the_disk() -> Bug {
 pub(super) fn epoch_before_history() -> Bug {
     fn code<C: Opaque + 'static, N: Checked + Host<Node<C>>>() -> NodeMutation<N> {
         NodeMutation::<N>::on_write(|disk, record| {
-            // The crash comes in between.
+            // Write the epoch without the entries, as if the node crashed between two writes.
             let mut first = record.clone();
             if record.hard.is_some() && !record.append.is_empty() {
                 first.last_index = LogIndex(record.last_index.0 - record.append.len() as u64);

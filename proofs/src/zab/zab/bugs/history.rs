@@ -6,7 +6,7 @@ use super::{Code, Zabs};
 use crate::evidence::{Bug, known};
 use crate::refinement::Failure;
 
-/// Changes the histories that leaders send.
+/// Builds a mutation that applies `$change` to each `NewLeader` message that a node sends.
 macro_rules! sending {
     ($change:expr) => {
         Code::on_sending(|_, message| {

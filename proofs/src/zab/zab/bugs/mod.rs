@@ -33,7 +33,7 @@ macro_rules! constants {
 
 /// Three servers and one leader, whom the third server joins late.
 const LATE: Constants = constants!(3, 0, 2, 2, 0);
-/// Two servers, two leaders.
+/// Two servers and two epochs, so that a second leader can succeed the first.
 const TWO_LEADERS: Constants = constants!(2, 1, 1, 2, 0);
 
 const ISSUES: &str = "apache/zookeeper, zookeeper-specifications/protocol-spec/issues.md";
@@ -256,7 +256,7 @@ fn counts_epoch_twice() -> Bug {
         .killed_by([Zabs::sampled(code, Failure::WrongEnd)])
 }
 
-/// In the code, a leader that gives up does not break its links.
+/// The code's mutant does not disconnect its followers when it stops leading.
 fn old_leader_is_heard() -> Bug {
     let model = Mutation::new(|model: &Zab, state: &State, action| match *action {
         Action::Timeout { .. } => step_with(model, state, action, |next| {

@@ -1,10 +1,12 @@
-//! The map from clusters of shipped nodes to the model `zab`, with links that break.
+//! The refinement mapping from a cluster of Zab nodes to the model `zab` with `links`.
 //!
-//! - Each event happens with its writes: a node is what it has on disk, and more.
-//! - A message with several transactions stands for one message for each. Invitations are no
-//!   messages of the model.
-//! - The model keeps the acknowledgments of each transaction. A leader keeps, for each follower,
-//!   the last one that it has acknowledged.
+//! Each `Step` that a node records is the model's action of the same name. A crash is `Restart`,
+//! and a link that breaks is `Timeout`. The check compares all servers and all channels:
+//!
+//! - Writes are durable at once. A server is its node's memory, or its disk while the node is down.
+//! - A message about several transactions maps to one message for each. `Invite` maps to none.
+//! - The model keeps the acknowledgments of each transaction. The mapping derives them from the
+//!   last transaction that each follower has acknowledged to the leader.
 
 mod output;
 pub(super) mod servers;
@@ -101,7 +103,7 @@ impl NodeMapping for ZabNodes {
         vec![Action::Timeout { i: small(one.0), j: small(other.0) }]
     }
 
-    /// The deliveries are part of the image: the history up to `last_committed`.
+    /// Checks that no node rejects a message as impossible. `map` already covers the deliveries.
     fn observe(
         _: &Nodes<Self>,
         _: &StateOf<Self>,
@@ -159,7 +161,7 @@ impl NodeMapping for ZabNodes {
     }
 
     fn scopes() -> impl Strategy<Value = Bounds> {
-        // Two servers never have two leaders.
+        // Sample three servers more often: two servers can never have two leaders at once.
         prop_oneof![Bounds::sampled(2..=5, 60..=60), Bounds::sampled(3..=3, 8..=8)]
     }
 
@@ -185,7 +187,7 @@ impl SnapshotMapping for ZabNodes {
     }
 }
 
-/// The action that a recorded step of a node names.
+/// Returns the model's action for a step that `node` recorded.
 pub(super) fn action(node: NodeId, step: &Step<u64>) -> Action {
     let i = small(node.0);
     let j = |peer: &NodeId| small(peer.0);
@@ -213,7 +215,7 @@ pub(super) fn action(node: NodeId, step: &Step<u64>) -> Action {
     }
 }
 
-/// Returns whether the map can express the epoch and the history of a server.
+/// Returns whether the server's epoch and history length each fit in a byte, as the mapping needs.
 fn fits_model(server: &Server<u64>) -> bool {
     server.epochs().accepted.0.max(server.history().last_index().0) <= u8::MAX.into()
 }

@@ -1,4 +1,4 @@
-//! The map of servers and channels.
+//! Maps Zab nodes and their links to the model's servers and channels.
 
 use bisim::protocol::NodeId;
 use bisim::zab::{Entry, Epoch, Learner, Link, Log, LogIndex, Message, Phase, Role, Server, Zxid};
@@ -25,12 +25,12 @@ fn zxid(Zxid { epoch: of, counter }: Zxid) -> model::Zxid {
     model::Zxid { epoch: epoch(of), counter: small(counter.0).into() }
 }
 
-/// The name of the transaction at a place.
+/// Returns the model's zxid for the transaction at index `counter` of `history`.
 fn zxid_at(history: &Log<u64>, counter: LogIndex) -> model::Zxid {
     zxid(Zxid { epoch: history.term_at(counter).unwrap_or_default(), counter })
 }
 
-/// The first transactions of a history, each with those who have acknowledged it.
+/// Maps the first `length` transactions. `ack_sid` gives the servers that acknowledged each.
 fn history(of: &Log<u64>, length: usize, ack_sid: impl Fn(LogIndex) -> SmallSet) -> model::History {
     let txns = (1..).map(LogIndex).zip(of.entries()).take(length);
     let txn = |(place, entry): (LogIndex, &Entry<u64>)| Txn {
@@ -89,7 +89,7 @@ pub(crate) fn server(state: &StateOf<ZabNodes>, id: NodeId) -> model::Server {
     if server.role() == Role::Leading { leader(server, id, image) } else { image }
 }
 
-/// A leader, with what it knows of its followers.
+/// Adds a leader's records of its followers to `image`, its otherwise mapped state.
 fn leader(server: &Server<u64>, id: NodeId, image: model::Server) -> model::Server {
     let learners = || (0..).zip(server.learners());
     let members = |is: &dyn Fn(&Learner) -> bool| -> SmallSet {
@@ -130,10 +130,10 @@ fn leader(server: &Server<u64>, id: NodeId, image: model::Server) -> model::Serv
     }
 }
 
-/// The messages from one server to another.
+/// Maps the messages in flight on the link from `from` to `to`.
 pub(crate) fn channel(state: &StateOf<ZabNodes>, from: NodeId, to: NodeId) -> Vec<model::Message> {
     let (mut messages, receiver) = (Vec::new(), running(state, to));
-    // The last transactions that the receiver knows to be acknowledged and committed.
+    // `Ack` and `Commit` are cumulative. Expand them from the last index that the receiver knows.
     let learner = receiver.and_then(|server| server.learners().get(from.0 as usize));
     let mut acked = learner.map_or(LogIndex(0), |learner| learner.acked);
     let mut committed = receiver.map_or(LogIndex(0), Server::committed);

@@ -74,7 +74,7 @@ impl Snapshots for Zab {
     }
 }
 
-/// Server `i` has delivered its first transactions.
+/// Marks the first `length` transactions of server `i` as delivered.
 fn deliver(state: &mut State, i: ServerId, length: u8) -> Result<(), Disabled> {
     let server = state.server_mut(i);
     let prefix = server.history.get(..length.into()).ok_or(Disabled("the history is shorter"))?;

@@ -55,7 +55,7 @@ pub(super) fn step(context: &Context, outcome: &Step) -> Result<Vec<&'static str
     run.fired()
 }
 
-/// A step adds at most one epoch and two transactions.
+/// Returns a model with room for the one epoch and the two transactions that a step can add.
 fn model(nodes: u32) -> Zab {
     let constants = Constants {
         servers: small(nodes),
@@ -83,7 +83,7 @@ fn lose_unsynced(run: &mut Run<WithSnapshots<Zab>>, before: &Server, outcome: &S
     lost.map_err(|why| format!("the specification refuses to lose the unsynced tail: {why}"))
 }
 
-/// Takes the steps of one write. The cores record no step for a snapshot, which comes last.
+/// Takes the model's steps for one write. A snapshot, for which nodes record no step, goes last.
 fn take(run: &mut Run<WithSnapshots<Zab>>, me: NodeId, stage: &Stage<Node<u64>>) -> Checked {
     for step in &stage.released.steps {
         run.take(&Extension::Step(mapping::action(me, step)))?;
@@ -95,8 +95,8 @@ fn take(run: &mut Run<WithSnapshots<Zab>>, me: NodeId, stage: &Stage<Node<u64>>)
     run.take(&Extension::Snapshot { node, length })
 }
 
-/// Returns the server that the mapping finds at the other end of each link. It has the sender's
-/// history, and has heard all that this server had acknowledged and committed.
+/// Returns a stand-in for the other end of each link, which the mapping of channels reads. It has
+/// the sender's history, and has received all earlier acknowledgments and commits of `server`.
 fn peer(context: &Context, server: &Server, me: NodeId) -> Node<u64> {
     let mut learners = vec![Learner::default(); server.learners.len()];
     learners[me.0 as usize].acked = server.durable.log.last_index();
@@ -106,7 +106,7 @@ fn peer(context: &Context, server: &Server, me: NodeId) -> Node<u64> {
     convert(&(me, Members::first(context.setting.nodes), Some(peer)))
 }
 
-/// Writes the image of a node and of its links into a state of the model.
+/// Maps `node` and its links, and stores the result in the model's state `image`.
 fn map(node: &Node<u64>, peer: &Node<u64>, network: Links<Message<u64>>, image: &mut model::State) {
     let site = |node: &Node<u64>| {
         let (disk, pending, armed) = Default::default();
@@ -164,7 +164,7 @@ fn start(model: &WithSnapshots<Zab>, peer: &Node<u64>, outcome: &Step) -> Extend
     state
 }
 
-/// Returns the image after the step. The other servers are those of the model.
+/// Maps the node and its links after the step. The other servers are copied from `end`.
 fn after(peer: &Node<u64>, outcome: &Step, end: &model::State) -> model::State {
     let (me, mut network) = (outcome.after.node.id(), Links::default());
     let crashes = outcome.input == Input::Restart;
@@ -181,7 +181,7 @@ fn after(peer: &Node<u64>, outcome: &Step, end: &model::State) -> model::State {
     image
 }
 
-/// Removes from a leader's links how far it has committed.
+/// Erases the commit positions from `leader`'s outgoing messages, so that they are not compared.
 fn forget_commits(state: &mut model::State, leader: u8) {
     for follower in 0..small(state.servers.len()) {
         state.channel_mut(leader, follower).retain_mut(|message| {
@@ -201,7 +201,7 @@ fn is_true(sender: &shipped::Server<u64>, to: NodeId, message: &Message<u64>) ->
         |after: &Zxid, rest: &[_]| has(after) && log.entries_from(after.counter.next()) == rest;
     match message {
         Message::NewLeader(new) => {
-            // A follower whose last transaction is not earlier in either number has this one too.
+            // The follower has `new.after` if neither part of its last zxid is lower.
             let is_shared = sender.learners()[to.0 as usize].accepted.is_some_and(|(_, last)| {
                 new.after.epoch <= last.epoch && new.after.counter <= last.counter
             });

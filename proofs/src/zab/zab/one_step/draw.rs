@@ -14,7 +14,7 @@ use crate::shared::consensus::one_step::{Plan, Setting, Storage, convert};
 const PHASES: [Phase; 3] = [Phase::Discovery, Phase::Synchronization, Phase::Broadcast];
 const LINKS: [Link; 4] = [Link::Broken, Link::Connected, Link::Accepted, Link::Synchronized];
 
-/// A case while it is drawn. Its numbers are small.
+/// A test case under construction. Its epochs and indices are relative to the bases of `Setting`.
 struct Draw<'c> {
     choices: &'c mut Choices,
     context: Context,
@@ -83,8 +83,8 @@ impl Draw<'_> {
         Some(storage.state(node, waits, |_| Vec::new()))
     }
 
-    /// Draws a leader's knowledge of a member: up to three answers, and a link that has carried
-    /// some of them.
+    /// Draws a leader's record of member `id`: how many of CEPOCH, ACKEPOCH and ACKLD it has
+    /// received, and how many of those came over the current link.
     fn learner(&mut self, id: NodeId, phase: Phase) -> Learner {
         let (setting, length) = (self.context.setting, self.own.len() as u64);
         if id == self.me {
@@ -105,7 +105,7 @@ impl Draw<'_> {
             (3, _) => length,
             _ => 0,
         };
-        // Only discovery reads the earlier answers again.
+        // A leader reads the reported epochs only in discovery, so only then are they enumerated.
         let is_read = phase == Phase::Discovery || !self.choices.is_enumerated();
         let epoch =
             |draw: &mut Self| if is_read { draw.choices.within(0..=setting.terms) } else { 0 };
@@ -118,7 +118,7 @@ impl Draw<'_> {
         }
     }
 
-    /// Returns the name of a transaction of the sender's history.
+    /// Returns the zxid of the transaction at index `counter` of the sender's history.
     fn zxid(&self, counter: u64) -> Zxid {
         let Context { setting, theirs } = &self.context;
         Zxid { epoch: setting.term_at(theirs, counter), counter: setting.index(counter) }
@@ -173,7 +173,7 @@ impl Draw<'_> {
         (counter <= length).then(|| self.zxid(counter))
     }
 
-    /// Draws the next message of a follower.
+    /// Draws the message that a follower sends next on a link in the state `link`.
     fn answer(&mut self, link: Link) -> Option<Message<u64>> {
         let setting = self.context.setting;
         Some(match link {
@@ -187,7 +187,7 @@ impl Draw<'_> {
         })
     }
 
-    /// Draws the next message of a leader.
+    /// Draws the message that a leader sends next to a follower in `phase`.
     fn order(&mut self, phase: Phase, committed: LogIndex) -> Option<Message<u64>> {
         let (setting, length) = (self.context.setting, self.own.len() as u64);
         Some(match (phase, self.choices.mostly(0, 0..=2)) {

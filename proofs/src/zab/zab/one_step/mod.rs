@@ -1,7 +1,7 @@
 //! One step of a Zab server from any state.
 //!
-//! Zab relies on ordered links, and their facts are not local. [`AnyState::assumption`] states
-//! which message can be the next one on a link. Only sampled schedules check that.
+//! Zab relies on FIFO links, which no invariant of one server describes. [`AnyState::assumption`]
+//! states which message can arrive next on a link. Only random schedules check that assumption.
 
 mod check;
 mod draw;
@@ -23,12 +23,12 @@ use crate::shared::consensus::one_step::{
 };
 use crate::shared::consensus::snapshots::Compacting;
 
-/// The theorem leaves out overflow, so a leader always has a next epoch.
+/// The bounds of a test case. One epoch is spare, because the theorem does not cover overflow.
 const LIMITS: Limits = Limits { nodes: [3, 5], terms: [2, 4], length: [2, 4], spare_terms: 1 };
 
 static SPECIFIED: Specified = Specified::new(super::tie::theorem);
 
-/// Adds the check and its mutants. One step shows every bug of the code.
+/// Adds the one-step check and its mutants to `target`. No seeded bug is exempt from it.
 pub(super) fn add(target: Target) -> Target {
     one_step::add::<AnyState, Compacting<ZabNodes>>(target, &[])
 }
@@ -37,7 +37,7 @@ pub(super) struct AnyState;
 
 pub(super) struct Context {
     setting: Setting,
-    /// The whole history of the sender, in small numbers.
+    /// The sender's uncompacted history, with epochs relative to the base of `setting`.
     theirs: Vec<Entry<u64>>,
 }
 
@@ -124,7 +124,7 @@ fn has_epoch(learners: &[Learner]) -> bool {
     has_quorum(learners, |of| of.last_epoch.is_some())
 }
 
-/// Returns the phase of a leader with these answers.
+/// Returns the phase that a leader must be in, given the responses recorded in `learners`.
 fn phase(learners: &[Learner]) -> Phase {
     if has_quorum(learners, |of| of.synchronized) {
         Phase::Broadcast
@@ -155,7 +155,7 @@ impl OneStep for AnyState {
     fn invariant(state: &State<Self::Node>) -> Clauses {
         let server = Server::of(&state.node)?;
         let Durable { hard: Epochs { accepted, current }, log } = &server.durable;
-        // The log may lack some of these: a snapshot in flight may have discarded them.
+        // Read the unsynced entries from the writes: a pending snapshot may have compacted the log.
         let mut unsynced = state.behind.iter().flat_map(|write| write.record.append.iter());
         all([
             (

@@ -6,7 +6,7 @@ use bisim_prover::Shadow;
 use crate::shared::consensus::snapshots::Extended;
 use crate::shared::ties::{Checked, elements};
 
-/// Returns the index and the epoch of the sentinel, and of so many transactions.
+/// Returns the index and the epoch of the first `length` transactions, after a sentinel `(0, 0)`.
 fn prefix(history: &[Txn], length: usize) -> impl Iterator<Item = (u16, u16)> {
     let txns = history.iter().take(length).map(|txn| (txn.zxid.counter, txn.zxid.epoch));
     [(0, 0)].into_iter().chain(txns)
@@ -18,7 +18,7 @@ fn discovers(server: &Server, servers: usize) -> bool {
         && 2 * server.cepoch_recv.len() > servers
 }
 
-/// Returns the facts that a leader's answers stand for. The tie does not compare them.
+/// Returns the facts that leader `n`'s records of responses imply. `Tie::compare` skips them.
 fn claims(state: &State, n: ServerId) -> Vec<(&'static str, Vec<usize>)> {
     let (server, mut claims) = (state.server(n), Vec::new());
     let (e, history) = (server.accepted_epoch, &server.history);
@@ -39,15 +39,15 @@ fn claims(state: &State, n: ServerId) -> Vec<(&'static str, Vec<usize>)> {
     claims
 }
 
-/// Checks that a shadow has the facts which [`assume`] would give it for server `n`.
+/// Checks that the specification's state has the facts that [`assume`] would add for server `n`.
 pub(super) fn check(state: &State, n: ServerId, shadow: &Shadow<'_>) -> Checked {
     let discovers = discovers(state.server(n), state.servers.len());
     shadow.equals("discovering", elements![n], discovers.into())?;
     claims(state, n).iter().try_for_each(|(name, tuple)| shadow.has(name, tuple))
 }
 
-/// Gives an initial shadow the servers of a state, the claims of server `n`, and what the messages
-/// to it say. The epoch of a delivery is a ghost: 0.
+/// Adds to an initial state of the specification the servers of `state`, the claims of server `n`,
+/// and the facts that the messages to `n` imply. The ghost epoch of each delivery is 0.
 pub(super) fn assume(state: &Extended<Zab>, n: ServerId, shadow: &mut Shadow<'_>) -> Checked {
     let base = &state.base;
     for (m, server) in (0..).zip(base.servers.iter()).filter(|(_, of)| **of != Server::default()) {
@@ -76,7 +76,7 @@ pub(super) fn assume(state: &Extended<Zab>, n: ServerId, shadow: &mut Shadow<'_>
     Ok(())
 }
 
-/// Adds what a message from `m` to server `n` says. Its link gives it the receiver's epoch.
+/// Adds the facts that a message from `m` to `n` implies. Its epoch defaults to the receiver's.
 fn message(
     server: &Server,
     (m, n): (ServerId, ServerId),

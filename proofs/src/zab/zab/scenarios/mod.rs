@@ -1,4 +1,4 @@
-//! Zab as it is explored, and under the fault simulator.
+//! The clusters of Zab nodes that are explored and simulated.
 
 pub(super) mod prepared;
 pub(super) mod situations;
@@ -16,13 +16,13 @@ use crate::shared::consensus::observer;
 use crate::shared::consensus::situations::of_replicas;
 use crate::simulation::{Algorithm, Micros, Observer, ReplicaSettings, Replicas, Store};
 
-/// Two servers that lose each other, or crash.
+/// Two servers, with up to four timeouts or broken links, and one crash.
 const SMALL: Bounds = Bounds { timeouts: 4, crashes: 1, ..Bounds::SMALL };
 
-/// The same for longer, with more transactions.
+/// Like `SMALL`, with more timeouts and more transactions.
 const LONG: Bounds = Bounds { timeouts: 6, max: 2, ..SMALL };
 
-/// Three servers, one of which may come later.
+/// Three servers without a crash, so that one can join an established leader.
 const THREE: Bounds = Bounds { nodes: 3, timeouts: 3, crashes: 0, ..SMALL };
 
 /// The clusters that are explored exhaustively.

@@ -6,7 +6,7 @@ use bisim::zab::{Learner, LogIndex, Message, Node, Phase, Role, Server};
 use crate::cluster::{Scene, Situation};
 use crate::shared::consensus::{Host, situations};
 
-/// Returns the situations of sampled schedules.
+/// Returns the situations that random schedules must reach.
 pub(in crate::zab::zab) fn sampled<C: Opaque + 'static, P: Host<Node<C>>>() -> Vec<Situation<P>> {
     [situations::of_leaders(), discovery(), synchronization()].into_iter().flatten().collect()
 }
