@@ -1,4 +1,4 @@
-//! Random cases: proptest makes them, and a seed decides all of them.
+//! A loop that generates random cases with proptest from one seed, and shrinks the first failure.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -7,15 +7,14 @@ use proptest::test_runner::{Config, RngAlgorithm, TestRng, TestRunner};
 
 use crate::heartbeat;
 
-/// The extent of a run.
+/// The seed and the limits of a run of random test cases.
 pub(crate) struct Cases<'a> {
-    /// The seed.
     pub(crate) seed: u64,
     /// The number of cases.
     pub(crate) number: u32,
     /// The number of smaller cases that may be tried after a failure.
     pub(crate) shrinks: u32,
-    /// Set from outside to end the run.
+    /// A flag that another thread sets to stop the run early.
     pub(crate) interrupt: &'a AtomicBool,
 }
 
@@ -23,8 +22,8 @@ impl Cases<'_> {
     /// Runs cases until one fails or the run is interrupted. Returns the smallest case that fails
     /// with an equal error, so the error should name the check and hold no values.
     ///
-    /// `run` is also told whether the case belongs to the sample; after a failure it is given
-    /// smaller cases, which do not.
+    /// The second argument of `run` is `true` for a newly generated case, and `false` for a
+    /// candidate that shrinking tries after a failure.
     ///
     /// # Panics
     /// If the strategy cannot generate a case: a run without cases must not pass.
@@ -42,7 +41,7 @@ impl Cases<'_> {
                 return None;
             }
             heartbeat::beat();
-            // Each case has a generator of its own, as in proptest's own loop.
+            // Each case gets its own random number generator, as in proptest's test runner.
             *runner.rng() = runner.new_rng();
             let mut case = strategy.new_tree(&mut runner).unwrap_or_else(|why| {
                 panic!("the strategy cannot generate a case ({why}): loosen its filter")
@@ -55,7 +54,7 @@ impl Cases<'_> {
         None
     }
 
-    /// Makes a case that fails as small as possible.
+    /// Shrinks `case` to a simpler value that still `fails`, in at most `self.shrinks` attempts.
     fn shrink<T: ValueTree>(&self, case: &mut T, fails: impl Fn(T::Value) -> bool) {
         let mut tried = 0;
         let mut changed = case.simplify();
@@ -63,7 +62,7 @@ impl Cases<'_> {
             let goes_on = tried < self.shrinks && !self.interrupt.load(Ordering::Relaxed);
             tried += 1;
             heartbeat::beat();
-            // Where a smaller case does not fail, the one before it is restored step by step.
+            // If the simpler case passes, `complicate` moves back toward the last one that failed.
             changed =
                 if goes_on && fails(case.current()) { case.simplify() } else { case.complicate() };
         }

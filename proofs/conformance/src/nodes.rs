@@ -134,7 +134,7 @@ impl<M: NodeMapping> Nodes<M> {
         Schedules::<Self>::mutant(bug, check)
     }
 
-    /// The labels of an edge: the model's actions that its steps name.
+    /// Returns the model actions for a cluster `action` in which a node has recorded `steps`.
     fn labels(
         &self,
         before: &StateOf<M>,

@@ -1,4 +1,4 @@
-//! Panics of the code under test, as failures of a case.
+//! Catches the panics of the code under test, and reports them as failures of the test case.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -13,9 +13,9 @@ use super::progress;
 /// The name of the check that a panic fails.
 pub(super) const CHECK: &str = "no panic";
 
-/// The most panics that a case remembers of its own thread.
+/// The maximum number of panics that a test case records from its own thread.
 const OWN: usize = 5;
-/// The most panics that the process remembers of the threads that run no case.
+/// The maximum number of panics that are kept from threads that are not running a test case.
 const ELSEWHERE: usize = 64;
 
 /// Parts of the messages with which tokio and futures refuse to block inside a task.
@@ -27,7 +27,7 @@ const NESTED: [&str; 5] = [
     "executor from within another executor",
 ];
 
-/// A panic, as the hook has seen it.
+/// The location and the message of a panic, as recorded by the panic hook.
 #[derive(Clone, Debug)]
 pub(super) struct Panic {
     pub(super) location: String,
@@ -52,7 +52,7 @@ pub struct PanicWatch(Arc<Watch>);
 #[derive(Debug, Default)]
 struct Watch {
     has_threads: AtomicBool,
-    /// The first panic that no check has taken yet.
+    /// The first panic of a watched thread since the last call of `PanicWatch::take`.
     panic: Mutex<Option<Panic>>,
 }
 
@@ -77,7 +77,7 @@ impl PanicWatch {
         self.0.has_threads.load(Ordering::Relaxed)
     }
 
-    /// Returns the first panic since the last call.
+    /// Removes and returns the first panic of a watched thread since the last call.
     pub(super) fn take(&self) -> Option<Panic> {
         lock(&self.0.panic).take()
     }
@@ -88,19 +88,19 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 thread_local! {
-    /// The sets that this thread has joined.
+    /// The `PanicWatch` sets to which this thread reports its panics.
     static WATCHES: RefCell<Vec<PanicWatch>> = const { RefCell::new(Vec::new()) };
     /// The latest distinct panics of the case that this thread runs, if it runs one.
     static CASE: Cell<Option<Vec<Panic>>> = const { Cell::new(None) };
 }
 
-/// The number of panics outside all cases so far, and the latest of them.
+/// Locks the log of panics outside any test case: their total number, and the latest, newest first.
 fn outside() -> MutexGuard<'static, (usize, VecDeque<Panic>)> {
     static OUTSIDE: Mutex<(usize, VecDeque<Panic>)> = Mutex::new((0, VecDeque::new()));
     lock(&OUTSIDE)
 }
 
-/// Records a panic. Returns whether it belongs to a case.
+/// Records a panic. Returns whether the panicking thread is running a test case.
 fn record(info: &PanicHookInfo<'_>) -> bool {
     let location = info.location().map(|at| format!(" at {at}")).unwrap_or_default();
     let message = info.payload_as_str().unwrap_or("no message").to_owned();
@@ -120,7 +120,7 @@ fn record(info: &PanicHookInfo<'_>) -> bool {
     own.retain(|earlier| earlier.location != location);
     own.drain(..own.len().saturating_sub(OWN - 1));
     own.push(Panic { location, message });
-    // There will be no report.
+    // The process will abort before it writes a report, so print the panics and the seed now.
     if aborts(info) {
         own.iter().for_each(|panic| progress::say(format_args!("{panic}")));
         progress::say_seed();
@@ -134,13 +134,13 @@ pub(super) fn aborts(info: &PanicHookInfo<'_>) -> bool {
     cfg!(panic = "abort") || format!("{info:?}").contains("can_unwind: false")
 }
 
-/// The end of a case.
+/// The result of one test case, with the panics that occurred while it ran.
 pub(super) struct Watched<T> {
     /// The result. An error also lists the panics in `handled`.
     pub(super) result: Result<T, String>,
     /// The panics of this thread that the code has caught, as an executor does for its tasks.
     pub(super) handled: Vec<Panic>,
-    /// The panics of other threads meanwhile, which may belong to other tests.
+    /// The panics of other threads while the case ran. They may belong to other tests.
     pub(super) elsewhere: Vec<Panic>,
     /// False if the panic hook was replaced during the case, so that panics may be missing.
     pub(super) had_hook: bool,
@@ -175,7 +175,7 @@ pub(super) fn watched<T>(case: impl FnOnce() -> Result<T, String>) -> Watched<T>
         let (number, latest) = &*outside();
         latest.iter().take(number - before).rev().cloned().collect()
     };
-    // A join may have passed on the panic of a task or of another thread.
+    // A join may have re-raised the panic of a task or a thread, so search both lists for it.
     let result = result
         .unwrap_or_else(|payload| Err(located(&*payload, &mut [&mut handled, &mut elsewhere])));
     let result = result.map_err(|why| {
@@ -185,7 +185,7 @@ pub(super) fn watched<T>(case: impl FnOnce() -> Result<T, String>) -> Watched<T>
     Watched { result, handled, elsewhere, had_hook: hook.strong_count() > 0 }
 }
 
-/// Describes a caught panic, with its location if one of the lists has it. Removes it from there.
+/// Formats a caught panic, with the location of its entry in `lists`, if any. Removes that entry.
 fn located(payload: &(dyn Any + Send), lists: &mut [&mut Vec<Panic>]) -> String {
     let text = payload.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| payload.downcast_ref().copied()).unwrap_or("no message");
@@ -197,8 +197,8 @@ fn located(payload: &(dyn Any + Send), lists: &mut [&mut Vec<Panic>]) -> String 
 
 /// Runs one step of the code under test, and returns its panic as an error with the location.
 ///
-/// Unlike [`watched`], this takes no lock, so a search can afford it on every edge. Within a case,
-/// the panics that the step catches itself still count for that case.
+/// Unlike [`watched`], this takes no lock, so it is cheap enough for every transition of a search.
+/// Panics that `step` catches itself are still recorded for the enclosing test case, if any.
 pub(super) fn guarded<T>(step: impl FnOnce() -> T) -> Result<T, String> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| drop(install_hook()));
@@ -212,12 +212,12 @@ pub(super) fn guarded<T>(step: impl FnOnce() -> T) -> Result<T, String> {
     result
 }
 
-/// Does what [`watched`] does, for the result alone.
+/// Runs `case` and turns a panic into an error, like [`watched`], but returns only the result.
 pub(crate) fn caught<T>(case: impl FnOnce() -> Result<T, String>) -> Result<T, String> {
     watched(case).result
 }
 
-/// Returns a panic that the code has caught in the case that this thread runs.
+/// Returns the oldest recorded panic that the code under test has caught in the current case.
 pub(super) fn first_handled() -> Option<Panic> {
     let own = CASE.take();
     let first = own.as_ref().and_then(|panics| panics.first().cloned());
@@ -225,7 +225,7 @@ pub(super) fn first_handled() -> Option<Panic> {
     first
 }
 
-/// Returns the cure, if a failure comes from the way in which the test uses an async runtime.
+/// Returns advice for the user if the failure `why` shows that the test misuses an async runtime.
 pub(super) fn runtime_cure(why: &str) -> Option<&'static str> {
     if NESTED.iter().any(|text| why.contains(text)) {
         return Some(

@@ -1,4 +1,4 @@
-//! Lines that outlive a process that aborts or hangs: they bypass the capture of the test harness.
+//! Progress messages that bypass the test harness's capture, and so survive an abort or a hang.
 
 use std::cell::Cell;
 use std::io::{Write as _, stderr};
@@ -7,18 +7,18 @@ use std::{env, fmt, thread};
 
 /// The environment variable that overrides the seed.
 pub(super) const SEED: &str = "BISIM_SEED";
-/// The environment variable that asks for each seed and each step before it runs.
+/// The environment variable that makes a test print each seed and each step before it runs.
 const VERBOSE: &str = "BISIM_VERBOSE";
 
 thread_local! {
-    /// The seed of the case that this thread has begun last.
+    /// The seed of the latest test case that started on this thread.
     static CURRENT: Cell<Option<u64>> = const { Cell::new(None) };
 }
 
-/// Writes a line under the name of the test.
+/// Writes `line` to stderr, prefixed with the name of the current test.
 pub(super) fn say(line: fmt::Arguments<'_>) {
     let line = format!("{}: {line}\n", thread::current().name().unwrap_or("a test"));
-    // A closed pipe must not fail the case.
+    // Ignore write errors: a closed stderr must not fail the test.
     _ = stderr().write_all(line.as_bytes());
 }
 
@@ -29,7 +29,7 @@ pub(super) fn say_seed() {
     }
 }
 
-/// Writes a line with the current seed, if the user has asked for that.
+/// Writes `line` to stderr with the current seed, if `BISIM_VERBOSE` is on.
 pub(super) fn log(line: fmt::Arguments<'_>) {
     static IS_ON: LazyLock<bool> =
         LazyLock::new(|| env::var_os(VERBOSE).is_some_and(|on| !on.is_empty() && on != "0"));
@@ -38,7 +38,7 @@ pub(super) fn log(line: fmt::Arguments<'_>) {
     }
 }
 
-/// Notes the seed of the case that begins.
+/// Records `seed` as that of the current test case, and logs that the case begins.
 pub(super) fn begin(seed: u64) {
     CURRENT.set(Some(seed));
     log(format_args!("begins"));

@@ -1,4 +1,4 @@
-//! All randomness of a simulation: one stream of numbers from one seed.
+//! The seeded random number generator of simulations and random schedules.
 
 use std::ops::RangeInclusive;
 
@@ -45,7 +45,7 @@ impl Rng {
         values[self.below(N as u64) as usize]
     }
 
-    /// Returns an index into `weights`, each in proportion to its weight.
+    /// Returns a random index into `weights`, with a probability proportional to its weight.
     pub(crate) fn weighted(&mut self, weights: &[u64]) -> usize {
         let mut ticket = self.below(weights.iter().sum());
         let winner = weights.iter().position(|weight| {

@@ -86,7 +86,7 @@ impl Target {
         if let Some(slug) = &file.bug {
             let bug = self.bugs.iter().find(|bug| bug.slug == slug);
             let bug = bug.ok_or_else(|| gone(&format!("bug {slug}")))?;
-            // Several mutants may have the name of the system: it was one of them.
+            // Several mutants may share a system name, so use the first on which the trace replays.
             let systems = bug.mutants.iter().map(|mutant| &mutant.system);
             let systems = systems.filter(|system| system.name() == file.system);
             let mut replays = systems.map(|system| system.replay(file));

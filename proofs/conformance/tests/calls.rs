@@ -6,7 +6,7 @@ use stateright::{Model, Property};
 
 use crate::{ends, with_own_seeds};
 
-/// Jobs finish one at a time, in order. Only `actions` has that guard.
+/// A model of jobs that finish in FIFO order. `actions` enforces that order; `next_state` does not.
 struct Jobs {
     /// The invariant's bound on the number of waiting jobs.
     most: usize,
@@ -55,7 +55,7 @@ fn any_call<I>(_: &I) -> BoxedStrategy<Call> {
     prop_oneof![3 => (0..4_u8).prop_map(Call::Submit), 1 => Just(Call::Flush)].boxed()
 }
 
-/// A queue whose flush returns the jobs that it has finished.
+/// Returns the test of a job queue. `flush` maps the waiting jobs to those that a flush finishes.
 fn queue(model: &Jobs, flush: fn(Vec<u8>) -> Vec<u8>) -> Calls<'_, Jobs, Vec<u8>, Call> {
     let call = move |queue: &mut Vec<u8>, call: &Call, model: &mut Lockstep<'_, Jobs>| {
         if let Call::Submit(job) = *call {

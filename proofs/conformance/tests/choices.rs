@@ -1,4 +1,4 @@
-//! The choice of steps: guards that refuse most actions, strategies, and code that chooses.
+//! Tests of how steps are chosen: under strict guards, by strategies, and by the implementation.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -10,7 +10,8 @@ use stateright::Model;
 
 use super::ends;
 
-/// A count up to a limit. Of 64 turns only one is allowed. `None` waits, if the model has it.
+/// A model of a counter up to `limit`. It lists 64 actions, of which only `Some(count % 64)` is
+/// enabled. With `waits`, it also lists `None`, which changes nothing.
 pub(crate) struct Turns {
     pub(crate) limit: u32,
     pub(crate) waits: bool,
@@ -39,7 +40,7 @@ impl Model for Turns {
     }
 }
 
-/// Code that fails at this count.
+/// Returns the test of a counter that panics when it reaches `fails`.
 fn counting(model: &Turns, fails: u32) -> Operations<'_, Turns, u32> {
     let apply = move |count: &mut u32, step: Step<'_, Turns>| {
         *count = *step.after;
@@ -83,14 +84,14 @@ fn the_last_check_sees_short_and_long_runs() {
     }
 }
 
-/// A cache of the three keys used last, the latest at the end. It never lists its 4,096 keys.
+/// A model of an LRU cache of three keys, newest last. It needs a strategy: its `actions` panics.
 struct Lru;
 
 #[derive(Clone, Debug, PartialEq)]
 enum Use {
     Put(u16),
     Get(u16),
-    /// The model panics unless it has this place.
+    /// Removes the key at this index. The model panics if the index is out of range.
     Evict(usize),
 }
 

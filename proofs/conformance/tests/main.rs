@@ -1,4 +1,4 @@
-//! The crate as a user meets it: plain Stateright models in ordinary tests.
+//! Tests of the crate's public API, with plain Stateright models in ordinary tests.
 
 mod calls;
 mod choices;
@@ -12,7 +12,7 @@ mod sizes;
 mod traces;
 mod vacuity;
 
-// `.ci/deep templates` also builds these outside the workspace, and breaks them.
+// `.ci/deep templates` also builds these templates outside the workspace, and seeds bugs in them.
 #[expect(unreachable_pub, reason = "a template is the root of a crate")]
 #[path = "../templates/data-structure/src/lib.rs"]
 mod data_structure_template;
@@ -26,8 +26,8 @@ use std::{env, thread};
 use bisim_conformance::{Report, Verdict};
 use bisim_test_support::output;
 
-/// Runs the body of a test of particular seeds. `BISIM_SEED` would override them, so if it is set,
-/// the test runs in a process without it.
+/// Runs `body`, a test that depends on its own seeds. If `BISIM_SEED` is set and would override
+/// them, reruns the test in a child process without that variable.
 fn with_own_seeds(body: impl FnOnce()) {
     if env::var_os("BISIM_SEED").is_none() {
         return body();

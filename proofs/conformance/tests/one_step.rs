@@ -1,4 +1,4 @@
-//! One step from any state, on a register that promises ever higher numbers.
+//! Tests of the check of one step from any state, on a register that promises increasing numbers.
 
 use bisim::protocol::{Event, NodeId, Out, Protocol};
 use bisim_conformance::Verdict;
@@ -16,7 +16,7 @@ const ANSWERS_EARLY: u8 = 2;
 const WRITES_ONE_BYTE: u8 = 3;
 const PANICS: u8 = 4;
 const IGNORES_ALL: u8 = 5;
-/// Panics on a large message, and on the message 0 at another line.
+/// A bug with two distinct panics: one on a message of 9 or more, and one on the message 0.
 const PANICS_TWICE: u8 = 6;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -82,7 +82,7 @@ impl<const BUG: u8> OneStep for Register<BUG> {
         all([("the disk has the promise", state.written() == state.node.promised)])
     }
 
-    /// The model promises a higher number, and sends it.
+    /// Checks that each step promises a higher number, and that the node stores and sends it.
     fn check((): &(), outcome: &Outcome<Self>) -> Result<Vec<&'static str>, String> {
         let mut promised = outcome.before.disk;
         for &step in outcome.steps() {
@@ -101,7 +101,7 @@ impl<const BUG: u8> OneStep for Register<BUG> {
     }
 }
 
-/// Asserts a violation, its reason, and its shrunk promise and message.
+/// Asserts that `report` is a violation for `reason`, and has shrunk to `promised` and `message`.
 #[track_caller]
 fn fails(report: &ConformReport, reason: &str, promised: u64, message: u64) {
     assert_eq!(report.verdict, Verdict::Violated);
@@ -116,7 +116,7 @@ fn the_right_node_passes_a_sample_and_every_small_case() {
     assert_eq!(one_step::sample::<Register<RIGHT>>(0, 1_000).verdict, Verdict::Holds);
     let report = one_step::enumerate::<Register<RIGHT>>();
     assert!(report.verdict == Verdict::Holds && report.exhaustive);
-    // Four promises, with four messages whether the node waits or not, and one restart.
+    // Each of 4 promised values has 9 cases: 4 messages times 2 values of `waits`, and a restart.
     assert_eq!(report.figures[0].value, 4 * (2 * 4 + 1));
 }
 

@@ -1,4 +1,4 @@
-//! Data structures: failures shrink and replay, and a test that shows nothing does not pass.
+//! Tests of `Test::operations`: failures shrink and replay, and a vacuous test does not pass.
 
 use std::cell::Cell;
 use std::env;

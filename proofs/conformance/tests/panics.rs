@@ -1,4 +1,4 @@
-//! Code in tasks, threads and child processes: its panics are shown, and an abort has a seed.
+//! Tests that panics in tasks and threads are reported, and that an aborted test shows its seed.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{self, Command, Stdio};
@@ -18,7 +18,7 @@ fn current_thread() -> Runtime {
     Builder::new_current_thread().build().expect("a runtime needs nothing")
 }
 
-/// Code that asks a task, which panics at the third step.
+/// Returns a test in which each step spawns a task and awaits its reply. The third task panics.
 fn asking(runtime: &Runtime, needs_reply: bool) -> Operations<'_, Turns, ()> {
     Operations::new(
         &TURNS,
@@ -131,7 +131,7 @@ fn a_check_that_misuses_a_runtime_names_the_cure() {
     ends(&cured.unwrap(), Violated, "out of slots");
 }
 
-/// Panics when it is dropped, unless it is closed.
+/// A value whose destructor panics while its flag is `true`.
 struct Open(bool);
 
 impl Drop for Open {
@@ -205,7 +205,7 @@ fn the_seed_of_an_abort_can_be_found() {
 
 #[test]
 fn another_panic_hook_does_not_hide_a_caught_panic() {
-    // The hook belongs to the process, so this test needs a process of its own.
+    // The panic hook is global, so this test reruns itself in a process of its own.
     const ALONE: &str = "BISIM_TEST_REPLACES_HOOK";
     if env::var_os(ALONE).is_none() {
         let mut test = Command::new(env::current_exe().unwrap());

@@ -10,7 +10,7 @@ use stateright::{Model, Property};
 
 use super::ends;
 
-/// Adds up requests in memory, and panics on overflow.
+/// A node that sums its requests in memory, and panics on overflow.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Adder(u8);
 
@@ -116,7 +116,7 @@ fn a_step_out_of_the_bounds_does_not_end_a_case() {
     assert_eq!(ends(&Test::new().cases(1).sample(&claim), Violated, "does not offer it").len(), 41);
 }
 
-/// A [`Sum`] with properties.
+/// The model [`Sum`], with the properties that the given function returns.
 struct Stated(fn() -> Vec<Property<Self>>);
 
 impl Model for Stated {
@@ -142,7 +142,7 @@ impl Model for Stated {
 
 type Adders = Cluster<Adder, SentSet<()>>;
 
-/// One node that counts up to 5.
+/// Returns a cluster of one node that counts up to 5.
 fn adders() -> Adders {
     Cluster::new(vec![Adder(0)], SentSet::default())
         .with_requests(vec![(NodeId(0), 1)])
@@ -251,7 +251,7 @@ fn a_failed_simulation_names_its_seed() {
         let test = Test::new().seed(7);
         let panicked = test.simulate::<Adding<100>>(3);
         ends(&panicked, Violated, "the sum fits the last events:");
-        // The event on which the node panics has no steps.
+        // The transcript ends with the request on which the node panicked, with no steps after it.
         ends(&panicked, Violated, "Request(100) replay: BISIM_SEED=7");
         let disagreed = test.simulate::<Adding<0>>(3);
         ends(&disagreed, Violated, "the last events:");

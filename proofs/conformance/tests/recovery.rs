@@ -1,4 +1,4 @@
-//! Dead states of a small protocol: a sender that waits for an acknowledgment of each number.
+//! Tests of the recovery check, on a sender that waits for an acknowledgment of each number.
 
 use std::cell::RefCell;
 
@@ -17,7 +17,7 @@ const RECEIVER: NodeId = NodeId(1);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Bug {
     None,
-    /// The receiver acknowledges a number only the first time, if it is this one.
+    /// The receiver does not acknowledge retransmissions of the given number.
     AcknowledgesOnce(u32),
     /// The sender forgets its timer in a crash.
     RestartsWithoutTimer,
@@ -26,7 +26,7 @@ enum Bug {
     Panics,
 }
 
-/// Either end. Its durable state is the last number that it has sent or received.
+/// The sender or the receiver. Its durable state is the last number that it has sent or received.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct End {
     id: NodeId,
@@ -92,7 +92,7 @@ impl Protocol for End {
     }
 }
 
-/// The goal is an acknowledgment of a new number.
+/// Runs one fault-free round with a new request. Returns whether its number was acknowledged.
 fn round(calm: &mut Calm<'_, End>) -> bool {
     let new = calm.node(SENDER).last + 1;
     calm.request(SENDER, ());
@@ -123,7 +123,7 @@ fn a_counterexample_ends_with_the_first_step_into_a_dead_state() {
     let steps = ends(&check::<Bag<u32>>(Bug::AcknowledgesOnce(1), 2), Verdict::Violated, says);
     assert!(steps.len() == 5 && steps[4].contains("Drop"), "{steps:?}");
     let steps = ends(&check::<Bag<u32>>(Bug::RestartsWithoutTimer, 2), Verdict::Violated, says);
-    // The number is durable, and its message is lost.
+    // The four steps: a request, its write becomes durable, its message is lost, and a crash.
     assert!(steps.len() == 4 && steps.iter().any(|step| step.contains("Crash")), "{steps:?}");
 }
 
@@ -201,10 +201,11 @@ fn a_second_source_of_requests_adds_to_the_first() {
 #[test]
 fn a_dead_state_does_not_shrink_to_one_that_is_only_slow() {
     thread_local! {
-        /// For each round that has failed, the numbers sent before the calm. `None` is a recovery.
+        /// For each round, `None` if it recovered, or else the sender's number when faults stopped.
         static ROUNDS: RefCell<Vec<Option<usize>>> = const { RefCell::new(Vec::new()) };
     }
-    /// Never recovers after the second number, and takes five rounds after the first.
+    /// Runs one recovery round. Recovery takes five rounds if one number was sent before the faults
+    /// stopped, and never succeeds if more were sent.
     fn fickle(calm: &mut Calm<'_, End>) -> bool {
         let marks = calm.replies().len();
         let before = calm.node(SENDER).last as usize - marks;

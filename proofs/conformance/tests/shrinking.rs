@@ -1,4 +1,4 @@
-//! Shrinking keeps the failure that it started from.
+//! Tests that shrinking never turns a failure into a different one.
 
 use std::cell::Cell;
 
@@ -50,7 +50,7 @@ impl Model for Stack {
     }
 }
 
-/// Draws `Pop` only from a stack that is not empty.
+/// Returns a strategy for pushes and pops, which generates no `Pop` if `height` is 0.
 fn any_action(height: usize) -> BoxedStrategy<Action> {
     let push = (1..10_u32).prop_map(Action::Push);
     if height == 0 { push.boxed() } else { prop_oneof![push, Just(Action::Pop)].boxed() }
@@ -79,8 +79,8 @@ fn the_third_push_does_not_shrink_to_a_pop_of_an_empty_stack() {
     for_20_seeds(|test| test.run(&operations), is_three_pushes);
 }
 
-/// Applies an action to a stack that stores 0 as its third value. Returns whether a pop finds a
-/// value that was pushed.
+/// Applies `action` to a faulty stack that stores 0 instead of its third value. Returns `false` if
+/// a pop finds that 0 or an empty stack.
 fn pops_right(stack: &mut Vec<u32>, action: &Action) -> bool {
     match *action {
         Action::Push(value) => stack.push(if stack.len() == 2 { 0 } else { value }),
@@ -154,7 +154,8 @@ fn a_failed_step_does_not_shrink_to_a_failed_last_check() {
 
 #[test]
 fn an_argument_stays_within_the_range_that_the_strategy_draws() {
-    // Only a value up to the height of the stack may be pushed. The code also fails on a 2.
+    // The strategy pushes only values up to the stack's height. The code fails on a larger one,
+    // which shrinking must not introduce, and on any value from 2 up, which is the seeded bug.
     let apply = |(): &mut (), step: Step<'_, Stack>| {
         let height = step.before.len() as u32;
         assert!(

@@ -1,4 +1,4 @@
-//! A counterexample is written and replayed, even if plain JSON cannot hold its values.
+//! Tests that a counterexample is stored and replayed even if plain JSON cannot hold its values.
 
 use std::collections::BTreeMap;
 

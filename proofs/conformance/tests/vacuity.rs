@@ -1,4 +1,4 @@
-//! A check that did not happen is not a pass: untaken actions, second checks and properties.
+//! Tests that a check does not pass silently if it skips an action, a final check or a property.
 
 use std::collections::HashSet;
 
@@ -26,7 +26,7 @@ impl Model for Set {
         vec![Vec::new()]
     }
 
-    /// Lists only a key for `Remove` that is never inserted.
+    /// Lists `Remove` only for a key that is never inserted, so that it is never enabled.
     fn actions(&self, _: &Vec<u32>, actions: &mut Vec<Change>) {
         actions.extend([Change::Insert(1), Change::Remove { key: 2 }]);
     }
@@ -102,9 +102,9 @@ fn a_kind_needs_100_draws_to_be_vacuous() {
     }
 }
 
-/// A walk up to 3 by steps of one or two. It ends at 3 or at 4.
+/// A model of a position that starts at 0 and advances by 1 or 2, until it ends at 3 or 4.
 struct Walk {
-    /// Lists the actions, or not.
+    /// The body of `Model::actions`. A test may make it list nothing, or panic.
     list: fn(&mut Vec<u8>),
     properties: fn() -> Vec<Property<Self>>,
     boundary: u8,
@@ -191,7 +191,7 @@ fn a_run_that_ends_without_its_eventually_is_a_violation() {
     for operations in [walking(&model), walking(&model).strategy(|_| 1..=2_u8)] {
         ends(&Test::new().run(&operations), Violated, "\"3\" has never held");
     }
-    // A run that ends at the boundary could have gone on.
+    // A run that stops at the boundary could have continued, so it does not violate `eventually`.
     let properties = || vec![Property::eventually("3", |_, n: &u8| *n == 3)];
     let model = Walk { properties, boundary: 3, list: |all| all.push(2) };
     ends(&Test::new().run(&walking(&model)), Vacuous, "\"3\" is not reached");

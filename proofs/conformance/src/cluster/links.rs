@@ -1,4 +1,4 @@
-//! Links: each keeps the order of its messages until it breaks.
+//! A network of TCP-like links, each of which keeps the order of its messages until it breaks.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,7 @@ pub enum OnLink<M> {
 #[serde(from = "Vec<Queue<M>>", into = "Vec<Queue<M>>")]
 #[serde(bound(serialize = "M: Clone + Serialize", deserialize = "M: Deserialize<'de>"))]
 pub struct Links<M>(
-    /// The messages under way from one node to another. No queue is empty.
+    /// The queue of items in flight for each (sender, receiver) pair. No queue is empty.
     BTreeMap<(NodeId, NodeId), Vec<OnLink<M>>>,
 );
 

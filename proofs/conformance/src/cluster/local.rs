@@ -1,5 +1,5 @@
-//! Events at one site: the node handles an event, and the site carries out the effects that concern
-//! it alone.
+//! The handling of one event at one site (a node with its disk and timers). The site applies the
+//! writes and timer changes itself, and returns the messages and replies to the cluster.
 
 use std::sync::Arc;
 
@@ -11,14 +11,12 @@ use super::{
 };
 use crate::checker::fingerprint;
 
-/// An event at a site.
+/// An event at one site, which is a node with its disk and timers.
 #[derive(Hash)]
 pub(super) enum Local<'a, P: Checked> {
     /// A message arrives.
     Arrives {
-        /// The sender.
         from: NodeId,
-        /// The message.
         message: &'a P::Message,
     },
     /// The link to a node is broken.
@@ -53,28 +51,28 @@ impl<'a, P: Checked> Local<'a, P> {
     }
 }
 
-/// The result of an event at a site.
+/// The changes and outputs that one event causes at one node.
 pub(super) struct Outcome<P: Checked> {
     /// The site after the event, if the event has changed it.
     pub(super) site: Option<Shared<Site<P>>>,
-    /// The messages that leave at once.
+    /// The messages that are sent now, because they wait for no pending write.
     pub(super) messages: Vec<Envelope<P::Message>>,
-    /// The nodes to which the node has broken its link, before it sends anything.
+    /// The peers that the node has disconnected. Their links close before `messages` are sent.
     pub(super) ended: Vec<NodeId>,
     /// The replies to clients.
     pub(super) replies: Vec<P::Reply>,
-    /// The steps that were taken, in order.
+    /// The node's recorded steps that took effect in this event, in order.
     pub(super) steps: Vec<P::Step>,
-    /// The messages that the node has ignored, or forgets in a crash.
+    /// The incoming messages that caused no step, or whose pending steps a crash has undone.
     pub(super) lost: Vec<Envelope<P::Message>>,
-    /// The replies that leave in this event and that the state does not keep.
+    /// The replies sent in this event that `Cluster::forgetting_replies` omits from the state.
     pub(super) forgotten: Vec<P::Reply>,
     /// The reasons for which the node has ignored the event.
     pub(super) ignored: Vec<P::Ignored>,
 }
 
 impl<P: Checked> Outcome<P> {
-    /// No effect at all.
+    /// Returns the outcome of an event that has no effect.
     fn nothing() -> Self {
         let (messages, ended, replies, steps, lost, forgotten, ignored) = Default::default();
         Self { site: None, messages, ended, replies, steps, lost, forgotten, ignored }
@@ -89,8 +87,8 @@ impl<P: Checked> Outcome<P> {
 }
 
 impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
-    /// The result of an event at a site; `None` if it cannot happen there, or leads outside the
-    /// bounds.
+    /// Returns the outcome of the event `what` at node `id`, from the cache if there is one.
+    /// Returns `None` if the event is not enabled, or takes the node outside the search bounds.
     pub(super) fn at_site(
         &self,
         id: NodeId,
@@ -145,7 +143,8 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         Some(at.end(site))
     }
 
-    /// A message arrives. A node that is down does not notice it.
+    /// Delivers `message` to the node. If the node is down, the message is lost, except on a
+    /// network of links: there the delivery is not enabled, and the result is `None`.
     fn arrives(&self, at: &mut InEvent<'_, P>, from: NodeId, message: &P::Message) -> Option<()> {
         let taken = match at.site.node {
             None if N::ARE_LINKS => return None,
@@ -153,7 +152,8 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
             None => Vec::new(),
         };
         let envelope = Envelope { from, to: at.id, message: message.clone() };
-        // The steps of an event happen together, but for those of entries that are written behind.
+        // The first step tells which write the message waits for. An event's other steps wait for
+        // the same one, except for the steps of background writes.
         let waits = taken.first().and_then(|after| at.waiting(*after));
         match waits.and_then(|pending| pending.before.as_mut()) {
             Some(before) => before.arrived.push(envelope),
@@ -163,8 +163,8 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         Some(())
     }
 
-    /// The oldest write becomes durable, and the effects that waited for it happen. Returns its
-    /// record.
+    /// Makes the oldest pending write durable, and releases the messages, replies and steps that
+    /// waited for it. Returns its record, or `None` if no write is pending.
     fn oldest_write(&self, at: &mut InEvent<'_, P>) -> Option<P::Record> {
         let InEvent { site, outcome, .. } = at;
         if site.pending.is_empty() {
@@ -181,9 +181,9 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         Some(record)
     }
 
-    /// Gives an event to a node that runs, and carries out its effects. Returns, for each step
-    /// that the node took, the write that it waits for; `None` if there is no such node, or the
-    /// event leads it outside the bounds.
+    /// Passes `event` to the node, through the seeded bug if any, and applies the effects. Returns
+    /// the write that each recorded step waits for, or `None` if the node is down or leaves the
+    /// search bounds.
     fn give(&self, at: &mut InEvent<'_, P>, event: Event<P>) -> Option<Vec<Option<WriteId>>> {
         let Some(mutation) = &self.mutation else { return self.react(at, event) };
         let events = mutation.given(at.site.node.as_ref()?, event);
@@ -231,30 +231,30 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
     }
 }
 
-/// A site during an event.
+/// A working copy of a site (node, disk and timers) during one event, with its outputs so far.
 struct InEvent<'b, P: Checked> {
     id: NodeId,
-    /// The node before the event, if that is kept with the writes.
+    /// The node's state before the event, if the cluster uses `keeping_before`.
     before: Option<&'b P>,
     site: Site<P>,
     outcome: Outcome<P>,
 }
 
 impl<P: Checked> InEvent<'_, P> {
-    /// The write that an effect waits for, while it is not durable.
+    /// Returns the pending write with the id `after`, or `None` if there is nothing to wait for.
     fn waiting(&mut self, after: Option<WriteId>) -> Option<&mut Pending<P>> {
         let after = after?;
         self.site.pending.iter_mut().find(|pending| pending.id == after)
     }
 
-    /// The link to a node is gone, and with it the messages that wait for a write.
+    /// Drops the messages to `peer` that still wait for a write, because their link has closed.
     fn forget_messages_to(&mut self, peer: NodeId) {
         for pending in &mut self.site.pending {
             pending.messages.retain(|envelope| envelope.to != peer);
         }
     }
 
-    /// The node crashes. All that waits for a write is lost with it.
+    /// Crashes the node, which loses its timers and pending writes. Returns `None` if it is down.
     fn crashes(&mut self) -> Option<()> {
         self.site.node.take()?;
         self.site.armed.clear();
@@ -264,7 +264,7 @@ impl<P: Checked> InEvent<'_, P> {
         Some(())
     }
 
-    /// Carries out an effect of the node.
+    /// Applies one effect of the node. Output that depends on a pending write is queued with it.
     fn carry_out(&mut self, effect: Effect<P>) {
         match effect {
             Effect::Write { id, record, behind } => {
@@ -282,7 +282,7 @@ impl<P: Checked> InEvent<'_, P> {
                 }
             }
             Effect::Reply { reply, after } => match self.waiting(after) {
-                // The same answer twice tells nobody more.
+                // Skip a reply that is already queued: a duplicate tells the client nothing new.
                 Some(pending) if pending.replies.contains(&reply) => {}
                 Some(pending) => pending.replies.push(reply),
                 None => self.outcome.replies.push(reply),

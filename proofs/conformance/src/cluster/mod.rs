@@ -100,7 +100,7 @@ pub struct Cluster<P: Checked, N: Network<P::Message>> {
     memo: Option<Memo<Option<Arc<Outcome<P>>>>>,
 }
 
-/// A bound on the states that are explored.
+/// A predicate that returns whether the search continues from a state.
 type Explored<P, N> = dyn Fn(&ClusterState<P, N>) -> bool + Send + Sync;
 
 impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {

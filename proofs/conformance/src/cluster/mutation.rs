@@ -1,5 +1,5 @@
-//! Bugs seeded in an implementation: between node and driver, so that the shipped code has no
-//! switch for them.
+//! Seeded bugs for protocol nodes. Each is a set of hooks between a node and its driver, so the
+//! implementation itself contains no code for it.
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Taken};
 
@@ -92,7 +92,7 @@ impl<P: Checked> NodeMutation<P> {
         Self { effects, ..Self::sends_too_early(|_| true) }
     }
 
-    /// The events that a node with the bug is given in the place of one.
+    /// Applies the input hooks to `event`, and returns the events that `node` receives instead.
     pub(crate) fn given(&self, node: &P, mut event: Event<P>) -> Vec<Event<P>> {
         match &mut event {
             Event::Message { from, message } => (self.arrival)(node, *from, message),
@@ -103,10 +103,10 @@ impl<P: Checked> NodeMutation<P> {
     }
 }
 
-/// The effects and steps of one event.
+/// The effects that a node emits for one event, and the steps that it records.
 pub(crate) type Reaction<P> = (Vec<Effect<P>>, Vec<Taken<<P as bisim::protocol::Protocol>::Step>>);
 
-/// Gives a node one event, and changes its effects if there is a bug.
+/// Passes `event` to `node`. Returns its effects and steps, as changed by `mutation` if given.
 pub(crate) fn handle<P: Checked>(
     node: &mut P,
     event: Event<P>,
@@ -128,7 +128,7 @@ pub(crate) fn handle<P: Checked>(
     (effects, steps)
 }
 
-/// Applies a record to a disk, in the way of the bug if there is one.
+/// Applies `record` to `disk`, with the `apply` hook of `mutation` if a bug is seeded.
 pub(crate) fn write<P: Checked>(
     disk: &mut P::Durable,
     record: &P::Record,

@@ -1,4 +1,4 @@
-//! Networks: the fate of a message that was sent.
+//! Models of networks, which decide whether a sent message is delivered, duplicated or lost.
 
 use bisim::protocol::NodeId;
 use bisim_models::common::Value;

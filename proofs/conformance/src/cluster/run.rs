@@ -1,4 +1,4 @@
-//! The steps of a cluster: an event at one of its sites, and the moves of the network.
+//! The transitions of a cluster: events at its nodes, and actions of the network.
 
 use bisim::protocol::NodeId;
 use bisim_models::common::SortedSet;
@@ -20,8 +20,8 @@ impl<P: Checked, N: Network<P::Message>> Model for Cluster<P, N> {
     }
 
     fn next_state(&self, state: &Self::State, action: Self::Action) -> Option<Self::State> {
-        // An event that changes nothing is no step: else every duplicate that is ignored would
-        // be a loop. But one that claims a step of the model is there to be judged.
+        // Skip an event that changes nothing, or each ignored duplicate would be a self-loop. Keep
+        // it if the node recorded a step, because that step must be checked against the model.
         let Transition { state: next, steps, .. } = self.run(state, &action)?;
         (next != *state || !steps.is_empty()).then_some(next)
     }
@@ -48,7 +48,7 @@ pub struct Transition<P: Checked, N> {
 }
 
 impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
-    /// All nodes have recovered from empty disks.
+    /// Returns the initial state, in which every node has started from an empty disk.
     pub(super) fn start(&self) -> ClusterState<P, N> {
         let down = || {
             let disk = P::Durable::default();
@@ -69,7 +69,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         state
     }
 
-    /// Pushes every action that may be possible.
+    /// Appends the candidate actions of `state` to `actions`. `run` may still reject some.
     pub(super) fn offer(&self, state: &ClusterState<P, N>, actions: &mut Vec<ClusterAction<P>>) {
         let mut moves = Vec::new();
         state.network.offer(&mut moves);
@@ -168,7 +168,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         Some(self.after(state, to, &outcome))
     }
 
-    /// The state after an event at a site.
+    /// Applies the `outcome` of an event at `node` to `state`, and sends the node's messages.
     fn after(
         &self,
         mut state: ClusterState<P, N>,
@@ -200,7 +200,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
 }
 
 impl<P: Checked, N> ClusterState<P, N> {
-    /// Clones the state without its network, which is often its largest part.
+    /// Clones the state with a new `network` and `counted`, without copying the old network.
     fn with_network(&self, network: N, counted: u32) -> Self {
         Self {
             sites: self.sites.clone(),

@@ -1,4 +1,4 @@
-//! A value that many states have in common.
+//! A copy-on-write pointer with a cached hash, with which states share their unchanged parts.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};

@@ -1,4 +1,4 @@
-//! Named situations: the cases of a protocol that sampling and simulation must reach.
+//! Coverage goals (situations): rare cases of a protocol that sampling and simulation must reach.
 
 use bisim::protocol::{Event, NodeId, Protocol};
 
@@ -50,9 +50,9 @@ pub struct Scene<'a, P: Protocol> {
     pub(crate) machines: &'a dyn Machines<P>,
 }
 
-/// The nodes and disks of a driver.
+/// Read access to the nodes and disks of a model-checked or simulated cluster.
 pub(crate) trait Machines<P: Protocol> {
-    /// Returns the node at an index if it runs, and its disk.
+    /// Returns node `index` (`None` while it is down) and its disk, or `None` if out of range.
     fn machine(&self, index: usize) -> Option<(Option<&P>, &P::Durable)>;
 }
 
@@ -88,7 +88,7 @@ impl<'a, P: Protocol> Scene<'a, P> {
         self.disks().filter(|disk| holds(disk)).count() > self.disks().count() / 2
     }
 
-    /// Returns the indices of the situations that hold.
+    /// Returns the indices of the coverage goals in `situations` that this event or crash reaches.
     pub(crate) fn among(&self, situations: &[Situation<P>]) -> Vec<usize> {
         (0..situations.len()).filter(|&index| (situations[index].holds)(self)).collect()
     }
@@ -101,8 +101,8 @@ impl<P: Checked> Machines<P> for &[Shared<Site<P>>] {
 }
 
 impl<P: Checked> ClusterAction<P> {
-    /// Returns the indices of the situations that the action is an instance of, or `None` if it
-    /// concerns no running node.
+    /// Returns the indices of the coverage goals in `situations` that this action reaches, or
+    /// `None` if the action involves no running node.
     pub(crate) fn among(
         &self,
         sites: &[Shared<Site<P>>],

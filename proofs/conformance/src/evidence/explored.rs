@@ -45,9 +45,9 @@ pub fn walked<S: Scopes>(mutation: Mutation<S>, invariant: &'static str, scope: 
 }
 
 impl Bug {
-    /// Declares the promise to users that this bug breaks, where its first mutant of the model
-    /// shows only a helper invariant, or ends outside the boundary. Adds a copy of that mutant
-    /// that must violate `property`, with the parameters in `constants` changed.
+    /// Declares the user-visible `property` that this bug breaks, and adds a copy of its first
+    /// model mutant that must violate it, with the parameters in `constants` changed. Use it if
+    /// that mutant breaks only a helper invariant, or its counterexample leaves the boundary.
     ///
     /// # Panics
     /// If the bug has no mutant of the model.
@@ -126,7 +126,7 @@ impl MutatedModel {
         self.shows_harm
     }
 
-    /// Takes the walks of that scope.
+    /// Searches for the bug with random walks. Returns `None` if the mutant has no bounds for them.
     fn walk(&self, slug: &'static str, options: &BugOptions) -> Option<Fate> {
         let (scoped, scope) = self.walked?;
         let mut walks = WalkOptions::of_scope(scope)?;

@@ -12,7 +12,7 @@ pub(crate) fn from_value<T: DeserializeOwned>(value: &Value) -> Result<T> {
 
 struct Stored {
     value: Value,
-    /// The text of a map's key. `value` is then that text parsed as JSON, if it is JSON.
+    /// The original text, if this is a map key. `value` is then that text, parsed if it is JSON.
     key: Option<String>,
 }
 

@@ -1,5 +1,5 @@
-//! The reverse direction: the steps that the model allows in the image of each state, and those of
-//! them that the system offers, at once or after stutters.
+//! The coverage check: can the system take each action that the model enables in a state's image
+//! (the model state that it maps to), either immediately or after stuttering steps?
 
 use std::collections::HashMap;
 
@@ -14,7 +14,7 @@ use super::{
 use crate::checker::ByFingerprint;
 use crate::explorer::Id;
 
-/// The images of the concrete states, each with the actions that the model allows there.
+/// The distinct model states (images) that concrete states map to, each with its enabled actions.
 pub(super) struct Images<R: Refinement> {
     ids: HashMap<u64, u32, ByFingerprint>,
     allowed: Vec<Box<[AbstractAction<R>]>>,
@@ -25,12 +25,11 @@ impl<R: Refinement> Images<R> {
         Self { ids: HashMap::default(), allowed: Vec::new() }
     }
 
-    /// The number of distinct images.
     pub(super) fn len(&self) -> usize {
         self.allowed.len()
     }
 
-    /// The number of an image with this fingerprint.
+    /// Returns the id of the model state `image`. If it is new, also stores its enabled actions.
     pub(super) fn intern(
         &mut self,
         specification: &R::Abstract,
@@ -44,40 +43,40 @@ impl<R: Refinement> Images<R> {
         id
     }
 
-    /// The actions that the model allows in an image.
+    /// Returns the actions that are enabled in, and change, the model state with the id `image`.
     pub(super) fn allowed(&self, image: u32) -> &[AbstractAction<R>] {
         &self.allowed[image as usize]
     }
 
-    /// Returns whether a class of actions is allowed in some image.
+    /// Returns whether some stored model state enables an action of the class with index `class`.
     pub(super) fn ever_allow(&self, class: usize) -> bool {
         let actions = self.allowed.iter().flatten();
         actions.into_iter().any(|action| R::Abstract::class_of(action) == class)
     }
 }
 
-/// The finding about a concrete state and an action that the model allows in its image.
+/// The coverage result for one pair of a concrete state and an action that the model enables there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Pair {
-    /// An edge of the state takes the action.
+    /// The system can take the action in its next transition.
     AtOnce,
-    /// The action is offered after some stutters.
+    /// The system can take the action after some stuttering steps.
     AfterStutters,
-    /// It is missing, and one exception class says why.
+    /// The system cannot take the action, and only the `Exception` with this index excuses that.
     Excepted(u8),
-    /// It is missing, and several exception classes say why.
+    /// The system cannot take the action, and more than one `Exception` excuses that.
     Ambiguous,
-    /// It is missing, and nothing says why.
+    /// The system cannot take the action, and no `Exception` excuses that.
     Unexplained,
 }
 
-/// All pairs, in the order of the states, and in each state in the order of
-/// [`Images::allowed`].
+/// The coverage results of all (concrete state, enabled model action) pairs, ordered by state id
+/// and then as in [`Images::allowed`].
 pub(super) struct Pairs<R: Refinement> {
     exceptions: Vec<Exception<R>>,
-    /// The image of each state.
+    /// For each concrete state, the id of the model state that it maps to.
     images: Vec<u32>,
-    /// The place in `pairs` where each state's pairs begin.
+    /// For each concrete state, the index of its first entry in `pairs`.
     starts: Vec<u32>,
     pairs: Vec<Pair>,
 }
@@ -88,8 +87,8 @@ impl<R: Refinement> Pairs<R> {
         Self { exceptions, images: Vec::new(), starts: Vec::new(), pairs: Vec::new() }
     }
 
-    /// Adds the pairs of the next state: the actions that are `allowed` in its image, and
-    /// whether its edges offer them.
+    /// Appends the coverage results of `state`, which must have the next id. `offered[i]` says
+    /// whether a transition of `state` takes the model action `allowed[i]`.
     pub(super) fn push(
         &mut self,
         refinement: &R,
@@ -125,7 +124,7 @@ impl<R: Refinement> Pairs<R> {
         }
     }
 
-    /// The exception classes that apply to a missing action.
+    /// Returns the indices of the exceptions that let the system omit `action` in `state`.
     fn applying(
         &self,
         refinement: &R,
@@ -138,7 +137,7 @@ impl<R: Refinement> Pairs<R> {
             .map(|(index, _)| index)
     }
 
-    /// The names of the exception classes that apply to a missing action.
+    /// Returns the names of the exceptions that let the system omit `action` in `state`.
     pub(super) fn names_of_applying(
         &self,
         refinement: &R,
@@ -149,13 +148,14 @@ impl<R: Refinement> Pairs<R> {
         classes.map(|class| self.exceptions[class].name).collect()
     }
 
-    /// The places of a state's pairs.
+    /// Returns the range of indices in `pairs` that belongs to the state `id`.
     fn places(&self, id: Id) -> std::ops::Range<usize> {
         let start = |id: usize| self.starts.get(id).map_or(self.pairs.len(), |&s| s as usize);
         start(id as usize)..start(id as usize + 1)
     }
 
-    /// Carries the offered actions back along the stutters, whose ends share an image.
+    /// Propagates coverage backward along stuttering steps, until nothing changes: a state covers
+    /// each model action that it can take after such steps.
     pub(super) fn spread(&mut self, reversed: &Reversed) {
         let states = u32::try_from(self.starts.len()).expect("states are numbered in 32 bits");
         let mut changed: Vec<Id> = (0..states).collect();
@@ -170,7 +170,8 @@ impl<R: Refinement> Pairs<R> {
         }
     }
 
-    /// Returns whether `source` offers more now that it is known to reach `target` by a stutter.
+    /// Marks the model actions that `target` covers as covered in `source` too, which reaches
+    /// `target` by a stuttering step. Returns whether anything changed.
     fn offer_from(&mut self, target: Id, source: Id) -> bool {
         let offers = |pair: Pair| matches!(pair, Pair::AtOnce | Pair::AfterStutters);
         let mut more = false;
@@ -183,7 +184,7 @@ impl<R: Refinement> Pairs<R> {
         more
     }
 
-    /// Counts the pairs.
+    /// Counts the (state, model action) pairs with each coverage result.
     pub(super) fn count(&self) -> Coverage {
         let class = |class: &Exception<R>| ExceptionCount {
             name: class.name,
@@ -207,8 +208,8 @@ impl<R: Refinement> Pairs<R> {
         coverage
     }
 
-    /// The first missing pair without an explanation, or with several: the state, its image, the
-    /// place of the action among those allowed, and the pair.
+    /// Finds the first omitted model action that has no exception, or several. Returns the ids of
+    /// the concrete and the model state, the action's index in `Images::allowed`, and the result.
     pub(super) fn first_gap(&self) -> Option<(Id, u32, usize, Pair)> {
         let gap = |pair: &Pair| matches!(pair, Pair::Ambiguous | Pair::Unexplained);
         let place = self.pairs.iter().position(gap)?;

@@ -1,4 +1,4 @@
-//! One edge: does it take the steps that it names?
+//! The check of one concrete transition (an edge) against the model actions that it maps to.
 
 use bisim_models::common::Spec;
 
@@ -50,7 +50,7 @@ pub fn check_edge<R: Refinement>(
     Err((Failure::WrongEnd, why))
 }
 
-/// The abstract state where the steps of a label lead, if the model allows them.
+/// Returns the model state after the actions in `label`, or `None` if one of them is disabled.
 pub(super) fn end_of<S: Spec>(
     specification: &S,
     before: &S::State,
@@ -63,7 +63,7 @@ pub(super) fn end_of<S: Spec>(
     Some(end)
 }
 
-/// The actions that are enabled in an abstract state and change it.
+/// Returns the distinct model actions that are enabled in `state` and change it.
 pub(super) fn allowed<S: Spec>(specification: &S, state: &S::State) -> Vec<S::Action> {
     let mut candidates = Vec::new();
     specification.actions(state, &mut candidates);
@@ -77,10 +77,10 @@ pub(super) fn allowed<S: Spec>(specification: &S, state: &S::State) -> Vec<S::Ac
     allowed
 }
 
-/// The most actions that a message names.
+/// The maximum number of actions that an error message lists.
 const NAMED: usize = 20;
 
-/// Actions in few characters.
+/// Formats `actions` as a short, comma-separated list for an error message.
 pub(super) fn names<A: serde::Serialize>(actions: &[A]) -> String {
     match actions {
         [] => "nothing".to_owned(),
@@ -98,7 +98,7 @@ fn difference<S: serde::Serialize>(one: &S, other: &S, show: fn(&Change) -> Stri
     changes.iter().map(show).collect::<Vec<_>>().join("; ")
 }
 
-/// Describes a field whose value `before` is the model's, and `after` the system's.
+/// Describes a field that differs: `before` is its value in the model, and `after` in the system.
 fn in_words(Change { path, before, after }: &Change) -> String {
     let path = if path.is_empty() { "the state" } else { path };
     match (before.as_ref().map(brief), after.as_ref().map(brief)) {

@@ -1,5 +1,4 @@
-//! Refinements as evidence of a target: every step of a system, or of one with a bug, within some
-//! bounds.
+//! The exhaustive refinement check, wrapped as a conformance check and as the check of a mutant.
 
 use std::any::Any;
 use std::sync::Arc;
@@ -25,8 +24,8 @@ pub fn concrete<S: Spec>(spec: S, bug: Option<Mutation<S>>) -> UntypedModel {
 /// The exhaustive check of every transition of `R` against its model, with or without a seeded bug.
 pub struct Edges<R: BoundedRefinement>(Option<Bugged<R>>);
 
-/// A bug, the bounds at which it shows if they are not those of a preset, and the kind of evidence
-/// that must kill it.
+/// A seeded bug, the bounds of the search for it (`None` for those of the preset), and the kind of
+/// check that must detect it.
 struct Bugged<R: BoundedRefinement> {
     bug: R::Bug,
     params: Option<Params>,
@@ -46,14 +45,14 @@ impl<R: BoundedRefinement> Edges<R> {
         Mutant::new(evidence, check.name(), Self(Some(Bugged { bug, params, evidence })))
     }
 
-    /// Takes the steps of a trace again.
+    /// Replays a trace file on the system, with the seeded bug if there is one.
     fn replay(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let bug = self.0.as_ref().map(|bugged| bugged.bug.clone());
         replayed::<R>(bug, file)
     }
 }
 
-/// Takes the steps of a trace of a system again.
+/// Builds the system with the bounds in `file` and with `bug`, and replays the trace on it.
 pub(crate) fn replayed<R: BoundedRefinement>(
     bug: Option<R::Bug>,
     file: &TraceFile,

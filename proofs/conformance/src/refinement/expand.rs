@@ -1,6 +1,6 @@
-//! The expansion of a state: its image, and its edges with their labels. Several threads expand the
-//! states of a level; the search takes in the expansions in the order of the states, so that the
-//! number of threads changes nothing.
+//! The expansion of a concrete state, which computes its model state and its outgoing transitions.
+//! Several threads expand states in parallel. The search processes their results in the order of
+//! the states, so its outcome does not depend on the number of threads.
 
 use std::panic::resume_unwind;
 use std::thread;
@@ -14,47 +14,44 @@ use crate::explorer::{Explorer, Id};
 use crate::heartbeat;
 use crate::panics::guarded;
 
-/// An expanded state.
+/// The mapped model state, property values and outgoing transitions of one concrete state.
 pub(super) struct Expansion<R: Refinement> {
-    /// The abstract state that it stands for, and its fingerprint.
+    /// The model state that the concrete state maps to, with its fingerprint.
     pub(super) image: (AbstractState<R>, u64),
     /// For each property of the concrete system, true if it holds in the state.
     pub(super) holds: Vec<bool>,
-    /// Its edges.
     pub(super) edges: Vec<Edge<R>>,
     /// The actions on which the system panics, each with its panic.
     pub(super) panics: Vec<(ConcreteAction<R>, String)>,
 }
 
-/// An edge, without the state where it begins.
+/// An outgoing transition of a concrete state. `label` holds the model actions that it maps to.
 pub(super) struct Edge<R: Refinement> {
     pub(super) action: ConcreteAction<R>,
     pub(super) label: Vec<AbstractAction<R>>,
-    /// The fingerprint of the abstract state where the steps of the label lead, if the model
-    /// allows them.
+    /// The fingerprint of the model state after the actions in `label`; `None` if one is disabled.
     pub(super) end: Option<u64>,
-    /// The output that the model does not explain, if there is one.
+    /// The transition's output that disagrees with the model, if any.
     pub(super) mismatch: Option<Mismatch>,
-    /// The end of the edge.
     pub(super) target: Target<R>,
 }
 
-/// The end of an edge.
+/// The concrete state that a transition leads to.
 pub(super) enum Target<R: Refinement> {
-    /// To a state that was seen before. Most edges do, and their ends need not be kept.
+    /// An already visited state. This is the usual case, and only the state's id is kept.
     Known(Id),
-    /// To a state that may be new, with its fingerprint.
+    /// A state that may be new, with its fingerprint.
     Unknown(u64, ConcreteState<R>),
-    /// Over the system's own boundary, where the search does not go on.
+    /// A state outside the system's boundary, from which the search does not continue.
     Outside(ConcreteState<R>),
 }
 
-/// The context of an expansion: the refinement, the properties of its concrete system, and the
-/// states that are known.
+/// The inputs for expanding a state: the refinement, the properties of its concrete system, and the
+/// states visited so far.
 pub(super) type Context<'a, R> =
     (&'a R, &'a [Property<<R as Refinement>::Concrete>], &'a Explorer<ConcreteState<R>>);
 
-/// Expands a state.
+/// Computes the model state, the property values and the outgoing transitions of `state`.
 fn expand<R: Refinement>(
     (refinement, properties, known): Context<'_, R>,
     state: &ConcreteState<R>,
@@ -64,14 +61,14 @@ fn expand<R: Refinement>(
     let image = refinement.map(state);
     let mut actions = Vec::new();
     concrete.actions(state, &mut actions);
-    // Most actions lead nowhere, so that room for all of them would be wasted.
+    // Most candidate actions yield no transition, so do not reserve capacity for all of them.
     let (mut edges, mut panics) = (Vec::new(), Vec::new());
     for action in actions {
         let edge = guarded(|| refinement.edge(state, &action));
         let edge = edge.map_err(|panic| panics.push((action.clone(), panic)));
         let Ok(Some((after, label))) = edge else { continue };
         if label.is_empty() && after == *state {
-            // Nothing happens: a step that TLA+ does not tell from no step.
+            // Skip a self-loop that maps to no model action. As in TLA+, it is always allowed.
             continue;
         }
         let end = end_of(refinement.specification(), &image, &label);
@@ -90,7 +87,7 @@ fn expand<R: Refinement>(
     Expansion { image: (image, fingerprint), holds, edges, panics }
 }
 
-/// Expands several states, on so many threads.
+/// Expands `states` on up to `threads` threads, and returns the results in the same order.
 pub(super) fn expand_all<R: Refinement>(
     context: Context<'_, R>,
     states: &[(Id, ConcreteState<R>)],

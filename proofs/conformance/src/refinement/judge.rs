@@ -1,4 +1,4 @@
-//! The conclusions of the search.
+//! The part of the refinement search that records failures, stutter cycles, gaps and vacuity.
 
 use bisim_models::common::Spec;
 use stateright::Expectation;
@@ -19,7 +19,7 @@ impl<R: Refinement> Search<'_, R> {
         path
     }
 
-    /// Counts a wrong step of the system, and keeps the first.
+    /// Counts a divergence from the model at the state `id`. Keeps a counterexample of the first.
     pub(super) fn diverge(
         &mut self,
         id: Id,
@@ -35,7 +35,7 @@ impl<R: Refinement> Search<'_, R> {
         }
     }
 
-    /// Explains an edge whose steps are not those that it names.
+    /// Records that `action` in `state` diverges from the model. Runs it again to explain why.
     pub(super) fn diverge_at(
         &mut self,
         id: Id,
@@ -50,7 +50,7 @@ impl<R: Refinement> Search<'_, R> {
         self.diverge(id, Some((action.clone(), after)), failure, why);
     }
 
-    /// Counts an edge whose output the model does not explain, and keeps the first.
+    /// Counts a transition whose output disagrees with the model. Keeps a trace of the first.
     pub(super) fn mismatch_at(
         &mut self,
         id: Id,
@@ -67,7 +67,7 @@ impl<R: Refinement> Search<'_, R> {
         }
     }
 
-    /// Notes which properties of the concrete system hold in a state.
+    /// Records the `sometimes` properties that the state `id` reaches, and a violated invariant.
     pub(super) fn judge_properties(&mut self, id: Id, holds: &[bool]) {
         let mut violated = None;
         for ((property, reached), holds) in self.properties.iter().zip(&mut self.reached).zip(holds)
@@ -90,7 +90,7 @@ impl<R: Refinement> Search<'_, R> {
         }
     }
 
-    /// A cycle of stutters would let the system be busy for ever while the model stands still.
+    /// Reports a cycle of stuttering steps, in which the system runs forever without a model step.
     pub(super) fn judge_stutters(&mut self) {
         let reversed = self.stutters.reversed(self.states.count());
         let Some(ids) = self.stutters.cycle(&reversed, self.states.count()) else { return };

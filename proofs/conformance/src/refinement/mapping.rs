@@ -1,4 +1,6 @@
-//! The parts of a refinement: two models, a state map, labels, and named exceptions.
+//! The refinement mapping from a concrete system to its model. `label` maps each concrete
+//! transition to model actions, and `map` each concrete state to a model state. The check takes
+//! those actions in the model, and compares the result with the mapped next state.
 
 use bisim_models::common::{Plain, Spec};
 use serde::Serialize;
@@ -118,7 +120,7 @@ pub struct Mismatch {
 }
 
 impl Mismatch {
-    /// Precedes the name of the check in a trace file.
+    /// The prefix that marks the property in a trace file as the name of an output check.
     pub(super) const PREFIX: &str = "output: ";
 
     /// Returns `Ok` if `holds` is true, like an assertion that does not panic.

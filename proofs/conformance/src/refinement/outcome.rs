@@ -35,7 +35,7 @@ impl Failure {
     /// The failure for a panic in a step. The trace shows that step with the state unchanged.
     pub const PANIC: Self = Self::Property(crate::panics::CHECK);
 
-    /// The failures that a trace can show, but for properties, which go by their own names.
+    /// The failures that a trace file can record, apart from `Property`, whose name varies.
     pub(super) const OF_A_TRACE: [Self; 7] = [
         Self::Initial,
         Self::SilentChange,
@@ -170,7 +170,7 @@ pub struct Refined<S, A> {
 }
 
 impl<S, A> Refined<S, A> {
-    /// Nothing seen yet, of these classes of abstract actions.
+    /// Creates an empty outcome, with a count of zero for each class of model actions in `classes`.
     pub(super) fn new(classes: impl Iterator<Item = &'static str>) -> Self {
         Self {
             states: 0,

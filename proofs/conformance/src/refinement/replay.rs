@@ -1,4 +1,4 @@
-//! Traces of failed refinements, judged again.
+//! Replays the counterexample of a refinement check, to see whether it still fails in the same way.
 
 use std::collections::HashSet;
 
@@ -47,7 +47,7 @@ pub fn replay_refinement<R: Refinement>(
     Ok(ended(refinement, &path, why))
 }
 
-/// Takes the steps of a trace whose last step has panicked.
+/// Replays a trace that ends in a panic. The verdict is `Violated` if its last step still panics.
 fn replay_panic<R: Refinement>(refinement: &R, file: &TraceFile) -> Result<Replayed, TraceError> {
     let mut earlier = file.clone();
     let last = earlier.steps.pop().ok_or_else(|| stale("the trace has no step that panics"))?;
@@ -62,7 +62,7 @@ fn replay_panic<R: Refinement>(refinement: &R, file: &TraceFile) -> Result<Repla
     Ok(ended(refinement, &path, why))
 }
 
-/// Returns the result of a replay, which is a violation if there is a reason.
+/// Builds the result of replaying `path`: `Violated` if `why` describes a failure, or else `Holds`.
 fn ended<R: Refinement>(refinement: &R, path: &RefinedPath<R>, why: Option<String>) -> Replayed {
     let verdict = if why.is_some() { Verdict::Violated } else { Verdict::Holds };
     let steps = taken(&path.steps, |action| refinement.lane_of(action));
@@ -70,14 +70,15 @@ fn ended<R: Refinement>(refinement: &R, path: &RefinedPath<R>, why: Option<Strin
     Replayed { why, ..Replayed::new(verdict, trace) }
 }
 
-/// Returns the output of the last step that the model does not explain.
+/// Checks the output of the last step of `path` against the model, and returns any mismatch.
 fn last_mismatch<R: Refinement>(refinement: &R, path: &RefinedPath<R>) -> Option<Mismatch> {
     let ((action, after), earlier) = path.steps.split_last()?;
     let before = earlier.last().map_or(&path.initial, |(_, state)| state);
     refinement.observe(before, action, after).err()
 }
 
-/// The first step, counted from 1, that fails, how, and why; 0 is the initial state.
+/// Returns the number, kind of failure and explanation of the first step of `path` that diverges
+/// from the model. Steps count from 1, and 0 is the initial state.
 fn first_failure<R: Refinement>(
     refinement: &R,
     path: &RefinedPath<R>,
@@ -118,9 +119,9 @@ fn ends_in_stutter_cycle<R: Refinement>(refinement: &R, path: &RefinedPath<R>) -
     false
 }
 
-/// The names of the actions that the model allows in the image of a state, that the system offers
-/// neither at once nor after stutters, and that a `wanted` number of exception classes explains;
-/// `None` if there are none.
+/// Lists the enabled model actions that the system cannot take from `state`, even after stuttering
+/// steps. Includes an action only if `wanted` accepts the number of exceptions that excuse it.
+/// Returns `None` if the list is empty.
 fn missing<R: Refinement>(
     refinement: &R,
     state: &ConcreteState<R>,
@@ -138,7 +139,7 @@ fn missing<R: Refinement>(
             };
             match refinement.label(&at, &action, &next).first() {
                 Some(first) => missing.retain(|action| action != first),
-                // Nothing is explored beyond the bounds, in the search as here.
+                // Like the original search, follow stuttering steps only within the boundary.
                 None if refinement.concrete().within_boundary(&next)
                     && seen.insert(next.clone()) =>
                 {

@@ -1,5 +1,5 @@
-//! The reports on a refinement: one on the steps of the system, one on the steps that it leaves
-//! out, and a trace of the first failure.
+//! The reports of a refinement check: one on the system's transitions, and one on its coverage of
+//! the model's actions. Each includes the counterexample of its first failure.
 
 use std::collections::BTreeMap;
 
@@ -157,13 +157,13 @@ impl<R: Refinement> Claim<'_, R> {
     }
 }
 
-/// The same with a thread for each core.
+/// Returns a copy of `options` with one worker thread for each core.
 fn on_all_cores(options: &Options) -> Options {
     let workers = std::thread::available_parallelism().map_or(1, usize::from);
     Options { workers, ..options.clone() }
 }
 
-/// The property of a trace file that ends in a failure.
+/// Returns the name under which a trace file records `failure`, in its field `property`.
 pub(super) fn property<R: Refinement>(refinement: &R, failure: Failure) -> String {
     let is_declared = |name| refinement.concrete().properties().iter().any(|p| p.name == name);
     match failure {

@@ -1,4 +1,4 @@
-//! The search: every state of the concrete system, and every edge against the model.
+//! The breadth-first search that checks every transition of the concrete system against the model.
 
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -47,23 +47,23 @@ pub(super) struct Search<'r, R: Refinement> {
     pub(super) refinement: &'r R,
     options: &'r Options,
     pub(super) states: Explorer<ConcreteState<R>>,
-    /// The fingerprint of each state's image.
+    /// For each concrete state, the fingerprint of the model state that it maps to.
     mapped: Vec<u64>,
     pub(super) images: Images<R>,
     pub(super) pairs: Pairs<R>,
     pub(super) stutters: Stutters,
     /// The properties of the concrete system.
     pub(super) properties: Vec<Property<R::Concrete>>,
-    /// For each `sometimes` among them, true if it was reached.
+    /// For each entry of `properties`, whether it is a `sometimes` property that was reached.
     pub(super) reached: Vec<bool>,
-    /// The first output that the model does not explain.
+    /// The counterexample of the first output that disagrees with the model.
     pub(super) mismatch: Option<Divergence<ConcreteState<R>, ConcreteAction<R>>>,
     pub(super) answer: RefinedOf<R>,
 }
 
 impl<'r, R: Refinement> Search<'r, R> {
-    /// States that are expanded at a time: enough to keep several threads busy, and few enough
-    /// that most ends of their edges are known by then and need not be kept.
+    /// The number of states expanded in one batch. It is large enough to keep several threads busy,
+    /// and small enough that most successors are already visited and need not be stored.
     const AT_A_TIME: usize = 256;
 
     fn new(refinement: &'r R, options: &'r Options) -> Self {
@@ -83,7 +83,7 @@ impl<'r, R: Refinement> Search<'r, R> {
         }
     }
 
-    /// Goes through the states breadth first, so that no path to the first failure is shorter.
+    /// Visits the states breadth first, so that the first counterexample is a shortest one.
     fn explore(&mut self) {
         self.begin();
         loop {
@@ -127,7 +127,7 @@ impl<'r, R: Refinement> Search<'r, R> {
         }
     }
 
-    /// Takes in the expansion of a state.
+    /// Checks the expanded `state` and its transitions, queues its successors and records coverage.
     fn take_in(&mut self, id: Id, state: &ConcreteState<R>, found: Expansion<R>) {
         self.judge_properties(id, &found.holds);
         let image = self.images.intern(self.refinement.specification(), &found.image);
@@ -139,7 +139,7 @@ impl<'r, R: Refinement> Search<'r, R> {
             let (target, after) = match target {
                 Target::Known(id) => (Some(id), self.mapped[id as usize]),
                 Target::Unknown(place, after) => {
-                    // An edge whose end has no room is neither checked nor counted.
+                    // At the state limit, a transition to a new state is not checked or counted.
                     let Some(target) = self.visit(place, after, Some(id)) else { continue };
                     (Some(target), self.mapped[target as usize])
                 }
@@ -170,7 +170,7 @@ impl<'r, R: Refinement> Search<'r, R> {
         }
     }
 
-    /// Notes the action that a good edge offers: the first of its steps.
+    /// Marks the first model action of a valid transition's `label` as covered in `offered`.
     fn offer(&self, image: u32, label: &[AbstractAction<R>], offered: &mut [bool]) {
         let allowed = self.images.allowed(image).iter();
         for (action, offered) in allowed.zip(offered) {
@@ -178,8 +178,8 @@ impl<'r, R: Refinement> Search<'r, R> {
         }
     }
 
-    /// Looks a state up, and puts a new one on the frontier. Returns its number, if there is
-    /// room.
+    /// Returns the id of `state`, whose fingerprint is `place`, and queues the state if it is new.
+    /// Returns `None` if the state is new and the limit on states is reached.
     fn visit(&mut self, place: u64, state: ConcreteState<R>, parent: Option<Id>) -> Option<Id> {
         if let known @ Some(_) = self.states.id(place) {
             return known;

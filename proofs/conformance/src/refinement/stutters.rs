@@ -1,10 +1,10 @@
-//! The graph of the stutters alone: its cycles, and the states that can be reached along it.
+//! The graph of stuttering steps (transitions that map to no model action), with cycle detection.
 
-/// Edges between numbered states.
+/// The stuttering steps of a system, as a directed graph over state ids.
 #[derive(Debug, Default)]
 pub(super) struct Stutters {
-    /// Source and target. States are expanded in the order of their numbers, so that the edges
-    /// are sorted by their source.
+    /// The (source, target) pairs. They are sorted by source, because the search expands states in
+    /// the order of their ids.
     edges: Vec<(u32, u32)>,
 }
 
@@ -15,7 +15,7 @@ impl Stutters {
         self.edges.push((source, target));
     }
 
-    /// The targets of a state's edges.
+    /// Returns the states that `source` reaches by one stuttering step.
     fn targets(&self, source: u32) -> impl Iterator<Item = u32> + '_ {
         let first = self.edges.partition_point(|&(other, _)| other < source);
         self.edges[first..]
@@ -24,7 +24,7 @@ impl Stutters {
             .map(|&(_, target)| target)
     }
 
-    /// The same edges, to be followed from their targets.
+    /// Builds an index of each state's predecessors. `states` is the number of states.
     pub(super) fn reversed(&self, states: usize) -> Reversed {
         let mut starts = vec![0_u32; states + 1];
         for &(_, target) in &self.edges {
@@ -43,11 +43,10 @@ impl Stutters {
         Reversed { starts, sources }
     }
 
-    /// A cycle, if there is one: states each of which has an edge to the next, and the last one
-    /// to the first.
+    /// Returns the states of some cycle in their order, or `None` if the graph is acyclic.
     pub(super) fn cycle(&self, reversed: &Reversed, states: usize) -> Option<Vec<u32>> {
-        // States without edges to unfinished states are finished, one after the other. The
-        // remaining states can go on for ever.
+        // Repeatedly remove the states without outgoing edges, as in a topological sort. Each state
+        // that remains leads to a cycle. `unfinished` counts a state's remaining edges.
         let mut unfinished = vec![0_u32; states];
         for &(source, _) in &self.edges {
             unfinished[source as usize] += 1;
@@ -78,7 +77,7 @@ impl Stutters {
     }
 }
 
-/// The edges by target.
+/// The predecessors of each state: those of `s` are `sources[starts[s]..starts[s + 1]]`.
 #[derive(Debug)]
 pub(super) struct Reversed {
     starts: Vec<u32>,

@@ -9,34 +9,35 @@ use crate::cluster::{ClusterAction, Envelope, Situation};
 use crate::refinement::{ConcreteAction, ConcreteState, Failure};
 use crate::rng::Rng;
 
-/// The beginning of a case, up to a situation.
+/// The start of a run, up to the step that reached a coverage goal. Later runs can resume from it.
 pub(super) struct Prefix<R: Scheduled> {
     state: ConcreteState<R>,
     pub(super) actions: Vec<ConcreteAction<R>>,
     held: Vec<Envelope<<R::Node as Protocol>::Message>>,
 }
 
-/// A schedule in progress.
+/// One run of a cluster and its model on a random schedule.
 pub(super) struct Case<'r, R: Scheduled> {
     refinement: &'r R,
     situations: &'r [Situation<R::Node>],
     swarm: Swarm<R::Node>,
-    /// The actions that the current state offers.
+    /// The candidate actions of the current state.
     offered: Vec<ConcreteAction<R>>,
     /// For each kind of action, the indices of its actions in `offered`, in ascending order.
     offered_by_kind: Vec<Vec<usize>>,
     pub(super) walk: Walk<'r, R>,
-    /// The number of actions of each kind, without those of the prefix.
+    /// The number of actions taken of each kind, not counting those of a resumed prefix.
     pub(super) kinds: Vec<u64>,
-    /// For each situation, the case up to its first instance after the prefix.
+    /// For each coverage goal, the run up to the first new step that reached it, if one did.
     pub(super) reached: Vec<Option<Prefix<R>>>,
 }
 
 impl<'r, R: Scheduled> Case<'r, R> {
-    /// A choice is passed over after so many of its actions have changed nothing.
+    /// The number of actions without effect that one random choice may try before it is skipped.
     const TRIES: usize = 4;
 
-    /// Starts a case. Fails if the image of the initial state is not initial.
+    /// Starts a run, at the end of `prefix` if given. Fails if the cluster's initial state maps to
+    /// no initial state of the model.
     pub(super) fn begin(
         refinement: &'r R,
         situations: &'r [Situation<R::Node>],
@@ -57,7 +58,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
         Ok(case)
     }
 
-    /// Lists the actions of the current state. An action of an unlisted kind is never chosen.
+    /// Refills `offered` and `offered_by_kind`. A kind that is not in `R::KINDS` is never chosen.
     fn list_actions(&mut self) {
         self.offered.clear();
         self.offered_by_kind.iter_mut().for_each(Vec::clear);
@@ -69,7 +70,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
         }
     }
 
-    /// Makes so many choices, or stops at the first check that fails.
+    /// Runs `choices` random choices or scheduled faults, and stops at the first failed check.
     pub(super) fn run(&mut self, choices: u64) -> Result<(), (Failure, String)> {
         for _ in 0..choices {
             if let Some(fault) = self.swarm.due() {
@@ -85,7 +86,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
         Ok(())
     }
 
-    /// Takes an action of the chosen kind, if the case allows one that changes the state.
+    /// Tries actions of `kind` that the current fault settings allow, until one has an effect.
     fn follow(&mut self, Choice { kind, which }: Choice) -> Result<(), (Failure, String)> {
         let mut candidates = self.offered_by_kind[kind].clone();
         let mut tries = 0;
@@ -102,7 +103,7 @@ impl<'r, R: Scheduled> Case<'r, R> {
         Ok(())
     }
 
-    /// Takes an offered action. Returns whether the state has changed.
+    /// Takes `offered[index]` and records the goals reached. Returns whether it had an effect.
     fn take(&mut self, index: usize) -> Result<bool, (Failure, String)> {
         let action = &self.offered[index];
         let (sites, in_cluster) = (R::sites(self.walk.state()), R::cluster_action(action));

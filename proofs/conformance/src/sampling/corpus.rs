@@ -1,21 +1,21 @@
-//! The situations that a sample has reached, with the prefixes from which later cases continue.
+//! A corpus of run prefixes that have reached coverage goals, from which later runs can resume.
 
 use super::Scheduled;
 use super::case::Prefix;
 use crate::rng::Rng;
 
-/// For each situation, the number of cases that reached it and their latest prefixes.
+/// For each coverage goal, the number of runs that reached it and the latest prefixes that did.
 pub(super) struct Corpus<C, R: Scheduled> {
     pub(super) cases: Vec<u64>,
     prefixes: Vec<Vec<(C, Prefix<R>)>>,
-    /// The length of the longest prefix that is worth continuing.
+    /// The maximum number of actions in a stored prefix.
     longest: usize,
 }
 
 impl<C: Clone, R: Scheduled> Corpus<C, R> {
-    /// The number of prefixes that are kept for each situation.
+    /// The maximum number of run prefixes that are kept for each coverage goal.
     const KEPT: usize = 16;
-    /// The chance that a case continues from a prefix, in thousandths.
+    /// The probability that a run resumes from a stored prefix, in thousandths.
     const CONTINUES: u64 = 400;
 
     pub(super) fn new(situations: usize, longest: usize) -> Self {
@@ -23,7 +23,7 @@ impl<C: Clone, R: Scheduled> Corpus<C, R> {
         Self { cases: vec![0; situations], prefixes, longest }
     }
 
-    /// Adds the situations that one case has reached.
+    /// Counts the coverage goals that one run has `reached`, and stores its prefixes up to them.
     pub(super) fn add(&mut self, config: &C, reached: Vec<Option<Prefix<R>>>) {
         for ((cases, kept), prefix) in self.cases.iter_mut().zip(&mut self.prefixes).zip(reached) {
             let Some(prefix) = prefix else { continue };
@@ -35,7 +35,8 @@ impl<C: Clone, R: Scheduled> Corpus<C, R> {
         }
     }
 
-    /// Draws the prefix of the next case, if it has one. The rarest of three situations wins.
+    /// Picks a prefix for the next run to resume from, or `None` for a fresh start. To favour rare
+    /// coverage goals, it draws three goals and uses the one that was reached least often.
     pub(super) fn draw(&self, rng: &mut Rng) -> Option<&(C, Prefix<R>)> {
         if !rng.permille(Self::CONTINUES) {
             return None;

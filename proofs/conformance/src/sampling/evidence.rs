@@ -1,4 +1,4 @@
-//! Random schedules as the evidence of a target, and as the check that kills a mutant.
+//! Testing on random schedules, wrapped as a conformance check and as the check of a mutant.
 
 use std::any::Any;
 use std::marker::PhantomData;
@@ -16,13 +16,13 @@ use crate::evidence::{
 use crate::refinement::{Claim, Failure, replayed};
 use crate::report::{Replayed, TraceError, TraceFile};
 
-/// The number of schedules from which a sample must reach every situation.
+/// The number of schedules in a full sample, which is vacuous if it misses a coverage goal.
 pub(super) const FULL: u64 = ConformOptions::FULL_SAMPLE as u64;
 
-/// The number of schedules up to which such a sample goes on while it misses a situation.
+/// The number of schedules to which a full sample is extended while it misses a coverage goal.
 const PATIENCE: u32 = 10_000;
 
-/// The number of schedules within which a bug must show.
+/// The number of schedules after which an undetected mutant counts as survived.
 const CASES: u32 = 20_000;
 
 /// The check that runs a cluster, with or without a seeded bug, against its model on random
@@ -122,7 +122,7 @@ impl<I: Scheduled> Seeded for Schedules<I> {
     }
 }
 
-/// Adds the counts of a sampled run, and the verdict on one without a failure.
+/// Adds the statistics of `outcome` to `report`, and sets the verdict that applies if none failed.
 fn figures<I: Scheduled>(report: &mut ConformReport, outcome: &Sampled<I::Scope, I>) {
     report.figure("cases", outcome.cases);
     report.figure("edges", outcome.edges);
@@ -146,7 +146,7 @@ fn figures<I: Scheduled>(report: &mut ConformReport, outcome: &Sampled<I::Scope,
     }
 }
 
-/// Adds the number of cases that reach each situation. A full sample that misses one is vacuous.
+/// Reports how many cases reached each coverage goal. A full sample that misses one is vacuous.
 fn situations<I: Scheduled>(report: &mut ConformReport, reached: &[u64], cases: u64, quick: bool) {
     if reached.is_empty() {
         return;

@@ -1,4 +1,4 @@
-//! The actions of a walk, kept where a watchdog can read them if a node never returns.
+//! A log of the current run's actions, which a watchdog can print if a node hangs.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -9,7 +9,7 @@ use serde_json::json;
 use crate::heartbeat::{self, Running};
 use crate::report::{Trace, to_value};
 
-/// A copy of the actions of a walk, including the one in progress.
+/// A copy of a run's actions, including the one in progress, that the watchdog can read.
 pub(super) struct Journal<A> {
     actions: Arc<Mutex<Vec<A>>>,
     _running: Running,
@@ -34,12 +34,12 @@ impl<A: Plain + Serialize> Journal<A> {
         Some(Self { actions, _running: running })
     }
 
-    /// Replaces all actions.
+    /// Replaces the logged actions with `actions`, when the run resumes from a saved state.
     pub(super) fn resume(&self, actions: &[A]) {
         actions.clone_into(&mut self.lock());
     }
 
-    /// Notes that an action begins after the first `taken` ones. A later one has changed nothing.
+    /// Logs `action` after the first `taken` entries. Later entries had no effect, and are dropped.
     pub(super) fn note(&self, taken: usize, action: &A) {
         let mut actions = self.lock();
         actions.truncate(taken);

@@ -1,4 +1,4 @@
-//! Exhaustive refinement from a prepared state, where the search from the start is too large.
+//! An exhaustive refinement check from a scripted state that is too deep for a full search.
 
 use std::fmt::Debug;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -17,7 +17,7 @@ use crate::explorer::{Explorer, Id, Visit};
 use crate::refinement::{Claim, ConcreteAction, ConcreteState, MOST_STATES, replayed};
 use crate::report::{Replayed, TraceError, TraceFile};
 
-/// A part of the script that prepares a state.
+/// One instruction of the setup script, which leads to the state where the search starts.
 enum Cue<I: Scheduled> {
     Take(ClusterAction<I::Node>),
     TakeOwn(ConcreteAction<I>),
@@ -46,12 +46,12 @@ pub struct Prepared<I: Scheduled> {
 enum Stop<A> {
     /// A check fails at the end of these actions.
     Failed(Vec<A>),
-    /// The script does not apply.
+    /// The setup script cannot run to its end, for the given reason.
     Unprepared(String),
     Cut,
 }
 
-/// The counts of a search.
+/// The numbers of states, transitions and goal states that a search has visited.
 #[derive(Default)]
 struct Counts {
     states: u64,
@@ -61,7 +61,7 @@ struct Counts {
 
 impl<I: Scheduled> Prepared<I> {
     const NAME: &'static str = "prepared nodes";
-    /// The most actions of a script: nodes that never become quiet must not hang it.
+    /// The maximum number of setup steps, so that nodes that keep sending cannot hang the script.
     const LONGEST: usize = 10_000;
 
     /// Creates an exhaustive check of a cluster with the bounds `scope`, with no setup steps yet.
@@ -126,7 +126,7 @@ impl<I: Scheduled> Prepared<I> {
         Self { bug: Some(bug), ..self }
     }
 
-    /// Runs the script.
+    /// Runs the setup script from the initial state, and checks each step against the model.
     fn prepare<'r>(&self, nodes: &'r I) -> Result<Walk<'r, I>, Stop<ConcreteAction<I>>> {
         let mut walk = Walk::begin(nodes).map_err(|_| Stop::Failed(Vec::new()))?;
         for cue in &self.script {
@@ -149,7 +149,7 @@ impl<I: Scheduled> Prepared<I> {
         Ok(walk)
     }
 
-    /// Takes the first possible action that matches a cue. Returns whether there is one.
+    /// Takes the first enabled action that matches `cue`. Returns `false` if there is none.
     fn take_first(
         nodes: &I,
         walk: &mut Walk<'_, I>,
@@ -165,7 +165,8 @@ impl<I: Scheduled> Prepared<I> {
         Ok(false)
     }
 
-    /// Returns the events that are left after an action, or `None` if the search leaves it out.
+    /// Returns the indices of the `events` that are still unused after `action`, given those `left`
+    /// before it. Deliveries and writes use none. Returns `None` if the search must skip `action`.
     fn left_after(&self, left: &[usize], action: &ConcreteAction<I>) -> Option<Vec<usize>> {
         let action = I::cluster_action(action)?;
         if progress(action).is_some() {

@@ -1,4 +1,4 @@
-//! Many runs, each with a configuration and a seed from proptest.
+//! The loop that runs many random schedules, and shrinks the first that fails.
 
 use std::cell::{Cell, RefCell};
 use std::fmt::Debug;
@@ -67,11 +67,11 @@ pub struct Failed<C, R: Scheduled> {
     pub divergence: Divergence<ConcreteState<R>, ConcreteAction<R>>,
 }
 
-/// The number of smaller inputs that proptest may try after a failure. It finds the smaller
-/// cluster; [`shortest`] then leaves out most of a long schedule.
+/// The number of shrinking attempts that proptest gets after a failure. Proptest shrinks only the
+/// cluster's configuration; [`shortest`] then removes actions from the schedule.
 const SHRINKS: u32 = 512;
 
-/// The number of cases that then look for a shorter way to the failure.
+/// The number of fresh schedules that are tried after a failure, to find a shorter counterexample.
 const SHORTER: u64 = 100;
 
 /// Checks an implementation against its model on random schedules. `configs` generates a
@@ -88,10 +88,10 @@ where
     sample_for(None, sampling, 0, configs, make).0
 }
 
-/// Runs [`sample`], and also returns the number of cases that reach each situation. With a `wanted`
-/// check, a case that fails another one does not end the sample; it is reported if none is found.
+/// Like [`sample`], but also returns the number of cases that reached each coverage goal. If
+/// `wanted` is given, only that failure ends the sample; another is reported only as a fallback.
 ///
-/// While a situation is not reached, the sample goes on up to `patience` cases in all.
+/// While a coverage goal is unreached, sampling continues up to a total of `patience` cases.
 pub(super) fn sample_for<C: Clone + Debug, R: Scheduled>(
     wanted: Option<Failure>,
     sampling: &Sampling,
@@ -146,7 +146,7 @@ struct Failing<C, R: Scheduled> {
     check: Failure,
 }
 
-/// The state of a sample between two cases.
+/// The coverage goals, saved prefixes and statistics that carry over from one schedule to the next.
 struct Sampler<C, R: Scheduled> {
     situations: Vec<Situation<R::Node>>,
     longest: usize,
@@ -155,13 +155,13 @@ struct Sampler<C, R: Scheduled> {
 }
 
 impl<C: Clone, R: Scheduled> Sampler<C, R> {
-    /// Returns whether the sample has at least `cases` cases, and has reached every situation.
+    /// Returns whether at least `cases` schedules have run, and every coverage goal was reached.
     fn is_complete(&self, cases: u32) -> bool {
         self.sampled.cases >= cases.into() && !self.corpus.cases.contains(&0)
     }
 
-    /// Looks for a shorter case that fails the same check. Leaving actions out cannot do that where
-    /// later messages name the terms that earlier ones began.
+    /// Tries fresh schedules for a shorter run that fails the same check as `best`. Removing
+    /// actions is not enough, because later messages may carry terms that those actions started.
     fn shorter(
         &mut self,
         mut best: Failing<C, R>,
@@ -169,7 +169,7 @@ impl<C: Clone, R: Scheduled> Sampler<C, R> {
         interrupt: &AtomicBool,
     ) -> Failing<C, R> {
         for seed in (0..SHORTER).take_while(|_| !interrupt.load(Ordering::Relaxed)) {
-            // Most choices of a case are passed over.
+            // Allow three choices for each action of `best`, because most choices take no action.
             self.longest = self.longest.min(3 * best.actions.len());
             if let Err(other) = self.run(best.config.clone(), &make, seed, false)
                 && other.check == best.check
@@ -181,7 +181,8 @@ impl<C: Clone, R: Scheduled> Sampler<C, R> {
         best
     }
 
-    /// Runs one case. A case that is not sampled tries a smaller configuration after a failure.
+    /// Runs one schedule. `is_sampled` is `false` during shrinking: the run then starts from the
+    /// initial state, has the maximum length, and is not counted.
     fn run(
         &mut self,
         config: C,

@@ -18,7 +18,7 @@ pub struct Choice {
     pub which: u16,
 }
 
-/// The part of the cluster that stands still during a phase.
+/// A fault that blocks one node's messages or writes during one phase of a schedule.
 #[derive(Clone, Copy)]
 enum Obstacle {
     None,
@@ -32,26 +32,26 @@ enum Obstacle {
     SlowDisk(NodeId),
 }
 
-/// The random choices of one case.
+/// The generator of one random schedule: its action weights, fault rates and current faults.
 pub(super) struct Swarm<P: Checked> {
     rng: Rng,
     weights: Vec<u64>,
     nodes: u64,
-    /// The chances, in thousandths, that a phase has an obstacle, that a message is held back, and
-    /// that a fault follows a critical situation.
+    /// The probabilities, in thousandths, that a phase has an `Obstacle` (`obstructs`), that a
+    /// message is delayed (`holds`), and that a fault follows a critical coverage goal (`aims`).
     obstructs: u64,
     holds: u64,
     aims: u64,
-    /// The kinds of faults that the case leaves out.
+    /// Whether this schedule disables random message loss. The next two flags work likewise.
     no_loss: bool,
     no_duplicates: bool,
     no_crashes: bool,
-    /// The messages that are held back, over any number of phases.
+    /// The delayed messages, which cannot be delivered or dropped while they are listed here.
     pub(super) held: Vec<Envelope<P::Message>>,
-    /// The choices until the next phase.
+    /// The number of choices that remain in the current phase of the schedule.
     left: u64,
     obstacle: Obstacle,
-    /// The timers that were picked in this phase, each with whether it stands still.
+    /// For each timer that was chosen in this phase, whether it is kept from firing until the next.
     stopped: BTreeMap<P::Timer, bool>,
     /// The node that crashes when this phase ends.
     doomed: Option<NodeId>,
@@ -60,12 +60,12 @@ pub(super) struct Swarm<P: Checked> {
 }
 
 impl<P: Checked> Swarm<P> {
-    /// Draws the features of a case.
+    /// Draws the action weights, the fault rates and the disabled faults of one schedule.
     pub(super) fn new(mut rng: Rng, kinds: &[(&str, u32)], nodes: usize) -> Self {
         let total: u64 = kinds.iter().map(|(_, weight)| u64::from(*weight)).sum();
         let weights = kinds.iter().map(|(_, weight)| {
             let weight = u64::from(*weight);
-            // The frequent kinds make the progress, so a case never starves them.
+            // Kinds with over a fifth of the weight drive progress, so they never get factor 1.
             weight * if weight * 5 > total { rng.one_of([4, 8]) } else { rng.one_of([1, 4, 4, 8]) }
         });
         Self {
@@ -87,14 +87,14 @@ impl<P: Checked> Swarm<P> {
         }
     }
 
-    /// Returns a fault that must happen now, if the cluster offers it.
+    /// Removes and returns a scheduled crash or link break that is due now, if there is one.
     pub(super) fn due(&mut self) -> Option<ClusterAction<P>> {
         let crash =
             self.doomed.take_if(|_| self.left == 0).map(|node| ClusterAction::Crash { node });
         crash.or_else(|| self.breaks.pop())
     }
 
-    /// Draws the next choice.
+    /// Draws the choice of the next action, after starting a new phase if the current one is over.
     pub(super) fn choose(&mut self) -> Choice {
         if self.left == 0 {
             let (node, obstructs) = (self.any_node(), self.rng.permille(self.obstructs));
@@ -125,7 +125,8 @@ impl<P: Checked> Swarm<P> {
         }
     }
 
-    /// Reacts to a critical situation at a node: old messages may arrive, or a fault may strike.
+    /// Injects faults after `node` has reached a critical coverage goal. At random, it releases the
+    /// messages delayed for the node, obstructs the node, and schedules its crash.
     pub(super) fn aim_at(&mut self, node: NodeId) {
         if self.rng.permille(500) {
             self.held.retain(|envelope| envelope.to != node);
@@ -138,7 +139,7 @@ impl<P: Checked> Swarm<P> {
         }
     }
 
-    /// Returns whether the case allows an action now.
+    /// Returns whether the current faults permit `action`. May start to delay a message or timer.
     pub(super) fn allows(&mut self, action: &ClusterAction<P>) -> bool {
         match action {
             ClusterAction::Network(Move::Deliver(envelope)) => self.delivers(envelope),

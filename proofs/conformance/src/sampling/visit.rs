@@ -1,4 +1,4 @@
-//! One random schedule, for a check of the states that it reaches.
+//! Runs one random schedule and passes each transition to a callback, for checks of reached states.
 
 use std::cell::Cell;
 use std::sync::atomic::AtomicBool;
@@ -9,13 +9,13 @@ use crate::cases::Cases;
 use crate::cluster::{ClusterAction, Shared, Site};
 use crate::rng::Rng;
 
-/// Checks the sites before an action, the action if it is a cluster's, and the sites after it.
+/// A callback that checks one transition, given its action and the nodes before and after it.
 type Visitor<'v, P> =
     dyn FnMut(&Sites<P>, Option<&ClusterAction<P>>, &Sites<P>) -> Result<(), String> + 'v;
 type Sites<P> = [Shared<Site<P>>];
 
-/// Runs the shipped nodes on a schedule of the sampler, and shows each edge to a visitor. Returns
-/// the number of edges.
+/// Runs the unmodified nodes on the random schedule of `seed`, and calls `visitor` on each
+/// transition. Returns the number of transitions.
 pub(crate) fn visit<R: Scheduled>(
     seed: u64,
     choices: usize,

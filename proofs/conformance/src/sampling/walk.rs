@@ -57,7 +57,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
         &self.state
     }
 
-    /// Continues from a state that an earlier walk has reached by these actions.
+    /// Moves this run to `state`, which an earlier run has reached by taking `actions`.
     pub(crate) fn resume(&mut self, state: ConcreteState<R>, actions: Vec<ConcreteAction<R>>) {
         self.image = self.refinement.map(&state);
         if let Some(journal) = &self.journal {
@@ -118,7 +118,7 @@ impl<'r, R: Refinement> Walk<'r, R> {
     }
 }
 
-/// The divergence in which a path of actions ends, if it does.
+/// Replays `actions` from the initial state, and returns the counterexample if a check fails.
 pub(super) fn divergence<R: Refinement>(
     refinement: &R,
     actions: &[ConcreteAction<R>],
@@ -134,7 +134,8 @@ pub(super) fn divergence<R: Refinement>(
         walk = walk.and_then(|mut walk| walk.take(action.clone()).map(|_| walk));
     }
     let (failure, explanation) = walk.err()?;
-    // If the mapping has panicked, the step has a result, which a replay could not compare.
+    // Show a panicking step with the state unchanged, as a replay does. If only the mapping has
+    // panicked, `path` holds a next state that a replay could not compute.
     if failure == Failure::PANIC {
         let (action, _) = path.steps.pop()?;
         path.steps.push((action, path.last().clone()));
@@ -142,7 +143,7 @@ pub(super) fn divergence<R: Refinement>(
     Some(Divergence { failure, explanation, path: Some(path), cycle: Vec::new() })
 }
 
-/// Leaves out of a failing path all actions without which it still fails.
+/// Shrinks a counterexample by removing the actions that are not needed to fail `check`.
 pub(super) fn shortest<R: Refinement>(
     refinement: &R,
     actions: Vec<ConcreteAction<R>>,
@@ -151,7 +152,7 @@ pub(super) fn shortest<R: Refinement>(
     minimize(actions, |fewer| failing(refinement, fewer, check))
 }
 
-/// Takes the possible ones of these actions. Returns them if the path fails this check in the end.
+/// Replays `actions`, skipping disabled ones. Returns those taken if the first failure is `check`.
 fn failing<R: Refinement>(
     refinement: &R,
     actions: Vec<ConcreteAction<R>>,

@@ -123,7 +123,7 @@ impl<S: Sequential> Sequences<S> {
         Mutant::new(Evidence::Sampled, check, system)
     }
 
-    /// Takes the operations of a trace again.
+    /// Replays the operations of a trace file, with only the check that the file names.
     fn replayed(&self, file: &TraceFile) -> Result<Replayed, TraceError> {
         let only = S::CHECKS.iter().copied().find(|check| *check == file.property);
         if only.is_none() && file.property != panics::CHECK {
@@ -189,7 +189,7 @@ impl<S: Sequential> Conformance for Sequences<S> {
     }
 }
 
-/// The number of cases within which a bug must show.
+/// The number of random cases after which an undetected mutant counts as survived.
 const CASES: u32 = 4_000;
 
 impl<S: Sequential> Seeded for Sequences<S> {

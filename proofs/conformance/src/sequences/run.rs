@@ -1,4 +1,4 @@
-//! Random cases, each run from its beginning.
+//! Generates, runs and shrinks random sequences of operations.
 
 use std::cell::RefCell;
 use std::sync::Arc;
@@ -12,9 +12,9 @@ use crate::cases::Cases;
 use crate::report::{Trace, to_value};
 use crate::{checker, heartbeat, panics};
 
-/// The length of the longest sequence.
+/// The maximum number of operations in a random sequence.
 const LONGEST: usize = 60;
-/// The number of smaller cases that are tried after a failure.
+/// The maximum number of attempts to shrink a failing case.
 const SHRINKS: u32 = 16_000;
 
 /// The bounds and the operations of a case.
@@ -37,7 +37,8 @@ pub struct Sampled<S: Sequential> {
     pub failed: Option<(Bounds, Path<S>, Failed)>,
 }
 
-/// Runs one case. Returns the path, the steps of the model by class, and the failure.
+/// Runs one sequence of operations. Returns its trace, the number of model actions of each class,
+/// and the failed check if any. Returns `None` if the bounds are invalid.
 pub(super) fn run<S: Sequential>(
     (bounds, operations): &Case<S>,
     bug: Option<S::Bug>,
@@ -62,7 +63,7 @@ pub(super) fn run<S: Sequential>(
     Some((path, taken, None))
 }
 
-/// Describes the operations of a case that have begun, for a watchdog that finds it stuck.
+/// Returns a callback with which the watchdog lists the operations started so far, if `case` hangs.
 fn describe<S: Sequential>(case: Case<S>, begun: &Arc<AtomicUsize>) -> heartbeat::Describe {
     let ((bounds, operations), begun) = (case, Arc::clone(begun));
     Box::new(move || {

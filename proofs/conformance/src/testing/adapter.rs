@@ -33,7 +33,7 @@ where
 {
 }
 
-/// The actions that a model offers in a state.
+/// Returns the actions that `Model::actions` lists for `state`.
 pub(super) fn offered<M: Model>(model: &M, state: &M::State) -> Vec<M::Action> {
     let mut actions = Vec::new();
     model.actions(state, &mut actions);
@@ -62,7 +62,7 @@ impl<T: Hash> Hash for Shown<T, true> {
     }
 }
 
-/// Stateright does not require an action to be `Hash`.
+/// Hashes an action by its `Debug` form, because Stateright does not require actions to be `Hash`.
 impl<T: Debug> Hash for Shown<T, false> {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         from_debug(&self.0).hash(hasher);
@@ -81,7 +81,7 @@ impl<'de, T, const IS_STATE: bool> Deserialize<'de> for Shown<T, IS_STATE> {
     }
 }
 
-/// The model, with all its actions in one class.
+/// A wrapper that implements `Spec` for a plain Stateright model, with a single class of actions.
 pub(super) struct Adapter<M>(pub(super) M);
 
 bisim_models::spec_model!([M: PlainModel] Adapter<M>, State<M>, Action<M>);
@@ -103,7 +103,7 @@ impl<M: PlainModel> Spec for Adapter<M> {
         actions.extend(offered(&self.0, &state.0).into_iter().map(Shown));
     }
 
-    /// A plain model may have its guards in `actions`, in `next_state`, or in both.
+    /// Takes `action` only if both `actions` and `next_state` allow it: either may hold the guard.
     fn step(&self, state: &Self::State, action: &Self::Action) -> Result<Self::State, Disabled> {
         if !offered(&self.0, &state.0).contains(&action.0) {
             return Err(Disabled("`actions` does not offer it"));

@@ -130,11 +130,11 @@ pub struct Lockstep<'a, M: Model> {
     must_be_offered: bool,
     state: &'a mut M::State,
     seen: &'a mut Seen,
-    /// False in a last check, whose actions are no steps of the case.
+    /// Whether the model's actions count in the report. It is `false` during `check_last`.
     is_counted: bool,
     /// The first error of `take`. It fails the case even if the test ignores it.
     failure: Option<String>,
-    /// The sentence for this call. It exists only while a counterexample is written.
+    /// The text for this call in a counterexample. It is `None` unless one is being built.
     description: Option<&'a mut String>,
 }
 
@@ -179,11 +179,11 @@ impl<M: Model<Action: Clone + Debug + PartialEq>> Lockstep<'_, M> {
     }
 }
 
-/// [`Calls`] as a [`System`]. This type is private, because that trait is.
+/// A private wrapper that implements the private trait [`System`] for [`Calls`].
 struct Sampled<'s, 'a, M: Model, I, C>(&'s Calls<'a, M, I, C>);
 
 impl<M: Model, I, C> Sampled<'_, '_, M, I, C> {
-    /// Runs a closure of the test, with the model beside it.
+    /// Runs `body` with a `Lockstep` handle to the model. Fails if `body` or a model step fails.
     fn in_lockstep(
         &self,
         is_counted: bool,
@@ -258,7 +258,7 @@ where
         seen.evaluate(Owner::Model, self.0.model, state)
     }
 
-    /// The last checks borrow the code, so one run serves them all.
+    /// Returns at most 1: the final checks only borrow the implementation, so they can share a run.
     fn last_checks(&self) -> usize {
         self.0.last_checks.len().min(1)
     }
@@ -270,7 +270,7 @@ where
         })
     }
 
-    /// Makes the calls again, to collect their sentences and the states of the model.
+    /// Replays `calls` to build a trace with the description of each and the model state after it.
     fn trace(&self, initial: usize, calls: &[C]) -> Trace {
         let mut state = self.0.model.init_states().swap_remove(initial);
         let (first, mut code) = (shown(&state), (self.0.new)(&state));
@@ -282,7 +282,7 @@ where
             _ = caught(|| self.in_lockstep(true, sides, body));
             steps.push((sentence.into(), None, shown(&state)));
         }
-        // After a failure, the destructor of the code may panic too.
+        // After a failure, the implementation's destructor may panic too, so catch that panic.
         _ = caught(|| {
             drop(code);
             Ok(())

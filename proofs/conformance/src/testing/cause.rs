@@ -1,8 +1,8 @@
-//! The identity of a failure, which shrinking must keep.
+//! The classification of failures, which keeps shrinking from turning one failure into another.
 
 use std::collections::BTreeSet;
 
-/// Two failures are the same if their causes are equal.
+/// The cause of a failure. Shrinking accepts a smaller case only if it fails with an equal cause.
 #[derive(PartialEq)]
 pub(super) enum Cause {
     /// A check with a name has failed, such as an invariant.
@@ -14,15 +14,15 @@ pub(super) enum Cause {
 /// The part of a run in which it fails.
 #[derive(PartialEq)]
 pub(super) enum Phase {
-    /// The model's part of a step.
+    /// The model was computing its next state.
     Model,
-    /// The start of the run, or the code's part of a step.
+    /// The run was starting, or the implementation was taking a step or being checked after it.
     Code,
-    /// The last check, or the destructor of the code.
+    /// A `check_last` check or the implementation's destructor was running.
     End,
 }
 
-/// Returns the part of a failure's text that a smaller case of the same failure shares.
+/// Returns the part of the failure message `why` that stays the same when the case shrinks.
 ///
 /// For a panic, that is its location. For an error, it is the set of words in the first line. The
 /// values are left out: numbers, single letters, and everything in quotes or brackets.
@@ -47,7 +47,7 @@ pub(crate) fn origin_of(why: &str) -> String {
     let words =
         prose.split_whitespace().map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()));
     let words = words.filter(|word| word.len() > 1 && word.chars().all(char::is_alphabetic));
-    // A smaller case may turn "2 jobs" into "1 job".
+    // Ignore plural endings, because shrinking may turn "2 jobs" into "1 job".
     let words: BTreeSet<_> = words.map(|word| word.trim_end_matches('s')).collect();
     Vec::from_iter(words).join(" ")
 }

@@ -1,4 +1,4 @@
-//! A chosen action, with the draw that produced it.
+//! A randomly chosen action, with the proptest state that is needed to shrink it.
 
 use std::cell::RefCell;
 use std::fmt::Debug;
@@ -9,14 +9,15 @@ use proptest::test_runner::{Config, TestRng, TestRunner};
 
 use super::kinds::kind_name;
 
-/// The most draws with which shrinking asks whether a strategy has an action.
+/// The maximum number of values sampled from a strategy to test whether it can generate an action.
 const PROBES: usize = 128;
-/// The number of distinct actions of one kind from which the probes cannot list that kind.
+/// The number of distinct sampled actions of one variant beyond which a strategy is assumed to
+/// generate every action of that variant.
 const MANY: usize = 8;
 
-/// The origin of a drawn action.
+/// The proptest state from which an action was generated.
 pub(super) struct Draw<A> {
-    /// The simpler forms of the action.
+    /// The value tree that shrinks the action.
     pub(super) tree: RefCell<Box<dyn ValueTree<Value = A>>>,
     /// The random number generator before the draw.
     pub(super) rng: TestRng,
@@ -26,7 +27,7 @@ pub(super) struct Draw<A> {
 #[derive(Clone)]
 pub(super) struct Choice<A> {
     pub(super) action: A,
-    /// `None` if the action was offered, and not drawn. All copies of a choice share it.
+    /// The state for shrinking, shared by all clones. `None` if no strategy generated the action.
     pub(super) draw: Option<Rc<Draw<A>>>,
 }
 
@@ -35,7 +36,7 @@ impl<A: Debug + PartialEq> Choice<A> {
         Self { action, draw: None }
     }
 
-    /// Returns whether a strategy can draw this action, as far as some probes can tell.
+    /// Estimates whether `strategy` can generate this action, by sampling values (probes) from it.
     ///
     /// It cannot if no probe has the action's kind, or if the probes of that kind only repeat a few
     /// other actions. The first probe repeats the original draw, so an unchanged strategy passes
@@ -46,7 +47,7 @@ impl<A: Debug + PartialEq> Choice<A> {
         let kind = kind_name(&self.action);
         let probes =
             (0..PROBES).map_while(|_| Some(strategy.new_tree(&mut runner).ok()?.current()));
-        // The other actions of the kind, each with whether it has come again.
+        // The other sampled actions of this variant, each with whether it was sampled twice.
         let mut others: Vec<(A, bool)> = Vec::new();
         for probe in probes.filter(|probe| kind_name(probe) == kind) {
             if probe == self.action || others.len() == MANY {

@@ -1,4 +1,4 @@
-//! The random choice of the next action: among the offered ones, or from a strategy.
+//! The random choice of the next action, from the model's list of actions or from a strategy.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -10,21 +10,21 @@ use super::choices::{Choice, Draw};
 use super::runs::{Outlook, System};
 use crate::rng::Rng;
 
-/// The most actions that a strategy may draw for one step.
+/// The maximum number of actions that are drawn from a strategy to find one that is enabled.
 pub(super) const DRAWS: usize = 10_000;
 
 /// The reason why a strategy has ended a case early.
 pub(super) enum Stop {
-    /// The model refuses all draws, and does not say whether it has ended.
+    /// Every drawn action was refused and the model lists none, so it is assumed to have ended.
     PresumedEnd,
-    /// The strategy is at fault.
+    /// The strategy failed, or drew no enabled action although the model has one.
     Stuck(String),
 }
 
 /// The offered actions of one kind that have not been tried in the current state.
 struct Group<S: System> {
     kind: S::Kind,
-    /// The weight in this case.
+    /// The relative probability of choosing this kind of action in the current test case.
     weight: u64,
     actions: Vec<S::Action>,
 }
@@ -35,7 +35,7 @@ struct Group<S: System> {
 pub(super) struct Chooser<S: System> {
     rng: Rng,
     groups: Vec<Group<S>>,
-    /// The group of the last choice in the current state.
+    /// The index in `groups` of the kind that was last tried in the current state.
     group: Option<usize>,
     /// The strategy of the current state, and the number of its draws so far.
     strategy: Option<(BoxedStrategy<S::Action>, usize)>,
@@ -95,8 +95,8 @@ impl<S: System> Chooser<S> {
         }
     }
 
-    /// Stays with a kind until it has no action left, so that a kind of which the model refuses
-    /// most actions keeps its weight.
+    /// Removes and returns a random untried action. After a refusal it tries the same kind again,
+    /// so that a kind whose actions are mostly disabled is still taken as often as its weight says.
     fn pick(&mut self) -> Option<S::Action> {
         if self.group.is_none_or(|at| self.groups[at].actions.is_empty()) {
             let weight = |group: &Group<S>| if group.actions.is_empty() { 0 } else { group.weight };
@@ -111,7 +111,7 @@ impl<S: System> Chooser<S> {
         Some(actions.swap_remove(self.rng.below(actions.len() as u64) as usize))
     }
 
-    /// Fails with the strategy's error, or with `None` if the draws for this step are used up.
+    /// Draws an action. Fails with the strategy's error, or with `None` after `DRAWS` attempts.
     fn draw(&mut self) -> Result<Choice<S::Action>, Option<String>> {
         let Some((strategy, draws @ ..DRAWS)) = &mut self.strategy else { return Err(None) };
         *draws += 1;

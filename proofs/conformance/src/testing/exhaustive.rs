@@ -15,7 +15,7 @@ use crate::cluster::{Checked, Cluster, ClusterAction, ClusterState, Network};
 use crate::refinement::{Failure, LabelledEnd, MOST_STATES, Mismatch, Refinement, refine};
 use crate::report::count;
 
-/// Checks a claim on every edge of its cluster.
+/// Checks every reachable transition of the cluster in `claim` against its model.
 pub(super) fn explore<P, N, M>(claim: &Arc<Mapped<P, N, M>>, test: &Test) -> Report
 where
     P: Checked,
@@ -64,7 +64,7 @@ where
     report.noting_unread(test, &["seed", "cases", "max_steps"])
 }
 
-/// A claim that also evaluates the properties at the end of each edge.
+/// A refinement mapping that also evaluates the properties after each transition.
 struct Observed<P: Checked, N: Network<P::Message>, M: Model> {
     claim: Arc<Mapped<P, N, M>>,
     goals: Mutex<Goals>,
@@ -75,10 +75,10 @@ impl<P: Checked, N: Network<P::Message>, M: PlainModel> Observed<P, N, M> {
         self.goals.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Notes the goals that hold in a state. Returns the first violated invariant of the model.
+    /// Records the properties that `state` reaches. Returns the model's first violated invariant.
     fn evaluate(&self, state: &ClusterState<P, N>) -> Option<&'static str> {
         let (image, mut goals) = (self.claim.map(state), self.goals());
-        // The search itself reports the invariants of the cluster.
+        // Ignore a violated invariant of the cluster here, because `refine` reports it.
         goals.evaluate(Owner::Cluster, &self.claim.cluster, state);
         goals.evaluate(Owner::Model, &self.claim.model.0, &image.0)
     }

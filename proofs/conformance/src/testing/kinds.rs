@@ -7,16 +7,16 @@ use crate::report::count;
 
 /// The kind of the actions whose `Debug` form does not begin with a name.
 const OTHER: &str = "other";
-/// The number of draws after which a kind must have been taken.
+/// The number of draws after which a kind of action that was never taken makes a check vacuous.
 const DRAWS: u64 = 100;
-/// The most kinds that a report lists.
+/// The maximum number of kinds of actions that a report lists.
 const LISTED: usize = 32;
-/// The most kinds on one line. A report would fold a longer line, even inside a number.
+/// The number of kinds on one line of a report. A longer line could be wrapped inside a number.
 const PER_LINE: usize = 3;
 
 /// Returns the kind of an action: the name of its variant in its `Debug` form, or [`OTHER`].
 pub(super) fn kind_name(action: &impl Debug) -> String {
-    /// Collects the leading path of a text, and then stops the formatter.
+    /// A writer that keeps the leading path of its input, such as `Action::Pop`, and then fails.
     struct Path(String);
 
     impl Write for Path {
@@ -60,7 +60,7 @@ impl Tally {
         untaken.map(|(kind, counts)| (kind.as_str(), counts.drawn))
     }
 
-    /// Returns a list with the number of taken actions of each kind, unless there is no kind.
+    /// Formats how often each kind of action was taken, under `title`. Returns `None` if empty.
     pub(super) fn list(&self, title: &str) -> Option<String> {
         let listed = self.0.iter().take(LISTED);
         let listed = listed.map(|(kind, counts)| format!("{kind} {}", count(counts.taken)));

@@ -1,4 +1,4 @@
-//! A data structure that takes the steps of its model.
+//! Tests that apply each action of a model to a data structure, and compare the two.
 
 use std::fmt::Debug;
 use std::mem::{Discriminant, discriminant};
@@ -29,13 +29,14 @@ pub struct Step<'a, M: Model> {
 #[must_use = "pass it to `Test::run`"]
 pub struct Operations<'a, M: Model, I>(pub(super) Parts<'a, M, I>);
 
-/// Applies a step, and returns the action that happened if the code chooses it.
+/// A closure that applies a model step to the implementation. With `Operations::choosing`, it
+/// returns the action that really happened.
 type Apply<'a, M, I> = dyn Fn(&mut I, Step<'_, M>) -> Option<<M as Model>::Action> + 'a;
 type OfState<'a, M, T> = dyn Fn(&<M as Model>::State) -> T + 'a;
 type CheckEach<'a, M, I> = dyn Fn(&mut I, &<M as Model>::State) + 'a;
 type CheckLast<'a, M, I> = dyn Fn(I, &<M as Model>::State) + 'a;
 
-/// The parts of [`Operations`]. This type is private, because [`System`] is.
+/// The fields of [`Operations`], in a private type that implements the private trait [`System`].
 pub(super) struct Parts<'a, M: Model, I> {
     model: &'a M,
     new: Box<OfState<'a, M, I>>,
@@ -164,7 +165,7 @@ where
         self.model.next_state(state, action.clone()).filter(|next| self.model.within_boundary(next))
     }
 
-    /// Takes the action that the code has chosen. It may leave the boundary.
+    /// Applies the implementation's chosen `action` to the model, even if it leaves the boundary.
     fn follow(&self, state: &M::State, action: &M::Action) -> Result<M::State, String> {
         let refused = |why| format!("the code has taken the step {action:?}, but {why}");
         if self.strategy.is_none() && !offered(self.model, state).contains(action) {
@@ -174,7 +175,7 @@ where
         next.ok_or_else(|| refused("`next_state` returns None"))
     }
 
-    /// Returns the actions that the model lists. With a strategy, `actions` may be unimplemented.
+    /// Returns the model's list of actions, or none if `actions` panics, as it may with a strategy.
     fn listed(&self, state: &M::State) -> Vec<M::Action> {
         caught(|| Ok(offered(self.model, state))).unwrap_or_default()
     }
@@ -209,7 +210,7 @@ where
         self.strategy.as_ref().map(|strategy| strategy(state))
     }
 
-    /// A model with a strategy may leave `actions` empty, which then says nothing.
+    /// Returns whether the model can continue: `Unknown` if it has a strategy and lists no actions.
     fn outlook(&self, (_, state): &Self::Run) -> Outlook {
         let listed = self.listed(state).into_iter();
         let next: Vec<_> = listed.filter_map(|it| self.model.next_state(state, it)).collect();
@@ -260,7 +261,7 @@ where
         self.last.len()
     }
 
-    /// Runs the last check even if its result is not needed, because it may release resources.
+    /// Runs the `check_last` check even if its result is ignored, because it may release resources.
     fn finish(&self, (code, state): Self::Run, plan: Plan, _: &mut Seen) -> Result<(), String> {
         if let Some(check) = self.last.get(plan.last_check) {
             check(code, &state);

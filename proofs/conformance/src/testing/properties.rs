@@ -1,4 +1,4 @@
-//! The properties of a model on the states that a check visits.
+//! Evaluates a model's properties in the states that a check visits.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use stateright::{Expectation, Model};
 
 use super::Report;
 
-/// The system that states a property.
+/// The side that declares a property: the model, or the cluster of nodes.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Owner {
     Model,
@@ -18,16 +18,16 @@ pub(super) enum Owner {
 struct Goal {
     name: &'static str,
     is_eventually: bool,
-    /// True if it has held in some run.
+    /// Whether the property has held in some state of any run.
     is_reached: bool,
-    /// True if it has held in the current run.
+    /// Whether the property has held in some state of the current run.
     has_held: bool,
 }
 
-/// The goals of a check.
+/// The record of which `sometimes` and `eventually` properties a check has reached.
 #[derive(Default)]
 pub(super) struct Goals {
-    /// The goals by owner and position. Their names need not be distinct.
+    /// The properties, keyed by owner and index in `Model::properties`, since names may repeat.
     all: BTreeMap<(Owner, usize), Goal>,
     /// True if a strategy replaces `Model::actions`, which may then be too long to list. The
     /// properties that `spec_model!` derives would list it in every state, so they are skipped.
@@ -41,7 +41,7 @@ impl Goals {
         self.all.values_mut().for_each(|goal| goal.has_held = false);
     }
 
-    /// Notes the goals that hold in a state. Returns the first invariant that does not.
+    /// Records the properties that `state` reaches. Returns the first violated invariant's name.
     pub(super) fn evaluate<M: Model>(
         &mut self,
         owner: Owner,
@@ -73,7 +73,8 @@ impl Goals {
         self.all.values().find(|goal| goal.is_eventually && !goal.has_held).map(|goal| goal.name)
     }
 
-    /// Ends a check without a failure. It is vacuous if it has `missed` something, or a goal.
+    /// Completes the report of a check that found no failure. The check is vacuous if a property
+    /// was never reached, or if `missed` lists another reason.
     pub(super) fn conclude(&self, mut report: Report, mut missed: Vec<String>) -> Report {
         for Goal { name, is_eventually, is_reached, .. } in self.all.values() {
             let unreached = format!("\"{name}\" is not reached");
@@ -97,7 +98,7 @@ impl Goals {
     }
 }
 
-/// Returns the text of a failure.
+/// Returns the error message for a violation of `invariant`.
 pub(super) fn violation_of(invariant: &str) -> String {
     format!("the invariant \"{invariant}\" is violated")
 }

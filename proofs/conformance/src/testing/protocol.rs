@@ -60,7 +60,7 @@ type MapState<P, N, S> = dyn Fn(&ClusterState<P, N>) -> S + Send + Sync;
 type MapStep<P, A> = dyn Fn(NodeId, &<P as Protocol>::Step) -> Vec<A> + Send + Sync;
 type MapFault<P, N, A> = dyn Fn(&ClusterState<P, N>, &ClusterAction<P>) -> Vec<A> + Send + Sync;
 
-/// The parts of a claim. This type is private, because its [`Refinement`] names the adapter.
+/// The fields of `Refines`. This type is private because its [`Refinement`] uses `Adapter`.
 pub(super) struct Mapped<P: Checked, N: Network<P::Message>, M: Model> {
     pub(super) cluster: Cluster<P, N>,
     pub(super) model: Adapter<M>,
@@ -69,16 +69,16 @@ pub(super) struct Mapped<P: Checked, N: Network<P::Message>, M: Model> {
     faults: Box<MapFault<P, N, M::Action>>,
 }
 
-/// Returns the text of a divergence, and notes its check as the cause.
+/// Returns the message for a divergence, and records the failed check in `seen` for shrinking.
 fn diverged(seen: &mut Seen, (failure, why): (Failure, String)) -> String {
     match failure {
-        // Shrinking tells panics apart by their locations.
+        // Record no check name for a panic, so that shrinking identifies it by its location.
         Failure::PANIC => why,
         _ => seen.fail(failure.name(), format!("{failure}: {why}")),
     }
 }
 
-/// A value as JSON; by its `Debug` form if it has a map whose keys JSON cannot hold.
+/// Converts `value` to JSON, from its `Debug` form if serde fails, as on compound map keys.
 fn json(value: &(impl Serialize + Debug)) -> Value {
     serde_json::to_value(value).unwrap_or_else(|_| shown(value))
 }
@@ -134,7 +134,7 @@ impl<'c, P: Checked, N: Network<P::Message>, M: PlainModel> System for &'c Mappe
     type Kind = usize;
     type Run = Walk<'c, Mapped<P, N, M>>;
 
-    /// A node handles each event, even if that changes nothing or leaves the bounds.
+    /// `false`, because a node also handles the events that change nothing or leave the bounds.
     const SKIPS_REFUSED: bool = false;
 
     fn initial_states(&self) -> usize {
@@ -155,7 +155,7 @@ impl<'c, P: Checked, N: Network<P::Message>, M: PlainModel> System for &'c Mappe
         (kind, kinds(false)[kind].1.max(1).into())
     }
 
-    /// A step out of the bounds is checked and then undone, so that it does not end the case.
+    /// Takes `action`. A step out of the boundary is checked and undone, so the case continues.
     fn take(
         &self,
         run: &mut Self::Run,

@@ -1,4 +1,4 @@
-//! The check for dead states as a test.
+//! `Test::recovers`, which searches for states from which a protocol cannot recover.
 
 use std::sync::atomic::AtomicBool;
 

@@ -16,10 +16,10 @@ pub struct Report {
     why: String,
     seed: Option<u64>,
     pub(super) steps: u64,
-    /// The name of the things that `steps` counts.
+    /// The unit of `steps` in the report's text, such as "model steps".
     pub(super) unit: &'static str,
     pub(super) trace: Option<Trace>,
-    /// True if each step of `trace` is a sentence. The report then ends with the failure.
+    /// Whether `trace` is printed as numbered descriptions of calls, followed by the failure.
     pub(super) is_described: bool,
     pub(super) transcript: Vec<Moment>,
     /// The lines that follow the verdict, such as the counts of the actions.
@@ -74,7 +74,7 @@ impl Report {
         Self { seed: Some(seed), ..self }
     }
 
-    /// Ends a check without a failure. It is vacuous if it did nothing, or missed something.
+    /// Marks the report as vacuous if the check took no step, or if `missed` lists unreached goals.
     pub(super) fn unless_vacuous(self, missed: Vec<String>) -> Self {
         let missed = if self.steps == 0 { format!("0 {}", self.unit) } else { missed.join(", ") };
         if missed.is_empty() {
@@ -83,13 +83,13 @@ impl Report {
         self.vacuous(&format!("{missed}: widen the bounds, or add cases or steps"))
     }
 
-    /// Adds a reason why a check without a failure is vacuous.
+    /// Marks the report as vacuous, and appends `reason` to its explanation.
     pub(super) fn vacuous(self, reason: &str) -> Self {
         let why = format!("{}\n{reason}", self.why).trim_start().to_owned();
         self.ended(Verdict::Vacuous, why)
     }
 
-    /// Names the settings that the user has changed, among those that this check does not read.
+    /// Adds a note if the user has changed a setting in `unread`, which this check ignores.
     pub(super) fn noting_unread(mut self, test: &Test, unread: &[&str]) -> Self {
         let unread = test.changed_settings().filter(|name| unread.contains(name));
         let unread: Vec<_> = unread.map(|name| format!("`{name}`")).collect();

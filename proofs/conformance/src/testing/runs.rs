@@ -15,37 +15,37 @@ use crate::report::Trace;
 
 /// An implementation and its model, which take steps together.
 pub(super) trait System {
-    /// The steps that a run chooses from.
+    /// An operation or event that a run can choose as its next step.
     type Action: Clone + Debug + PartialEq;
-    /// The class of an action, by which a run weighs the offered actions.
+    /// The class of an action, such as its enum variant. Random choices are weighted by class.
     type Kind: PartialEq;
-    /// The state of both during a run.
+    /// The state of the implementation and the model during one run.
     type Run;
 
-    /// True if the code never sees an action that [`take`](Self::take) refuses.
+    /// Whether an action that [`take`](Self::take) refuses never reaches the implementation.
     const SKIPS_REFUSED: bool = true;
 
-    /// The options of the user.
+    /// Returns the user's options on caught panics and on actions that are never taken.
     fn rules(&self) -> &Rules {
         static NONE: Rules = Rules::new();
         &NONE
     }
 
-    /// The number of initial states.
     fn initial_states(&self) -> usize;
 
     /// Starts a run in one of the initial states.
     fn begin(&self, initial: usize, seen: &mut Seen) -> Result<Self::Run, String>;
 
-    /// The actions that may come next.
+    /// Returns the candidate actions in the current state of `run`.
     fn offered(&self, run: &Self::Run) -> Vec<Self::Action>;
 
-    /// The strategy for the next action, if one replaces the offered actions.
+    /// Returns the proptest strategy for the next action, or `None` to choose from `offered`.
     fn strategy(&self, _run: &Self::Run) -> Option<BoxedStrategy<Self::Action>> {
         None
     }
 
-    /// Returns whether shrinking may try an action where the strategy would not draw it.
+    /// Returns whether the user gave preconditions. If so, shrinking relies on them, and may try an
+    /// action in a state where the strategy would not generate it.
     fn has_preconditions(&self) -> bool {
         false
     }
@@ -55,7 +55,7 @@ pub(super) trait System {
         Outlook::Unknown
     }
 
-    /// The class of an action, and the weight of that class.
+    /// Returns the class of `action`, and the relative probability of choosing that class.
     fn kind(action: &Self::Action) -> (Self::Kind, u64);
 
     /// Tries an action, replaces it by the one that happened, and evaluates the properties. Returns
@@ -70,30 +70,30 @@ pub(super) trait System {
     /// Evaluates the properties in the current state.
     fn evaluate(&self, run: &mut Self::Run, seen: &mut Seen) -> Result<(), String>;
 
-    /// The number of checks at the end of a case that each need a run of their own.
+    /// Returns the number of final checks (`check_last`) that each need a separate run of the case.
     fn last_checks(&self) -> usize {
         0
     }
 
-    /// Ends a run that has not failed.
+    /// Runs the final check that the plan selects, after all steps of a run have passed.
     fn finish(&self, _run: Self::Run, _plan: Plan, _seen: &mut Seen) -> Result<(), String> {
         Ok(())
     }
 
-    /// The trace of some actions.
+    /// Builds the trace of taking `actions` from the initial state with the index `initial`.
     fn trace(&self, initial: usize, actions: &[Self::Action]) -> Trace;
 }
 
-/// The steps that a model allows in a state.
+/// Whether a model can take another step from a state.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Outlook {
     /// The model does not list its actions.
     Unknown,
-    /// It allows a step.
+    /// The model allows a step within its boundary.
     Open,
-    /// Each step would leave the boundary.
+    /// Every enabled step would leave the model's boundary.
     AtBoundary,
-    /// It has no step at all.
+    /// The model has no enabled step.
     Ended,
 }
 
@@ -103,7 +103,7 @@ pub(super) struct Rules {
     pub(super) denies_panics: bool,
     /// The other threads whose panics fail the case.
     pub(super) watches: Vec<PanicWatch>,
-    /// The kinds of actions that need not be taken.
+    /// The kinds of actions that do not make the check vacuous if they are never taken.
     pub(super) optional_kinds: Vec<String>,
 }
 
@@ -121,14 +121,14 @@ impl Rules {
     }
 }
 
-/// The observations of some runs.
+/// The statistics, reached properties and panics that a check collects over its runs.
 #[derive(Default)]
 pub(super) struct Seen {
     /// The number of the model's steps.
     pub(super) steps: u64,
-    /// The actions that the runs have chosen.
+    /// The number of times that each kind of action or call was drawn and taken.
     pub(super) choices: Tally,
-    /// The model's actions, if they are not the chosen ones.
+    /// The counts of the model actions that the calls of a `Calls` test map to.
     pub(super) model_actions: Tally,
     pub(super) goals: Goals,
     /// True while the model decides whether it allows an action.
@@ -139,7 +139,7 @@ pub(super) struct Seen {
     pub(super) handled: Option<Panic>,
     /// The first panic of another thread during a run that passed.
     pub(super) elsewhere: Option<Panic>,
-    /// True if some run that passed would have seen a caught panic.
+    /// Whether the panic hook stayed installed throughout at least one run that passed.
     pub(super) had_hook: bool,
 }
 
@@ -155,39 +155,39 @@ impl Seen {
         violated.map_or(Ok(()), |name| Err(self.fail(name, violation_of(name))))
     }
 
-    /// Notes that the check with this name fails the run. Returns `why`.
+    /// Records `check` as the cause of the run's failure, unless it already has one. Returns `why`.
     pub(super) fn fail(&mut self, check: &str, why: String) -> String {
         self.failed_check.get_or_insert_with(|| check.to_owned());
         why
     }
 }
 
-/// The start and the end of a run.
+/// The parameters of one run: its initial state, its length and its final check.
 #[derive(Clone, Copy)]
 pub(super) struct Plan {
     /// The index of the initial state.
     pub(super) initial: usize,
-    /// The most steps.
+    /// The maximum number of steps.
     pub(super) steps: usize,
-    /// The index of the last check.
+    /// The index of the `check_last` check that runs after the last step.
     pub(super) last_check: usize,
-    /// False while a failed step is shrunk, because the result of the last check is then ignored.
+    /// Whether the final check's result matters. It does not while shrinking a failure in a step.
     pub(super) needs_last_check: bool,
 }
 
-/// A run that fails at its last action, or after it.
+/// A run that has failed, either in its last action or in a check after it.
 pub(super) struct Failed<A> {
-    /// The plan for the runs that shrink this one.
+    /// The parameters with which shrinking repeats this run.
     pub(super) plan: Plan,
     pub(super) choices: Vec<Choice<A>>,
-    /// The action that happened for each choice.
+    /// The action taken for each entry of `choices`. It may differ if the implementation chooses.
     pub(super) actions: Vec<A>,
     pub(super) why: String,
     pub(super) cause: Cause,
     pub(super) elsewhere: Vec<Panic>,
 }
 
-/// Returns the next action for a run, and is told whether the last one was refused.
+/// A callback that returns a run's next action, given whether the previous action was refused.
 pub(super) type Choose<'c, S> =
     dyn FnMut(&<S as System>::Run, bool) -> Option<Choice<<S as System>::Action>> + 'c;
 
@@ -234,9 +234,9 @@ pub(super) fn run<S: System>(
         seen.had_hook |= had_hook;
         return None;
     };
-    // A destructor that panics during the unwinding would abort the process.
+    // Drop the implementation only now: during unwinding, a panic in its destructor would abort.
     _ = caught(|| Ok(held.take().is_some()));
-    // The later panics of this run must not fail the next one.
+    // Discard the remaining panics of watched threads, so that they do not fail the next run.
     rules.watches.iter().for_each(|watch| _ = watch.take());
 
     let phase = match (is_over, seen.is_in_model) {
@@ -259,7 +259,7 @@ fn check_end<S: System>(system: &S, run: &S::Run, seen: &mut Seen) -> Result<(),
     Err(seen.fail(name, format!("the model has ended, and eventually \"{name}\" has never held")))
 }
 
-/// Each action with the state after it. An action that panics leaves the state as it is.
+/// Pairs each action with the model state after it. A disabled or panicking one changes nothing.
 pub(super) fn states_after<'a, M: Model<State: Clone, Action: Clone>>(
     model: &M,
     mut state: M::State,

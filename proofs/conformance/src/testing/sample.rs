@@ -1,4 +1,4 @@
-//! The random cases of a test, and the verdict on them.
+//! Runs the random cases of a test, and builds its report.
 
 use super::chooser::{Chooser, DRAWS, Stop};
 use super::panics::{PanicWatch, caught, runtime_cure};
@@ -17,7 +17,7 @@ pub(super) fn sample<S: System>(system: &S, test: &Test) -> Report {
     }
     let (mut seen, mut stuck, mut ended_early) = (Seen::default(), None, 0);
     for seed in test.seeds() {
-        // Only the first run of a case is counted. The others repeat it for another last check.
+        // A case is repeated for each further final check. Only its first run is counted in `seen`.
         let outcome = case(system, test, (seed, 0), &mut seen).and_then(|stop| {
             let repeat = |last| case(system, test, (seed, last), &mut Seen::default()).map(drop);
             (1..system.last_checks()).try_for_each(repeat).map(|()| stop)
@@ -59,7 +59,8 @@ pub(super) fn sample<S: System>(system: &S, test: &Test) -> Report {
     with_panics(report, rules, &seen).noting_unread(test, &["max_states"])
 }
 
-/// Runs the case of a seed with one of its last checks. Returns why the strategy stopped early.
+/// Runs the case of `seed`, and then the final check with the index `last_check`. Returns the
+/// reason why the strategy ended the case early, if it did.
 fn case<S: System>(
     system: &S,
     test: &Test,
@@ -68,7 +69,7 @@ fn case<S: System>(
 ) -> Result<Option<Stop>, Box<Failed<S::Action>>> {
     let mut rng = Rng::new(seed);
     let (initial, mut steps) = (rng.below(system.initial_states() as u64) as usize, test.max_steps);
-    // The last check must also see the states that a long run has left behind.
+    // Cut half of the runs short, so that the final check also sees states near the start.
     if system.last_checks() > 0 && rng.below(2) == 0 {
         steps = (rng.below(steps as u64) >> rng.below(6)) as usize;
     }
@@ -81,7 +82,8 @@ fn case<S: System>(
     }
 }
 
-/// Mentions the panics that have failed no case. The check is vacuous if it cannot see the denied.
+/// Adds notes on the panics that failed no case. Marks the report as vacuous if the test denies
+/// panics but could not have observed them.
 fn with_panics(mut report: Report, rules: &Rules, seen: &Seen) -> Report {
     report.notes.extend(seen.handled.iter().map(|panic| format!("a task or other code {panic}")));
     if !rules.denies_panics || report.steps == 0 {
@@ -109,7 +111,7 @@ fn with_panics(mut report: Report, rules: &Rules, seen: &Seen) -> Report {
 fn violated<S: System>(system: &S, mut report: Report, failed: Failed<S::Action>) -> Report {
     let Failed { plan, actions, why, elsewhere, .. } = failed;
     report.trace = caught(|| Ok(system.trace(plan.initial, &actions))).ok();
-    // A trace may run the code again, and its panics must not fail the next check.
+    // Building the trace may rerun the code. Discard its panics, or they would fail the next check.
     system.rules().watches.iter().for_each(|watch| _ = watch.take());
     let elsewhere = elsewhere.iter().filter(|panic| !why.contains(&panic.to_string()));
     let elsewhere = elsewhere.map(|panic| format!("meanwhile, another thread {panic}"));

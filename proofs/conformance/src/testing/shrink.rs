@@ -8,13 +8,13 @@ use super::progress;
 use super::runs::{Choose, Failed, Plan, Seen, System, run};
 use crate::cases::minimize;
 
-/// The longest run from which every pair of steps is removed in turn.
+/// The maximum length of a run in which shrinking tries to remove every pair of steps.
 const PAIRS_UP_TO: usize = 40;
-/// The most simpler actions that are tried in the place of an offered one, or initial states.
+/// The maximum number of replacements that shrinking tries for a listed action or an initial state.
 const ALTERNATIVES: usize = 8;
-/// The most simpler actions that are tried in the place of all drawn ones together.
+/// The total number of simpler values that shrinking may try for the actions from a strategy.
 const DRAWN_ALTERNATIVES: usize = 16_000;
-/// The replays in which another thread must panic again, or it may be that of another test.
+/// The number of replays in which another thread's panic must recur to be attributed to this test.
 const REPLAYS: usize = 3;
 
 /// Removes and simplifies steps as long as that changes the run and keeps its failure.
@@ -30,7 +30,7 @@ pub(super) fn shrink<S: System>(system: &S, failed: Failed<S::Action>) -> Failed
         });
         shrinker.remove_pair();
         shrinker.simplify();
-        // A simpler argument may need fewer steps before it, so it also leads to another round.
+        // Repeat if an argument became simpler, too: more steps may then be removable.
         if shrinker.best.choices.len() == length && shrinker.drawn_actions() == drawn {
             return shrinker.confirmed();
         }
@@ -40,7 +40,7 @@ pub(super) fn shrink<S: System>(system: &S, failed: Failed<S::Action>) -> Failed
 struct Shrinker<'s, S: System> {
     system: &'s S,
     best: Failed<S::Action>,
-    /// The rest of [`DRAWN_ALTERNATIVES`].
+    /// The number of attempts that remain of the budget [`DRAWN_ALTERNATIVES`].
     tries: usize,
 }
 
@@ -50,13 +50,15 @@ impl<S: System> Shrinker<'_, S> {
         drawn.map(|choice| choice.action.clone()).collect()
     }
 
-    /// Keeps these choices if they fail. An action that is no longer offered is skipped, or else
-    /// replaced by one of its kind: its arguments may have come from a removed step.
+    /// Replays `choices`, and makes them the best run if they fail for the same cause. An action
+    /// that the model no longer lists is skipped or, in a second attempt, replaced by one of its
+    /// kind, because its arguments may have come from a removed step.
     fn accepts(&mut self, initial: usize, choices: &[Choice<S::Action>]) -> bool {
         let system = self.system;
         if choices.iter().all(|choice| choice.draw.is_some()) {
             let mut rest = choices.iter();
-            // A strategy often stands in for a guard: it draws no `Pop` from an empty stack.
+            // Without preconditions, skip the actions that the strategy cannot generate here. A
+            // strategy often acts as a guard: for example, it draws no `Pop` for an empty stack.
             return self.keeps(initial, &mut |run, _| {
                 let strategy =
                     (!system.has_preconditions()).then(|| system.strategy(run)).flatten();
@@ -96,7 +98,7 @@ impl<S: System> Shrinker<'_, S> {
         }
     }
 
-    /// Replaces the initial state by an earlier one, and each action by a simpler one.
+    /// Tries to replace the initial state by one listed earlier, and each action by a simpler one.
     fn simplify(&mut self) {
         let all = self.best.choices.clone();
         _ = (0..self.best.plan.initial.min(ALTERNATIVES))
@@ -109,7 +111,8 @@ impl<S: System> Shrinker<'_, S> {
         }
     }
 
-    /// Replaces an action by one of its kind that is offered before it.
+    /// Tries to replace step `index` by the `rank`-th action of its kind, if the model lists that
+    /// one earlier. Returns whether the run still fails for the same cause.
     fn replace_offered(&mut self, index: usize, rank: usize) -> bool {
         let (system, mut rest) = (self.system, self.best.choices.clone().into_iter().enumerate());
         self.keeps(self.best.plan.initial, &mut |run, _| {
@@ -122,7 +125,7 @@ impl<S: System> Shrinker<'_, S> {
         })
     }
 
-    /// Shrinks a drawn action as proptest does.
+    /// Shrinks the action that `draw` generated, with its proptest value tree.
     fn simplify_drawn(&mut self, draw: &Rc<Draw<S::Action>>) {
         let is_own = |choice: &&mut Choice<S::Action>| {
             choice.draw.as_ref().is_some_and(|other| Rc::ptr_eq(other, draw))
@@ -155,7 +158,7 @@ impl<S: System> Shrinker<'_, S> {
         failed.map(|failed| self.best = failed).is_some()
     }
 
-    /// Returns the best run, with the panics of other threads that come again in each replay.
+    /// Returns the shrunk run. Keeps a panic of another thread only if it recurs in every replay.
     fn confirmed(mut self) -> Failed<S::Action> {
         let mut panics = std::mem::take(&mut self.best.elsewhere);
         for _ in 0..if panics.is_empty() { 0 } else { REPLAYS } {

@@ -23,7 +23,7 @@ impl Default for Bounds {
 }
 
 impl Bounds {
-    /// These bounds in words.
+    /// Describes the preemption bound for a report.
     pub(super) fn extent(&self) -> String {
         match self.preemptions {
             None => "all interleavings".to_owned(),

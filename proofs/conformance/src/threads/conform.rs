@@ -1,4 +1,4 @@
-//! The evidence of an [`Algorithm`], as the commands see it.
+//! Runs the loom and shuttle checks of an [`Algorithm`], and builds their reports.
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
@@ -95,7 +95,7 @@ impl<A: Algorithm> Conformance for Threads<A> {
     }
 }
 
-/// The report on the sampled cases.
+/// Runs random scenarios from `samples` under shuttle, and returns the report.
 fn report_sampled<A: Algorithm>(samples: &Samples<A>, options: &ConformOptions) -> ConformReport {
     let scope = format!("shuttle: {}; random schedules", samples.what);
     let mut report = ConformReport::new(A::Model::NAME, Evidence::Sampled, scope);
@@ -118,18 +118,18 @@ fn report_sampled<A: Algorithm>(samples: &Samples<A>, options: &ConformOptions) 
     report
 }
 
-/// The sums over the scenarios of a group.
+/// The statistics of loom's explorations, summed over the scenarios of a group.
 #[derive(Default)]
 struct Sums {
     executions: u64,
     steps: u64,
     weak: u64,
     divergences: u64,
-    /// The steps of the model that were possible.
+    /// The number of (state, action) pairs of the model that the scenarios should cover.
     possible: usize,
 }
 
-/// The steps of the model that were possible, and that no execution took.
+/// The reachable (state, action) pairs of the model that no execution has covered.
 type Missing<A> = Vec<(StateOf<A>, ActionOf<A>)>;
 
 /// Explores each scenario of `group` with loom on the implementation `S`, until one fails or
@@ -176,7 +176,7 @@ pub fn conform_group<A: Algorithm, S: System<A, Runtime = Loom>>(
     report
 }
 
-/// Explores one scenario, and notes the steps that it makes possible.
+/// Explores scenario `index` of `group` with loom, and adds uncovered model steps to `missing`.
 fn explore_one<A: Algorithm, S: System<A, Runtime = Loom>>(
     group: &Group<A>,
     index: usize,
@@ -187,8 +187,8 @@ fn explore_one<A: Algorithm, S: System<A, Runtime = Loom>>(
     if group.compared == Compared::Results {
         return explore::<A, S>(scenario, bounds, None, Unobserved);
     }
-    // The scenarios of a group cover the model together. A scenario that decides which steps are
-    // possible covers its own.
+    // Normally the scenarios of a group cover one model together, so its steps are listed only
+    // once. With `A::SCRIPTED`, each scenario has its own model and must cover it alone.
     let alone = std::slice::from_ref(scenario);
     let model = model_of::<A>(if A::SCRIPTED { alone } else { &group.scenarios });
     let model = Arc::new(model.expect("every scenario has a model"));
@@ -203,10 +203,10 @@ fn explore_one<A: Algorithm, S: System<A, Runtime = Loom>>(
     seen
 }
 
-/// Kinds of steps, each with the reason why the code does not take it, and with their number.
+/// The number of uncovered model steps, by action name and by the reason that excuses them, if any.
 type Kinds = BTreeMap<(&'static str, Option<&'static str>), usize>;
 
-/// The kinds of the steps that no execution took.
+/// Counts the uncovered model steps in `missing`, by action name and excuse.
 fn kinds<A: Algorithm>(group: &Group<A>, missing: &Missing<A>) -> Kinds {
     let bounded = group.preemptions.map(|_| "not reached within the preemption bound");
     let mut kinds = Kinds::new();
@@ -217,8 +217,8 @@ fn kinds<A: Algorithm>(group: &Group<A>, missing: &Missing<A>) -> Kinds {
     kinds
 }
 
-/// Reports the sums, and judges the steps of the model that no execution took. They are wrong
-/// without a reason, if the scenarios are complete.
+/// Writes the statistics and the uncovered model steps into `report`. An uncovered step without an
+/// excuse is a violation if the scenarios are `complete` and were explored exhaustively.
 fn tell(
     report: &mut ConformReport,
     compared: Compared,

@@ -1,7 +1,7 @@
 //! The explanation and the trace of a failed execution, which end at the step that went wrong.
 //!
-//! An execution often goes on after that step. If loads are steps of the model, the model takes the
-//! events only after the last one. And after a panic, destructors take further steps.
+//! An execution often continues after that step: destructors run after a panic, and a mapping with
+//! `LOADS` compares the events with the model only when the execution has ended.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ pub fn counterexample<A: Algorithm>(
             action.map(|action| format!("the last model action of this call was {action:?}")),
         );
     }
-    // A destructor may diverge while its thread unwinds.
+    // A destructor may cause the divergence during unwinding, so also show the earlier panic.
     let earlier = latest_panic().filter(|it| it.events < events.len() && is_divergence(failure));
     lines.extend(earlier.map(|panic| format!("before that, a thread {panic}")));
     lines.push(format!("the scenario is {scenario}"));
@@ -61,13 +61,13 @@ fn is_divergence<E>(failure: &Failure<E>) -> bool {
     failure.what.starts_with("divergence")
 }
 
-/// Returns whether the explorer itself has panicked, because no thread can run or one never ends.
+/// Returns whether loom or shuttle itself has panicked, on a deadlock or at its limit of steps.
 fn is_stuck<E>(failure: &Failure<E>) -> bool {
     ["deadlock", "exceeded max_steps"].iter().any(|words| failure.what.starts_with(words))
 }
 
 fn follow<A: Algorithm>(scenario: &ScenarioOf<A>, events: &[EventOf<A>]) -> Option<Followed<A>> {
     let model = Arc::new(model_of::<A>(std::slice::from_ref(scenario)).ok()?);
-    // The failure may be a panic of the mapping.
+    // Catch panics: if the mapping panicked in the execution, it panics again here.
     guarded(|| Lockstep::<A>::new(scenario, model).follow_all(events)).ok()?
 }

@@ -1,4 +1,4 @@
-//! The steps of the model that a scenario makes possible.
+//! Enumerates the model steps that a scenario's calls can reach, which its executions should cover.
 
 use std::collections::HashSet;
 

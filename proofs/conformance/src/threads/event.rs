@@ -1,4 +1,4 @@
-//! The events of an execution, as values.
+//! The events of a multithreaded execution, and their conversion into a trace.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};

@@ -1,4 +1,4 @@
-//! All interleavings, and the memory orderings of C11: loom.
+//! Exhaustive exploration of thread interleavings and C11 memory orderings, with loom.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -30,7 +30,7 @@ pub struct Exploration<A: Algorithm> {
     pub taken: Taken<A>,
 }
 
-/// The panic of an execution when the run is ended from outside.
+/// The panic message that stops loom when the interrupt flag is set.
 const INTERRUPTED: &str = "the run was interrupted";
 
 /// Runs the interleavings of `scenario` with loom, within `bounds`, until one fails.
@@ -45,8 +45,8 @@ pub fn explore<A: Algorithm, S: System<A, Runtime = Loom>>(
     explore_runs(scenario, bounds, weakening, Box::new(observer), run::<A, S>)
 }
 
-/// Explores a scenario, given a function that runs it once. This is compiled for each algorithm,
-/// and not for each of its systems.
+/// Explores `scenario`, calling `run` for each execution. `run` is a function pointer so that this
+/// code is compiled once for each algorithm, and not again for each mutant.
 fn explore_runs<A: Algorithm>(
     scenario: &ScenarioOf<A>,
     bounds: &Bounds,
@@ -78,14 +78,14 @@ fn check(
     body: Box<dyn Fn() + Send + Sync>,
 ) -> Result<(), String> {
     let mut builder = loom::model::Builder::new();
-    // Neither the environment nor a wall clock decides the extent of the exploration; and loom
-    // looks at its limits only at checkpoints.
+    // Override the limits that loom reads from the environment, so that results are repeatable.
+    // Loom tests its limits only at checkpoints, so make every execution a checkpoint.
     builder.max_duration = None;
     builder.checkpoint_file = None;
     builder.checkpoint_interval = 1;
     builder.max_branches = 10_000;
     builder.preemption_bound = bounds.preemptions;
-    // loom returns before the execution with this number.
+    // Add 1, because loom stops before it runs execution number `max_permutations`.
     builder.max_permutations =
         usize::try_from(bounds.executions).ok().map(|most| most.saturating_add(1));
     let interrupt = Arc::clone(&bounds.interrupt);

@@ -1,4 +1,4 @@
-//! Failed executions.
+//! The failure of an execution under loom or shuttle, and the capture of its panics.
 
 use std::any::Any;
 use std::cell::{Cell, RefCell};
@@ -45,7 +45,7 @@ impl<E> Failure<E> {
 pub(super) struct Panic {
     pub(super) message: String,
     pub(super) location: String,
-    /// The number of events before it. Destructors may add more while the thread unwinds.
+    /// The number of events recorded before the panic. Destructors may add more during unwinding.
     pub(super) events: usize,
 }
 
@@ -55,7 +55,7 @@ impl std::fmt::Display for Panic {
     }
 }
 
-// An explorer runs all threads of an execution on one thread of the operating system.
+// Thread-locals suffice, because loom and shuttle run all threads of an execution on one OS thread.
 thread_local! {
     static EXPECTED: Cell<bool> = const { Cell::new(false) };
     /// The number of events in the latest execution.
@@ -64,7 +64,7 @@ thread_local! {
     static PANICS: RefCell<Vec<Panic>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Notes the number of events in the current execution. Zero begins a new one.
+/// Records the current execution's number of events. Zero starts a new one, and clears the panics.
 pub(super) fn note_events(events: usize) {
     EVENTS.set(events);
     if events == 0 {
@@ -77,16 +77,16 @@ pub(super) fn latest_panic() -> Option<Panic> {
     PANICS.with_borrow(|panics| panics.first().cloned())
 }
 
-/// Runs `body`.
+/// Runs `body`, and catches its panic without printing it.
 ///
 /// # Errors
-/// The first line of its panic. Nothing is printed about it: it is a result.
+/// Returns the first line of the panic message.
 pub(super) fn catch(body: Box<dyn FnOnce()>) -> Result<(), String> {
     static HOOK: Once = Once::new();
     HOOK.call_once(|| {
         let print = std::panic::take_hook();
-        // shuttle installs a hook of its own, once, which prints every failed schedule. It is
-        // made to do so now, and then replaced.
+        // On its first run, shuttle installs a panic hook that prints every failed schedule.
+        // Trigger that now with an empty test, so that the hook below replaces it.
         shuttle::check_dfs(|| {}, Some(1));
         std::panic::set_hook(Box::new(move |panic| {
             if !EXPECTED.get() || panics::aborts(panic) {
@@ -99,12 +99,13 @@ pub(super) fn catch(body: Box<dyn FnOnce()>) -> Result<(), String> {
         }));
     });
     let before = EXPECTED.replace(true);
-    // The body owns the data that it changes, or shares it behind a lock that ignores poison.
+    // `body` is unwind safe: it owns the data that it changes, or uses locks that ignore poison.
     let result = catch_unwind(AssertUnwindSafe(body));
     EXPECTED.set(before);
     let what = result.err().map(|panic| first_line(panic.as_ref()));
     let Some(what) = what else { return Ok(()) };
-    // shuttle catches panics on two levels, so the list must survive one that it does not have.
+    // Keep only the panic that ended `body`. Under shuttle, calls of `catch` are nested and that
+    // panic may not be in the list, which then stays unchanged.
     let is_it = |panic: &Panic| panic.message.lines().next() == Some(&what);
     PANICS.with_borrow_mut(|panics| {
         if panics.iter().any(is_it) {

@@ -1,4 +1,4 @@
-//! Scenarios that are explored in the same way.
+//! Groups of scenarios that loom explores with the same settings.
 
 use std::collections::HashSet;
 use std::sync::Arc;

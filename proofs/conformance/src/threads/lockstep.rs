@@ -1,4 +1,4 @@
-//! The model takes each step at the moment when the code takes it.
+//! The observer that maps each step of multithreaded code to model actions, and checks them.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -13,11 +13,11 @@ use super::{
 use crate::checker::Mutation;
 use crate::report::brief;
 
-/// The result of taking the events of a failed execution on the model once more.
+/// The result of replaying the events of a failed execution on the model.
 pub(super) struct Followed<A: Algorithm> {
-    /// The events in the order in which the model took them. If one was wrong, it is the last.
+    /// The events in the order in which the model took them, up to the first that diverged.
     pub(super) events: Vec<EventOf<A>>,
-    /// The reason why the last event was wrong, if it was.
+    /// A description of how the last event diverged from the model, or `None` if it did not.
     pub(super) wrong: Option<String>,
     /// The latest action that the model took in the call of the last event.
     pub(super) action: Option<ActionOf<A>>,
@@ -28,15 +28,15 @@ pub(super) struct Followed<A: Algorithm> {
 pub struct Lockstep<A: Algorithm, P = <A as Algorithm>::Mapping> {
     scenario: ScenarioOf<A>,
     model: Arc<A::Model>,
-    /// A bug of the model, and its memory.
+    /// A bug seeded in the model, with the state that the mutation keeps between steps.
     bug: Option<(Mutation<A::Model>, u64)>,
     mapping: P,
     state: Option<StateOf<A>>,
     calls: Vec<Option<A::Call>>,
     last: Vec<Option<(StateOf<A>, ActionOf<A>)>>,
-    /// For each thread, whether its current call has made its last attempt.
+    /// For each thread, whether its current call has used its one `Mapping::last_attempt`.
     has_retried: Vec<bool>,
-    /// The execution so far, where it is taken as a whole.
+    /// The events buffered for comparison when the execution ends. Used only if `P::LOADS` is set.
     events: Vec<EventOf<A>>,
     tally: Tally,
     taken: Taken<A>,
@@ -71,7 +71,7 @@ impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
         At { scenario: &self.scenario, thread, call: self.calls[thread], state }
     }
 
-    /// Gives the mapping the state of the model, and the place of the event in the execution.
+    /// Calls `ask` with the mapping and the context of `thread`: its call and the model's state.
     fn ask<R>(
         &mut self,
         thread: usize,
@@ -152,8 +152,8 @@ impl<A: Algorithm, P: Mapping<A>> Lockstep<A, P> {
         })
     }
 
-    /// Takes the events of an execution, which need not have ended, until one is wrong. Returns
-    /// `None` if they have no sequential order.
+    /// Replays `events`, which may be a partial execution, on the model until one diverges. Returns
+    /// `None` if they have no sequentially consistent order.
     pub(super) fn follow_all(mut self, events: &[EventOf<A>]) -> Option<Followed<A>> {
         self.begin();
         let order = if P::LOADS { sequential(events)? } else { (0..events.len()).collect() };

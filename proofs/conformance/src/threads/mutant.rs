@@ -1,4 +1,4 @@
-//! Code with a bug, under loom and shuttle.
+//! Mutants of multithreaded code, which loom or shuttle must kill.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -20,7 +20,7 @@ pub struct CodeMutant<A: Algorithm> {
     scenario: fn() -> ScenarioOf<A>,
     preemptions: Option<usize>,
     compared: bool,
-    /// The function whose release is relaxed, if that is the bug.
+    /// The function whose first `Release` ordering this mutant weakens, if that is its bug.
     relaxed: Option<&'static str>,
     explore: Explore<A>,
 }

@@ -1,4 +1,4 @@
-//! The steps that the explorers see: atomic operations, and the critical sections of a channel.
+//! The steps recorded under loom and shuttle: atomic operations, and a channel's critical sections.
 
 use std::fmt::Debug;
 

@@ -1,4 +1,4 @@
-//! The memory orderings of the shipped code, named by their function and operation.
+//! The memory orderings of the implementation, named by their function and operation.
 
 use std::fmt;
 use std::sync::Arc;
@@ -32,12 +32,12 @@ impl Ordered {
 
     /// Returns the path of the source file that contains this ordering, relative to `impls/src`.
     pub fn file(self) -> &'static str {
-        // The copies see the source through a path of their own.
+        // `bisim-loom` compiles the same files through another path, so strip up to `src/`.
         let file = self.0.at.file();
         file.rsplit_once("src/").map_or(file, |(_, file)| file)
     }
 
-    /// The function and the operation, if the source is known.
+    /// Returns the names of the enclosing function and the atomic operation, from the source text.
     fn name(self) -> Option<(&'static str, String)> {
         let (_, source) = SOURCES.iter().find(|(file, _)| *file == self.file())?;
         let (line, column) = (self.0.at.line() as usize, self.0.at.column() as usize);
@@ -46,7 +46,7 @@ impl Ordered {
         let is_word = |c: char| c.is_alphanumeric() || c == '_';
         let word = |text: &'static str| &text[..text.find(|c| !is_word(c)).unwrap_or(text.len())];
         let function = word(&before[before.rfind("fn ")? + 3..]);
-        // The field that the operation is on, without the way to it.
+        // Extract the name of the atomic field, without a leading `self.` or `shared.`.
         let path = &before[before.rfind(|c| !is_word(c) && c != '.').map_or(0, |at| at + 1)..];
         let field = path.trim_start_matches("self.").trim_start_matches("shared.");
         let operation = format!("{}{}", field.replace(".0.", "."), word(here));
@@ -76,7 +76,7 @@ impl fmt::Display for Ordered {
 pub fn orderings<A: Algorithm>(groups: &[Group<A>], interrupt: &Arc<AtomicBool>) -> Vec<Ordered> {
     probe::take_sites();
     for scenario in groups.iter().flat_map(|group| &group.scenarios) {
-        // Loom meets every site within a few preemptions.
+        // Two preemptions are enough for loom to reach each atomic operation in the source.
         let interrupt = Arc::clone(interrupt);
         let bounds = Bounds { preemptions: Some(2), interrupt, ..Bounds::default() };
         explore::<A, A::OnLoom>(scenario, &bounds, None, Unobserved);

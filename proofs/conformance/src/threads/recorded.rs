@@ -1,4 +1,4 @@
-//! Failed runs as trace files, and trace files run again.
+//! Writes failed multithreaded executions to trace files, and checks their replays.
 
 use std::sync::Arc;
 
@@ -37,7 +37,7 @@ pub struct Recorded<S> {
 }
 
 impl<S: Serialize> Recorded<S> {
-    /// The failed run as a trace file.
+    /// Builds the trace file of `failure`. `bug` is the name of the seeded bug, if any.
     pub(super) fn file<A: Algorithm>(
         &self,
         bug: Option<&str>,
@@ -59,13 +59,13 @@ impl<S: Serialize> Recorded<S> {
     }
 }
 
-/// A run and a model for it.
+/// A recorded scenario and schedule, with a model that is large enough for the scenario.
 pub(super) type Runnable<A> = (Recorded<ScenarioOf<A>>, Arc<<A as Algorithm>::Model>);
 
-/// The run of a trace file, and a model for it.
+/// Parses the scenario and the schedule in `file`, and builds a model for them.
 ///
 /// # Errors
-/// When the file holds no run, or one that no explorer would make.
+/// If they cannot be parsed, or are outside the limits of loom, shuttle or the model.
 pub(super) fn read<A: Algorithm>(file: &TraceFile) -> Result<Runnable<A>, TraceError> {
     let recorded: Recorded<ScenarioOf<A>> = from_value(&file.initial)
         .map_err(|why| stale(format!("the trace file's run cannot be parsed: {why}")))?;
@@ -85,7 +85,7 @@ pub(super) fn read<A: Algorithm>(file: &TraceFile) -> Result<Runnable<A>, TraceE
                 "the trace file's loom execution number {execution} is out of range"
             )));
         }
-        // The type in which loom counts.
+        // Loom stores its preemption bound in a `u8`.
         if preemptions.is_some_and(|most| u8::try_from(most).is_err()) {
             return Err(stale("the trace file's preemption bound exceeds loom's maximum of 255"));
         }
@@ -96,7 +96,7 @@ pub(super) fn read<A: Algorithm>(file: &TraceFile) -> Result<Runnable<A>, TraceE
     Ok((recorded, Arc::new(model)))
 }
 
-/// Compares the failure of a run with that of its trace file.
+/// Checks that the `failure` of a replay is the one that `file` has recorded.
 ///
 /// # Errors
 /// When the run does not fail any more, fails in another way, or takes other steps.
@@ -118,7 +118,7 @@ pub(super) fn compare<A: Algorithm>(
     Ok(Replayed::new(Verdict::Violated, trace_to::<A>(scenario, &failure)))
 }
 
-/// An observer that compares a run with its model.
+/// Creates an observer that compares the executions of `scenario` with `model`.
 pub(super) fn lockstep<A: Algorithm>(
     scenario: &ScenarioOf<A>,
     model: &Arc<A::Model>,

@@ -1,4 +1,4 @@
-//! The record of the executions of one scenario.
+//! Records the events of a scenario's executions, and passes them to an observer.
 
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -61,10 +61,10 @@ impl<A: Algorithm> Observer<A> for Unobserved {
     }
 }
 
-/// The executions so far, and the events of the last one.
+/// The number of executions so far, and the events of the latest one.
 ///
-/// A wrong event does not end its execution: to panic within a step could run destructors that take
-/// more steps. It is kept, and the execution fails when it ends.
+/// If the observer rejects an event, the error is kept in `wrong` until the execution ends. A panic
+/// within the step could run destructors that take more steps.
 pub(super) struct Recorder<A: Algorithm> {
     observer: Box<dyn Observer<A>>,
     executions: u64,
@@ -81,19 +81,18 @@ impl<A: Algorithm> Clone for Shared<A> {
     }
 }
 
-/// The end of all executions.
+/// The data that a recorder has collected, after the last execution of a scenario.
 pub(super) struct Record<A: Algorithm> {
     pub(super) executions: u64,
     /// The events of the last execution.
     pub(super) events: Vec<EventOf<A>>,
-    /// The first wrong event of the last execution.
+    /// The observer's first error in the last execution, if any.
     pub(super) wrong: Option<String>,
     pub(super) tally: Tally,
     pub(super) taken: Taken<A>,
 }
 
 impl<A: Algorithm> Shared<A> {
-    /// No execution yet.
     pub(super) fn new(observer: Box<dyn Observer<A>>) -> Self {
         let (events, wrong) = (Vec::new(), None);
         Self(Arc::new(Mutex::new(Recorder { observer, executions: 0, events, wrong })))
@@ -119,10 +118,10 @@ impl<A: Algorithm> Shared<A> {
         })
     }
 
-    /// An execution begins.
+    /// Starts recording a new execution.
     ///
     /// # Panics
-    /// If a thread that was left over from the one before has done something wrong.
+    /// If the observer has rejected an event of a thread that outlived the previous execution.
     pub(super) fn begin(&self) {
         self.judge();
         heartbeat::beat();
@@ -133,7 +132,7 @@ impl<A: Algorithm> Shared<A> {
         recorder.observer.begin();
     }
 
-    /// Records an event, unless another one was wrong before.
+    /// Records an event and passes it to the observer, unless that has rejected an earlier one.
     pub(super) fn record(&self, thread: usize, what: What<A::Call, A::Step, A::Outcome>) {
         let mut recorder = self.lock();
         if recorder.wrong.is_none() {
@@ -144,10 +143,10 @@ impl<A: Algorithm> Shared<A> {
         }
     }
 
-    /// The execution ends.
+    /// Ends the current execution with the observer's final check.
     ///
     /// # Panics
-    /// If something was wrong in it.
+    /// If the observer has rejected the execution or one of its events.
     pub(super) fn end(&self) {
         {
             let mut recorder = self.lock();
@@ -165,8 +164,8 @@ impl<A: Algorithm> Shared<A> {
         }
     }
 
-    /// Returns the record. A failed execution may still refer to the recorder, on stacks that are
-    /// never unwound.
+    /// Takes the collected data. It cannot consume the recorder, because the stacks of a failed
+    /// execution are never unwound and may still refer to it.
     pub(super) fn finish(&self) -> Record<A> {
         let mut recorder = self.lock();
         let (tally, taken) = recorder.observer.take();

@@ -8,17 +8,17 @@ use super::{Algorithm, Runtime, ScenarioOf, Step, System, Tell, Unobserved, What
 /// The results of calls, in the order in which the calls end.
 type Results<A> = Vec<(<A as Algorithm>::Call, <A as Algorithm>::Outcome)>;
 
-/// Makes a call of a thread, on a system whose type is not known.
+/// A type-erased `System::call`, which makes a call on behalf of the thread with the given index.
 type MakeCall<A> = dyn Fn(usize, <A as Algorithm>::Call) -> <A as Algorithm>::Outcome + Send + Sync;
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Runs a scenario once: every thread makes its calls, and the system judges their results.
+/// Runs `scenario` once: every thread makes its calls, and `System::end` checks their results.
 ///
 /// # Panics
-/// If the system finds a mistake, or the observer does.
+/// If a check of the system or of the observer fails.
 pub(super) fn run<A: Algorithm, S: System<A>>(scenario: &ScenarioOf<A>, recorder: &Shared<A>) {
     let tell = begin::<A, S::Runtime>(scenario, recorder);
     let system = Arc::new(S::new(scenario, &tell));
@@ -31,8 +31,8 @@ pub(super) fn run<A: Algorithm, S: System<A>>(scenario: &ScenarioOf<A>, recorder
     }
 }
 
-/// Begins an execution, whose steps the recorder sees. Returns the function that tells it those
-/// that no explorer sees.
+/// Starts an execution and routes its steps to `recorder`. Returns the callback with which the
+/// system reports the steps that loom and shuttle cannot observe.
 fn begin<A: Algorithm, R: Runtime>(scenario: &ScenarioOf<A>, recorder: &Shared<A>) -> Tell<A> {
     recorder.begin();
     let recorder = recorder.clone();
@@ -53,7 +53,7 @@ fn make_calls<A: Algorithm, R: Runtime>(
     recorder: &Shared<A>,
     call: Arc<MakeCall<A>>,
 ) -> Results<A> {
-    // No explorer sees this lock.
+    // This is a std mutex, so it adds no scheduling points or ordering under loom and shuttle.
     let results: Arc<Mutex<Results<A>>> = Arc::default();
     let mut threads = Vec::new();
     for (thread, calls) in scenario.calls.iter().cloned().enumerate() {

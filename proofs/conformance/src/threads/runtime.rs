@@ -1,4 +1,4 @@
-//! The three runtimes of the same code.
+//! The three runtimes on which the same multithreaded code runs: std, loom and shuttle.
 
 use std::any::Any;
 use std::cell::Cell;
@@ -155,7 +155,7 @@ impl Runtime for Std {
     }
 }
 
-/// Writes the runtime of an explorer from a copy of the implementation and the explorer's crate.
+/// Defines the `Runtime` for `$explorer` (loom or shuttle). `$copy` is the library built for it.
 macro_rules! explorer {
     ($(#[$doc:meta])* $runtime:ident, $copy:ident, $explorer:ident, $wrap:expr) => {
         $(#[$doc])*
@@ -227,10 +227,10 @@ thread_local! {
 /// each panic of a thread, and none about a panic of the scheduler.
 fn quiet(body: Body) -> impl FnOnce() + Send {
     move || {
-        // No other thread runs after the panic.
+        // Catching is unwind safe, because no other thread runs after the panic.
         if let Err(panic) = catch_unwind(AssertUnwindSafe(body)) {
             PANIC.set(Some(panic));
-            // shuttle asks the scheduler only if some thread can run.
+            // Spawn an empty thread, because shuttle calls the scheduler only if one can run.
             shuttle::thread::spawn(|| {});
         }
     }
@@ -241,7 +241,7 @@ explorer! {
     Shuttle, bisim_shuttle, shuttle, quiet
 }
 
-/// Makes a copy's word and its plain memory usable in a runtime.
+/// Implements `Word` for the `AtomicU32` of the crate `$copy`, and `Plain` for the type `$plain`.
 macro_rules! memory {
     ($copy:ident, $plain:path) => {
         impl Word for $copy::sync::AtomicU32 {

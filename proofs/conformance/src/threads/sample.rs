@@ -1,4 +1,4 @@
-//! Chosen interleavings: shuttle, with a scheduler whose choices come from proptest.
+//! Random thread interleavings under shuttle, with a scheduler whose choices come from proptest.
 
 use std::cell::Cell;
 use std::panic::resume_unwind;
@@ -31,7 +31,7 @@ use crate::cases::Cases;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Choices(pub Vec<u8>);
 
-/// A [`Choices`] being used up.
+/// A shuttle scheduler that follows a list of [`Choices`], for one execution.
 struct Chosen {
     choices: std::vec::IntoIter<u8>,
     started: bool,
@@ -59,7 +59,7 @@ impl Scheduler for Chosen {
         let mut tasks: Vec<_> = runnable.iter().map(|task| task.id()).collect();
         let at = tasks.iter().position(|task| Some(*task) == current);
         if let Some(panic) = PANIC.take() {
-            // Until the thread has ended, the scheduler runs on its stack.
+            // Raise the panic only once its thread has ended: until then, this runs on its stack.
             if at.is_none() {
                 resume_unwind(panic);
             }
@@ -69,7 +69,7 @@ impl Scheduler for Chosen {
         let choice = if tasks.len() > 1 { self.next() } else { 0 };
         self.stalls.step(&mut tasks, current, choice, is_yielding);
         let at = tasks.iter().position(|task| Some(*task) == current);
-        // A thread that yields hopes for another one.
+        // Count from the current thread, or from the next one if the current thread yields.
         let at = at.unwrap_or(0) + usize::from(is_yielding);
         Some(tasks[(at + choice) % tasks.len()])
     }
@@ -79,7 +79,7 @@ impl Scheduler for Chosen {
     }
 }
 
-/// The result of one schedule.
+/// The result of one execution under shuttle, with the observer's counts and model steps.
 type Sample<A> = (Result<(), Failure<EventOf<A>>>, Tally, Taken<A>);
 
 /// Runs `scenario` once under shuttle with the schedule `choices`. Returns the result, and the
@@ -98,10 +98,10 @@ pub fn sample<A: Algorithm, S: System<A, Runtime = Shuttle>>(
     (result.map_err(failure), tally, taken)
 }
 
-/// Runs `body` once, under this schedule.
+/// Runs `body` once under shuttle with the schedule `choices`. Returns a panic as an error.
 fn schedule(choices: &Choices, body: Arc<dyn Fn() + Send + Sync>) -> Result<(), String> {
-    // shuttle prints a line about each panic that it sees, and a failure of the main thread is an
-    // ordinary result.
+    // Catch a panic of the main thread before shuttle sees it. Shuttle would print a line about it,
+    // but here a failure is an ordinary result.
     let failed = Arc::new(Mutex::new(Ok(())));
     let ended = Arc::clone(&failed);
     let body = move || {
@@ -121,13 +121,13 @@ fn schedule(choices: &Choices, body: Arc<dyn Fn() + Send + Sync>) -> Result<(), 
     };
     let result = catch(Box::new(move || _ = Runner::new(scheduler, config).run(body)));
     Shuttle::end();
-    // shuttle may have ended the execution before the scheduler could raise the panic.
+    // Clear a stored panic: shuttle may end the execution before the scheduler can raise it.
     PANIC.set(None);
     result?;
     std::mem::replace(&mut *failed.lock().unwrap_or_else(PoisonError::into_inner), Ok(()))
 }
 
-/// The number of smaller cases that are tried after a failure.
+/// The maximum number of attempts to shrink a failing case.
 const SHRINKS: u32 = 4_096;
 
 /// The result of running random scenarios and schedules under shuttle.
@@ -152,7 +152,7 @@ pub fn sampled<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapping<A>>(
     sampled_for::<A, S, P>("", scenarios, seed, cases, interrupt)
 }
 
-/// Does what [`sampled`] does, but passes over the failures whose text lacks `wanted`.
+/// Like [`sampled`], but ignores the failures whose message does not contain `wanted`.
 pub(super) fn sampled_for<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapping<A>>(
     wanted: &str,
     scenarios: &BoxedStrategy<ScenarioOf<A>>,
@@ -160,7 +160,7 @@ pub(super) fn sampled_for<A: Algorithm, S: System<A, Runtime = Shuttle>, P: Mapp
     cases: u32,
     interrupt: &AtomicBool,
 ) -> Sampled<A> {
-    // Half of the choices let the running thread go on.
+    // More than half of the choices are 0, which lets the running thread continue.
     let choices = vec(prop_oneof![Just(0_u8), 0_u8..4], 0..A::CHOICES).prop_map(Choices);
     let run = |scenario: &ScenarioOf<A>, choices: &Choices| {
         let model = model_of::<A>(std::slice::from_ref(scenario));

@@ -1,21 +1,21 @@
 //! The sequentially consistent order of an execution, if it has one.
 //!
-//! Under loom a load may see an old value. A model is sequentially consistent: there a load sees
-//! the latest value. But the order in which loom ran the steps is not the only one that they
-//! could have had. An execution is explained by every order in which each thread keeps its own
-//! steps, each word its changes, and each load comes after the change that it saw and before the
-//! next one (Shasha and Snir, "Efficient and Correct Execution of Parallel Programs that Share
-//! Memory", TOPLAS 10(2), 1988). Here the one nearest to loom's is worked out; no model is asked.
+//! Under loom a load may return a stale value, but in a model it always returns the latest one. So
+//! the events are reordered before they are compared with the model. An order is valid if it keeps
+//! each thread's program order and each atomic's modification order, and puts each load between the
+//! write that it read and the next write (Shasha and Snir, "Efficient and Correct Execution of
+//! Parallel Programs that Share Memory", TOPLAS 10(2), 1988). This module computes the valid order
+//! that is closest to loom's, without consulting the model.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Atomic, Event, Operation, Step, What};
 
-/// An order of events, by their places.
+/// A graph of "must come before" constraints between events, which are identified by index.
 struct Before {
-    /// The events that must wait for an event.
+    /// For each event, the events that must come after it.
     after: Vec<Vec<usize>>,
-    /// The number of events that an event waits for.
+    /// For each event, the number of its incoming constraints (its in-degree).
     waits: Vec<usize>,
 }
 
@@ -29,8 +29,8 @@ impl Before {
         self.waits[then] += 1;
     }
 
-    /// The places in an order that keeps every edge, as near as possible to the first one; none if
-    /// there is a cycle.
+    /// Sorts the events topologically, preferring lower indices. Returns `None` if there is a
+    /// cycle.
     fn order(mut self) -> Option<Vec<usize>> {
         let events = self.waits.len();
         let mut free: BTreeSet<_> = (0..events).filter(|event| self.waits[*event] == 0).collect();
@@ -48,7 +48,7 @@ impl Before {
     }
 }
 
-/// Returns whether an operation has changed its word.
+/// Returns whether `operation` is a store, a swap to a new value, or a successful compare-exchange.
 fn changes(operation: Operation) -> bool {
     match operation {
         Operation::Store { .. } => true,
@@ -58,8 +58,8 @@ fn changes(operation: Operation) -> bool {
     }
 }
 
-/// The places of the events in an order in which every load sees the latest value; none if no order
-/// has that.
+/// Returns the indices of `events` in an order in which every load reads the latest write, or
+/// `None` if there is no such order.
 pub(super) fn sequential<C, S: Step, O>(events: &[Event<C, S, O>]) -> Option<Vec<usize>> {
     let atomics = events.iter().map(|event| match &event.what {
         What::Step(step) => (event.thread, step.atomic()),
@@ -68,10 +68,11 @@ pub(super) fn sequential<C, S: Step, O>(events: &[Event<C, S, O>]) -> Option<Vec
     order(&atomics.collect::<Vec<_>>())
 }
 
-/// The same for threads, each with the atomic operation that it took, if it took one.
+/// Does the work of `sequential`, given each event's thread and its atomic operation, if any.
 fn order(events: &[(usize, Option<&Atomic>)]) -> Option<Vec<usize>> {
     let mut before = Before::new(events.len());
-    // The last event of each thread, and of each word without the looks; each word's changes.
+    // `threads` holds each thread's latest event, and `words` each atomic's latest event that is
+    // not a load. `written` lists each atomic's writes.
     let (mut threads, mut words) = (BTreeMap::new(), BTreeMap::new());
     let mut written: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     let mut woken: BTreeMap<usize, usize> = BTreeMap::new();
@@ -136,7 +137,7 @@ mod tests {
         atomic(object, Operation::Look { value: change, change })
     }
 
-    /// The order of operations, each by its thread.
+    /// Returns the sequentially consistent order of (thread, operation) pairs, if they have one.
     fn order_of(events: &[(usize, Atomic)]) -> Option<Vec<usize>> {
         order(&events.iter().map(|(thread, atomic)| (*thread, Some(atomic))).collect::<Vec<_>>())
     }

@@ -21,7 +21,7 @@ impl<A: Algorithm> ShippedConstants<A> {
     }
 }
 
-/// Keeps the shipped constants in use on this thread until it is dropped.
+/// An RAII guard that enables the production build's spin limits on this thread.
 struct InUse;
 
 impl InUse {

@@ -1,4 +1,4 @@
-//! Schedules that stall a thread, as an operating system does when it takes the thread's core.
+//! Schedules that stall a thread for many steps, as an operating system does when it preempts one.
 
 use proptest::collection::vec;
 use proptest::prelude::{Strategy, any};
@@ -14,10 +14,10 @@ const RATES: [u8; 3] = [16, 32, 64];
 /// The number of choices out of 256 that switch threads without a stall.
 const SWITCHES: u8 = 16;
 
-/// Returns schedules of fewer than `most` choices, which seldom switch threads except by a stall.
+/// Generates schedules of fewer than `most` choices, which mostly switch threads by stalling one.
 pub(super) fn stalling(most: usize) -> impl Strategy<Value = Vec<u8>> {
     (select(&RATES[..]), vec(any::<u8>(), 0..most)).prop_map(|(rate, numbers)| {
-        // A number shrinks towards 0, which lets the running thread go on.
+        // Proptest shrinks `number` toward 0, so map small numbers to choice 0: no thread switch.
         let choice = |number: u8| match u8::MAX - number {
             rank if rank < rate => STALL + LENGTHS[usize::from(rank % 4)] + rank / 4 % 4,
             rank if rank < rate + SWITCHES => 1 + rank % 3,

@@ -1,4 +1,4 @@
-//! Each memory ordering of the shipped code weakened in turn, under loom.
+//! Weakens each memory ordering of the implementation in turn, to test with loom that it is needed.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -30,7 +30,7 @@ pub fn weaken<A: Algorithm>(
     weaken_each(A::Model::NAME, (own, others), survivors, &run, interrupt)
 }
 
-/// Weakens each of its own orderings in turn. This is compiled once for all algorithms.
+/// Weakens each ordering in `own` in turn, and reports on each. Not generic, to compile only once.
 fn weaken_each(
     target: &'static str,
     (own, others): (Vec<Ordered>, Vec<Ordered>),
@@ -69,7 +69,7 @@ fn report(target: &'static str, what: &str) -> ConformReport {
     ConformReport::new(target, Evidence::Interleaved, format!("--weaken: {what}"))
 }
 
-/// The report with which an interrupted run ends.
+/// Returns the `Truncated` report for a run that was interrupted.
 fn interrupted(target: &'static str, what: &str) -> ConformReport {
     ConformReport { verdict: Verdict::Truncated, ..report(target, what) }
 }
@@ -78,7 +78,7 @@ fn interrupted(target: &'static str, what: &str) -> ConformReport {
 #[derive(Default)]
 struct Weakened {
     executions: u64,
-    /// The scenario that failed, and the failure.
+    /// The scenario that failed under the weaker ordering and its error, or `None` if all passed.
     killed: Option<(String, String)>,
 }
 
@@ -102,7 +102,7 @@ fn run<A: Algorithm>(
     weakened
 }
 
-/// A report on each survivor that is none of these orderings.
+/// Returns a `Violated` report for each entry of `survivors` that matches none of `orderings`.
 fn gone(target: &'static str, survivors: &[Survivor], orderings: &[Ordered]) -> Vec<ConformReport> {
     let made = |ordering: &Ordered| {
         let site = ordering.to_string();

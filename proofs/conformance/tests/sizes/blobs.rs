@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 const KEY: usize = size_of::<u32>();
 
-/// Returns a write of this size. It is its own value, and begins with its key.
+/// Returns a write command of `size` bytes. It starts with `key`, and is itself the stored value.
 pub(super) fn write(key: u32, size: usize) -> Bytes {
     static KEYS: LazyLock<Bytes> =
         LazyLock::new(|| (0..400_000).flat_map(u32::to_le_bytes).collect());
@@ -29,7 +29,8 @@ fn key_of(command: &Bytes) -> u32 {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Blobs {
     pub(super) values: BTreeMap<u32, Bytes>,
-    /// The number of keys that a snapshot lists last. It is not replicated.
+    /// The number of keys that a snapshot moves from its start to its end, so that nodes can list
+    /// the same state in different orders. It is not replicated.
     #[serde(skip)]
     pub(super) rotation: Arc<AtomicUsize>,
 }
@@ -49,7 +50,7 @@ impl Hash for Blobs {
 }
 
 impl Blobs {
-    /// Returns the keys with the sizes of their values. Those two decide a value.
+    /// Returns each key with the size of its value. The key and the size determine the whole value.
     pub(super) fn sizes(&self) -> impl Iterator<Item = (u32, usize)> {
         self.values.iter().map(|(key, value)| (*key, value.len()))
     }

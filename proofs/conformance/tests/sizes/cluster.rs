@@ -13,32 +13,32 @@ use bisim_conformance::simulation::{Micros, SECOND, Script};
 use super::blobs::write;
 use super::node::{FOUNDERS, Node, Setup};
 
-/// The clients act at this interval.
+/// The interval of simulated time at which the clients send commands and read replies.
 const STEP: Micros = 2_000;
-/// A refused client waits for so long. One without an answer waits for a second.
+/// The delay before a client retries a refused command. Without a reply, it retries after a second.
 const BACKOFF: Micros = 10_000;
-/// The most commands in flight.
+/// The maximum number of commands in flight.
 const CLIENTS: usize = 512;
 
 pub(super) type Outcome<T = ()> = Result<T, String>;
 
 struct Call {
     command: Command<Bytes>,
-    /// The node that has it and has not answered.
+    /// The node whose reply to this command is outstanding, if any.
     at: Option<NodeId>,
     retry: Micros,
 }
 
 pub(super) struct Cluster<N: Node> {
     pub(super) script: Script<Setup<N>>,
-    /// Steady writes to a thousand keys: their number a second, and their size.
+    /// The background load on 1,000 keys, as (writes per second, bytes per write).
     pub(super) load: (u64, usize),
     /// True if each command comes from a new client.
     pub(super) new_clients: bool,
     pub(super) answers: u64,
-    /// The longest time for which a command was in flight and none was answered.
+    /// The longest time during which commands were in flight and none of them completed.
     pub(super) pause: Micros,
-    /// The replies that answer no command.
+    /// The replies to requests other than client commands, such as reconfigurations.
     pub(super) replies: Vec<N::Reply>,
     calls: BTreeMap<ClientId, Call>,
     idle: Vec<ClientId>,
@@ -71,14 +71,14 @@ impl<N: Node> Cluster<N> {
         self.script.node(id).expect("the node runs")
     }
 
-    /// Returns the founders, the leader first.
+    /// Returns the ids of the three initial members, with the leader first.
     pub(super) fn founders(&self) -> [NodeId; 3] {
         let mut ids = FOUNDERS;
         ids.rotate_left(leader(&self.script).expect("a founder leads").0 as usize);
         ids
     }
 
-    /// Returns the leader and the latest term. Each election changes them.
+    /// Returns the leader and the highest term, which tests compare to detect an election.
     pub(super) fn reign(&self) -> (Option<NodeId>, Option<Term>) {
         (leader(&self.script), self.script.nodes().map(|(_, node)| node.term().0).max())
     }
@@ -87,7 +87,7 @@ impl<N: Node> Cluster<N> {
         self.script.usage().sent_to[&id]
     }
 
-    /// Sends commands at a rate a second, and waits for their answers.
+    /// Submits the commands in `all` at `rate` commands per second, and waits until all complete.
     pub(super) fn call_all(&mut self, rate: u64, all: impl Iterator<Item = Bytes>) -> Outcome {
         let began = self.script.now();
         for (number, command) in (0..).zip(all) {
@@ -98,12 +98,12 @@ impl<N: Node> Cluster<N> {
         self.until("an answer", |it| it.calls.is_empty()).map(drop)
     }
 
-    /// Writes values of 10 kB to so many keys, at 10 MB a second.
+    /// Writes a value of 10 kB to each key in `0..keys`, at 10 MB per second.
     pub(super) fn fill(&mut self, keys: u32) -> Outcome {
         self.call_all(1_000, (0..keys).map(|key| write(key, 10_000)))
     }
 
-    /// Returns the time until a write is answered.
+    /// Submits a write, and returns the simulated time until no command is in flight.
     pub(super) fn time_to_serve(&mut self) -> Outcome<Micros> {
         self.submit(write(0, 100));
         self.until("an answer", |it| it.calls.is_empty())
@@ -125,13 +125,13 @@ impl<N: Node> Cluster<N> {
         Ok(self.script.now() - began)
     }
 
-    /// Returns the most entries that a running node lacks.
+    /// Returns the number of applied entries by which the slowest running node trails the fastest.
     pub(super) fn lag(&self) -> u64 {
         let indices = || self.script.nodes().map(|(_, node)| node.index());
         indices().max().unwrap_or(0) - indices().min().unwrap_or(0)
     }
 
-    /// Ends the load, and checks that the running nodes reach one state of at least so many keys.
+    /// Stops the load, and asserts that the running nodes converge, with at least `keys` keys.
     pub(super) fn settle(&mut self, keys: usize) -> Outcome {
         self.load.0 = 0;
         self.until("equal indices", |it| it.calls.is_empty() && it.lag() == 0)?;

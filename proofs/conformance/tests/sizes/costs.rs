@@ -1,4 +1,4 @@
-//! The cost of catching up, of planned changes, and of bytes in the simulator.
+//! Simulated scenarios that bound the traffic and delay of catch-up, reconfiguration and overload.
 
 use bisim::protocol::NodeId;
 use bisim::service::{Membership, Reply, Request, RequestId};
@@ -9,7 +9,7 @@ use super::blobs::write;
 use super::cluster::{Cluster, Outcome};
 use super::node::{MB, Node, Setup};
 
-/// A follower misses more and more writes to a state of 40 MB.
+/// Bounds the bytes sent to a follower that has missed 1 to 100 MB of writes to a state of 40 MB.
 pub(super) fn catching_up_sends_little<N: Node>(seed: u64) -> Outcome {
     let mut cluster = Cluster::<N>::start(Setup::default(), seed)?;
     let [_, follower, _] = cluster.founders();
@@ -23,13 +23,14 @@ pub(super) fn catching_up_sends_little<N: Node>(seed: u64) -> Outcome {
         cluster.settle(400)?;
         cluster.run(2 * SECOND)?;
         let share = (cluster.sent_to(follower) - sent) * 100 / (u64::from(megabytes) * MB);
-        // The last entries may come twice: from the leader's core, and from a donor.
+        // The last entries may be sent twice: by the leader, and by the peer that serves catch-up.
         at_most(&format!("% of {megabytes} MB"), share, if megabytes < 10 { 210 } else { 150 });
     }
     Ok(())
 }
 
-/// The cluster has 20 MB, and takes 500 writes a second.
+/// Checks that a leader transfer or a membership change pauses the service for at most a second,
+/// with a state of 20 MB and 500 writes per second.
 pub(super) fn planned_changes_pause_briefly<N>(seed: u64) -> Outcome
 where
     N: Node<Request = Request, Reply = Reply>,
@@ -61,8 +62,8 @@ where
     cluster.settle(3_000)
 }
 
-/// Clients offer more than a link of 50 Mbit/s carries, in commands of a megabyte. Then the
-/// leader dies.
+/// Checks that the cluster keeps its throughput and its leader when commands of 1 MB overload its
+/// links of 50 Mbit/s, and that it recovers when the leader then crashes.
 pub(super) fn overload_wastes_little<N: Node>(seed: u64) -> Outcome {
     let mut cluster = Cluster::<N>::start(Setup { link: 50 * MB / 8, ..Setup::default() }, seed)?;
     let ([leader, ..], reign) = (cluster.founders(), cluster.reign());
@@ -77,7 +78,7 @@ pub(super) fn overload_wastes_little<N: Node>(seed: u64) -> Outcome {
     cluster.settle(160)
 }
 
-/// A megabyte takes 80 ms on a link and 8 ms on a disk, and counts against the bound on memory.
+/// Checks the simulator's costs: 1 MB takes 80 ms on a link and 8 ms on a disk, and uses memory.
 pub(super) fn bytes_take_time_and_room<N: Node>(seed: u64) -> Outcome {
     let setup = Setup { max_held: Some(3 * MB), ..Setup::default() };
     let mut cluster = Cluster::<N>::start(setup, seed)?;

@@ -14,7 +14,8 @@ use super::blobs::{read, write};
 use super::cluster::{Cluster, Outcome, leader};
 use super::node::{FOUNDERS, MB, Node, Setup, TICK};
 
-/// Returns a cluster with 100 MB and its founders. The last has just restarted, and lacks all.
+/// Returns a cluster that stores 100 MB, and its node ids with the leader first. The last node has
+/// just restarted, and has missed all the writes.
 fn one_behind<N: Node>(
     setup: Setup<N>,
     seed: u64,
@@ -61,7 +62,7 @@ fn catching_up<N: Node>(seed: u64, rate: u64, size: usize) -> Outcome {
     cluster.run(SECOND)?;
     let missing = 100 * MB + (cluster.answers - answers) * size as u64;
     at_most("% of the missing bytes", (cluster.sent_to(behind) - sent) * 100 / missing, 150);
-    // The follower must be able to take the other's place in the majority.
+    // Crash the other follower, so that the majority depends on the one that has caught up.
     cluster.script.crash(other)?;
     cluster.run(3 * SECOND)?;
     assert_eq!(cluster.reign(), reign, "there was an election");
@@ -92,7 +93,7 @@ pub(super) fn snapshots_of_300_mb<N: Node>(seed: u64) -> Outcome {
     cluster.settle(30_000)
 }
 
-/// One command fills a message, and all that a leader may leave undecided.
+/// Checks that no election occurs if one command fills the limits on message and undecided bytes.
 pub(super) fn smallest_limits_keep_the_leader<N: Node>(seed: u64) -> Outcome {
     let mut setup = Setup::default();
     (setup.settings.message_bytes, setup.settings.undecided_bytes) = (8, 1);
@@ -108,7 +109,7 @@ fn first_command(client: u64, key: u32) -> Command<Bytes> {
 }
 
 pub(super) fn retry_at_a_leader_that_is_cut_off<N: Node>(seed: u64) -> Outcome {
-    // The cut comes at once, or in the event in which the leader applies the command.
+    // The new leader is partitioned right after the retry, or as soon as it applies the command.
     for patience in [0, SECOND] {
         let cluster = Cluster::<N>::start(Setup::default(), seed)?;
         let ([first, ..], mut script) = (cluster.founders(), cluster.script);
@@ -148,7 +149,7 @@ pub(super) fn follower_restarts_in_an_idle_cluster<N: Node>(seed: u64) -> Outcom
     Ok(())
 }
 
-/// The reads are commands, so the sessions keep their answers.
+/// Bounds the cost of catch-up after 100,000 client sessions have each cached a read of 10 kB.
 pub(super) fn many_clients_read_one_value<N: Node>(seed: u64) -> Outcome {
     let mut cluster = Cluster::<N>::start(Setup::default(), seed)?;
     let [_, _, behind] = cluster.founders();
@@ -156,7 +157,7 @@ pub(super) fn many_clients_read_one_value<N: Node>(seed: u64) -> Outcome {
     cluster.fill(1)?;
     cluster.new_clients = true;
     cluster.call_all(10_000, (0..100_000).map(|_| read(0)))?;
-    // So many writes leave the follower no way around a snapshot.
+    // Write 150 MB, so that the follower has to catch up from a snapshot and not from the log.
     cluster.call_all(100, (0..1_500).map(|_| write(1, 100_000)))?;
     let sent = cluster.sent_to(behind);
     cluster.script.restart(behind)?;
@@ -175,7 +176,8 @@ pub(super) fn one_key_is_written_over_and_over<N: Node>(seed: u64) -> Outcome {
     cluster.settle(1)
 }
 
-/// Either of the two nodes may be the donor, so each dies once.
+/// Checks that a snapshot transfer survives its sender's crash, although the other node lists the
+/// keys in another order. Either node may be the sender, so the test crashes each in turn.
 pub(super) fn snapshots_in_different_orders<N: Node>(seed: u64) -> Outcome {
     for victim in 0..2 {
         let setup = Setup { discards_log: true, ..Setup::default() };

@@ -1,5 +1,6 @@
-//! The service over each core at ordinary sizes, in scripted runs: three nodes, a heartbeat of
-//! 100 ms, and an election timeout of 1 to 2 s. `--nocapture` prints the figures.
+//! Scripted simulations of the service on Raft, Zab and Multi-Paxos with realistic data sizes. They
+//! use three nodes, a heartbeat of 100 ms and an election timeout of 1 to 2 s. `--nocapture` prints
+//! the measurements.
 
 mod blobs;
 mod cluster;
@@ -28,7 +29,7 @@ fn run(seeds: u64, scenarios: [fn(u64) -> Outcome; 3]) {
     }
 }
 
-/// A module of tests for each scenario. Those after the semicolon take long.
+/// Defines a test module for each scenario. Those after the semicolon are slow, and `#[ignore]`d.
 macro_rules! scenarios {
     ($file:ident: $($short:ident)*; $($long:ident)*) => {
         $(scenarios!(@ $file $short #[test] fn one_seed() { run(1, CORES); });)*

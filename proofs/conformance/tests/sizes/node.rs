@@ -21,9 +21,9 @@ pub(super) const FOUNDERS: [NodeId; 3] = [NodeId(0), NodeId(1), NodeId(2)];
 /// A node that replicates [`Blobs`].
 pub(super) trait Node: Checked {
     const LINKS: bool;
-    /// The bound of the log in memory, while the state is small.
+    /// The maximum size of the log in memory, in bytes, while the state machine is small.
     const LOG_BYTES: u64;
-    /// The longest time without an answer, while a follower fetches 100 MB.
+    /// The longest time that clients may go without a reply while a follower fetches 100 MB.
     const PAUSE: Micros;
 
     fn create(id: NodeId, setup: &Setup<Self>) -> Self;
@@ -84,12 +84,13 @@ impl<C: Core<Hard: Value> + Checked> Node for Member<C, Blobs> {
     }
 }
 
-/// Three founders with disks of 125 MB/s, and by default with links of 100 Mbit/s.
+/// The settings of a cluster of three initial members. Disks write 125 MB/s. `link` is in bytes per
+/// second, and defaults to 100 Mbit/s.
 pub(super) struct Setup<N> {
     pub(super) link: u64,
     pub(super) max_held: Option<u64>,
     pub(super) settings: Settings,
-    /// True if a replica keeps no log behind its snapshot. A member never keeps much.
+    /// Whether a `Replica` drops all log entries that its snapshot covers. A `Member` ignores this.
     pub(super) discards_log: bool,
     pub(super) spares: u32,
     pub(super) node: PhantomData<N>,

@@ -1,4 +1,4 @@
-//! The same faults for a plain `Replica`: those that it survives, and those that need the service.
+//! The scenarios of `faults` on a plain `Replica`, to show which of them need the full service.
 
 use std::hash::{Hash, Hasher};
 use std::ops::RangeInclusive;
@@ -44,7 +44,7 @@ impl Snapshot for Blobs {
     }
 }
 
-/// Returns the number of bytes that a value hashes, which is about that of its encoding.
+/// Estimates the encoded size of `value` as the number of bytes that it feeds to a hasher.
 fn size<T: Hash>(value: &T) -> u64 {
     struct Length(u64);
 
@@ -66,7 +66,7 @@ fn size<T: Hash>(value: &T) -> u64 {
 impl<C: Managed<Command = LoggedOf<Blobs>, Hard: Value> + Checked> Node for Replica<C, Blobs> {
     const LINKS: bool = C::LINKS;
     const LOG_BYTES: u64 = 2 * (128 << 20);
-    /// It writes its own snapshot in one piece.
+    /// Longer than for a `Member`, because a `Replica` writes its whole snapshot at once.
     const PAUSE: Micros = SECOND;
 
     fn create(id: NodeId, setup: &Setup<Self>) -> Self {
@@ -117,8 +117,8 @@ fn failure(scenario: fn(u64) -> Outcome) -> Option<String> {
     )
 }
 
-/// A test for each scenario, with the cores that fail it and the reason. `docs/consensus.md` lists
-/// the same cores.
+/// Defines a test for each scenario, which asserts that exactly the listed consensus cores fail it,
+/// with the given message. `docs/consensus.md` lists the same cores.
 macro_rules! needs_member {
     ($($name:ident: [$($($failing:ident)+ => $why:literal)?])*) => {$(
         mod $name {
