@@ -123,7 +123,7 @@ impl<C: Modelled> NodeMapping for GossipNodes<C> {
 }
 
 impl<C: Modelled> Counts for GossipNodes<C> {
-    /// No node forgets, and a counter with rights never falls below 0.
+    /// Returns whether `after` includes all of `before`, and an escrow counter is not negative.
     fn follows(before: &C, after: &C) -> bool {
         !after.clone().merge(before) && (!C::Payload::TRANSFERS || after.value() >= 0)
     }

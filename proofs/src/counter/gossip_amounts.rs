@@ -36,7 +36,7 @@ pub(super) enum Operation {
         to: u8,
         units: u8,
     },
-    /// The node merges the copy of another one, and is then read.
+    /// Merges the state of the node `from` into `node`, and then reads the value at `node`.
     Merge {
         node: u8,
         from: u8,
@@ -63,8 +63,8 @@ impl<C: Modelled> Amounts<C> {
         })
     }
 
-    /// Makes a request of a node, and lets the model take an action so many times. `refusals` are
-    /// the reasons that the node may give if the model refuses.
+    /// Sends `request` to `node`, takes `action` in the model `times` times, and compares the
+    /// results. If the model refuses, the node must reply with one of `refusals`.
     fn ask(
         &mut self,
         (node, request): (u8, Request),
@@ -88,7 +88,7 @@ impl<C: Modelled> Amounts<C> {
         Ok(vec![Gossip::<C::Payload>::class_of(&action); times.into()])
     }
 
-    /// Makes an update of as many units as fit an amount.
+    /// Applies an update of `units` units to a node and the model, capped to fit a `u64`.
     fn update(
         &mut self,
         (node, units): (u8, u8),
@@ -103,7 +103,7 @@ impl<C: Modelled> Amounts<C> {
             _ if C::Payload::TRANSFERS => &[Refused::Rights, Refused::Overflow],
             _ => &[Refused::Overflow],
         };
-        // A counter refuses an update that it does not have, even one of nothing.
+        // The code refuses an unsupported update even of 0, so the model must try at least once.
         let units = units.clamp(u8::from(!is_supported), self.model.max);
         let request = Request::Update(update(self.unit * u64::from(units)));
         self.ask((node, request), (action, units), refusals)
@@ -139,7 +139,7 @@ impl<C: Modelled> Sequential for Amounts<C> {
     fn begin(bounds: &Bounds, _: Option<()>, _: Option<&'static str>) -> Option<Self> {
         let [unit] = values(bounds, [("unit", 0..=LAST_UNIT)])?;
         let unit = UNITS[unit as usize];
-        // A case has too few operations to reach 250 small units.
+        // Cap the model's counts at 250 to fit a `u8`. No test case has enough updates to reach it.
         let model = model::<C>((u64::MAX / unit).min(250) as u8);
         let nodes = (0..NODES).map(|node| Replica::new(NodeId(node.into()), [])).collect();
         Some(Self { nodes, unit, state: model.initial().pop()?, model })

@@ -37,7 +37,7 @@ impl<M: Counts> Local for Counting<M> {
     const FOLLOWS: Option<Follows<M::Node>> = Some(("a count was forgotten", M::follows));
 
     fn draw(_: &mut Rng, nodes: u32) -> Self {
-        // More updates than a user has time for.
+        // No simulated user reaches the bound of 5,000 updates.
         Self(Arc::new(M::cluster(&Bounds { nodes, max: 5_000, ..COUNTED })))
     }
 
@@ -45,7 +45,7 @@ impl<M: Counts> Local for Counting<M> {
         self.0.nodes()[id.0 as usize].clone()
     }
 
-    /// A user repeats a request that a crash cut off.
+    /// Returns the user's next request. Only a reply advances it, so a crash causes a repeat.
     fn request(&self, _: &M::Node, turn: Turn, _: &mut Rng) -> Option<Request<M>> {
         let users = self.0.len() - Self::SERVERS as usize;
         let own = self.0.requests().chunks(self.0.requests().len() / users).nth(turn.user)?;

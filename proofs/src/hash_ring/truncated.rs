@@ -1,4 +1,4 @@
-//! The hash of the small spaces: the first bits of the default one.
+//! A truncated hash function, which gives the checks a small hash space.
 
 use bisim::hash_ring::{RingHash, WyHash};
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Locks without data: the object of the checks and of the mutants.
+//! A common interface for locks and their mutants, and a system under test that uses it.
 
 use bisim_models::lock::mutex::Call;
 

@@ -15,7 +15,7 @@ pub(super) trait Sleepers: Tie {
     /// Returns the number of threads.
     fn threads(state: &Self::State) -> usize;
 
-    /// Returns the state in which a thread goes on as after any wake-up; `None` if it is awake.
+    /// Returns the state after `thread` wakes up, or `None` if it is not asleep.
     fn woken(state: &Self::State, thread: usize) -> Option<Self::State>;
 }
 
@@ -63,7 +63,7 @@ impl<M: Sleepers> Spec for WithSpuriousWakeUps<M> {
         }
     }
 
-    /// None: the theorem states them, and the tie evaluates them on the shadow.
+    /// Returns no properties, because the specification's invariants are checked instead.
     fn state_properties(&self) -> Vec<StateProperty<Self>> {
         Vec::new()
     }
@@ -94,7 +94,7 @@ impl<M: Sleepers> Tie for WithSpuriousWakeUps<M> {
         self.0.compare(state, shadow)
     }
 
-    /// Most sleepers wait for their wake-up.
+    /// Makes random walks choose a spurious wake-up less often than the model's own steps.
     fn weight(state: &M::State, action: &Self::Action) -> u64 {
         match action {
             Action::Step(step) => 4 * M::weight(state, step),

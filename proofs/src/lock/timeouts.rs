@@ -67,7 +67,7 @@ pub(super) const WAIT_GROUP: RealThreads = RealThreads {
     },
 };
 
-/// The first notification leaves the condition as it is, so the wait must go on.
+/// Checks the timed waits. The first notification leaves the flag set, so the wait must continue.
 pub(super) const CONDVAR: RealThreads = RealThreads {
     target: "condvar",
     scope: Timed::SCOPE,

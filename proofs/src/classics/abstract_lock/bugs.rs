@@ -10,8 +10,8 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![test_then_set()]
 }
 
-/// `await l = 1`, and in another step `l := 0`. The memory has one bit for each process that has
-/// seen the lock free.
+/// Splits `await l = 1; l := 0` into two steps. The mutant's `memory` has one bit per process, set
+/// once the process has seen the lock free.
 fn test_then_set() -> Bug {
     let model = Mutation::remembering(|_: &AbstractLock, state, action, memory| {
         let &Action::L1(process) = action else { return None };

@@ -12,7 +12,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![no_choosing(), no_tie_break()]
 }
 
-/// `w1` without `await ~ flag[nxt]`.
+/// Removes `await ~ flag[nxt]` from step `w1`, so a process ignores that another is choosing.
 fn no_choosing() -> Bug {
     let model = Mutation::new(|model, state, action| match *action {
         Action::W1(_, Some(other)) if other != action.process() => {
@@ -28,7 +28,7 @@ fn no_choosing() -> Bug {
         .killed_by([explored(model, "mutual exclusion")])
 }
 
-/// `w2` with `num[self] <= num[nxt]` in place of the comparison of pairs.
+/// Makes step `w2` test `num[self] <= num[nxt]` instead of comparing (number, process id) pairs.
 fn no_tie_break() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::W2(process) = action else { return None };

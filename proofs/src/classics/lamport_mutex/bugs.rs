@@ -12,7 +12,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![eager_entry(), not_fifo(), tied_requests()]
 }
 
-/// `Enter` without `ack[p] = Proc`: its own confirmation, and that it has asked, are enough.
+/// Removes the guard `ack[p] = Proc` from `Enter`, so a process does not await acknowledgments.
 fn eager_entry() -> Bug {
     let model = Mutation::new(|model, state, action| {
         let &Action::Enter { p } = action else { return None };
@@ -30,8 +30,7 @@ fn eager_entry() -> Bug {
         .killed_by([explored(model, "Mutex")])
 }
 
-/// The first confirmation in a channel is received before the earlier messages, also before a
-/// request that goes first.
+/// Lets an acknowledgment overtake earlier messages in its channel, such as a competing request.
 fn not_fifo() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::ReceiveAck { p, q } = action else { return None };
@@ -58,7 +57,7 @@ fn not_fifo() -> Bug {
         .killed_by([explored(model, "Mutex")])
 }
 
-/// `beats` without the comparison of names: a request also goes before those of its own time.
+/// Removes the tie-break by process id from `beats`, so requests with equal timestamps both win.
 fn tied_requests() -> Bug {
     let model = Mutation::new(|model, state, action| {
         let &Action::Enter { p } = action else { return None };

@@ -1,5 +1,5 @@
-//! The known bugs of Peterson's algorithm. Each breaks a property of the model, and an edge of its
-//! refinement of the abstract lock or a step that is missing there.
+//! The known bugs of Peterson's algorithm. Each mutant violates a property of the model, and fails
+//! the refinement check: it takes a step that the abstract lock forbids, or lacks one of its steps.
 
 use bisim_models::classics::peterson::{Action, Pc, Peterson, State, other};
 use bisim_models::common::Disabled;
@@ -16,7 +16,7 @@ pub(super) fn bugs() -> Vec<Bug> {
 
 const SOURCE: &str = "after Peterson 1981";
 
-/// A bug by which both processes enter.
+/// Completes `bug` with the checks that kill a mutant that violates mutual exclusion.
 fn shares(bug: Known, model: Mutation) -> Bug {
     bug.source(SOURCE).killed_by([
         explored(model.clone(), "mutual exclusion"),
@@ -24,7 +24,7 @@ fn shares(bug: Known, model: Mutation) -> Bug {
     ])
 }
 
-/// A bug by which a process never enters.
+/// Completes `bug` with the checks that kill a mutant that starves a process.
 fn starves(bug: Known, model: Mutation) -> Bug {
     bug.source(SOURCE).killed_by([
         explored(model.clone(), "starvation freedom"),
@@ -32,7 +32,7 @@ fn starves(bug: Known, model: Mutation) -> Bug {
     ])
 }
 
-/// The state in which a process goes on from one label to another, with a change.
+/// Moves `process` from the label `from` to `to`, and applies `change`. Disabled at other labels.
 fn goes_on(
     state: &State,
     process: u8,
@@ -49,7 +49,7 @@ fn goes_on(
     Some(Ok(next))
 }
 
-/// A1 and A2 the other way round.
+/// Swaps steps A1 and A2, so a process gives the turn away before it sets its flag.
 fn turn_before_flag() -> Bug {
     let model = Mutation::new(|_, state, action| match *action {
         Action::A1(process) => goes_on(state, process, (Pc::A1, Pc::A2), |next| {
@@ -67,7 +67,7 @@ fn turn_before_flag() -> Bug {
     )
 }
 
-/// A2 with `turn := self`.
+/// Makes step A2 assign `turn := self` instead of giving the turn away.
 fn turn_to_self() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::A2(process) = action else { return None };
@@ -80,7 +80,7 @@ fn turn_to_self() -> Bug {
     )
 }
 
-/// A4 without its effect.
+/// Makes the exit step A4 leave the process's flag set.
 fn flag_stays_up() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::A4(process) = action else { return None };
@@ -100,7 +100,7 @@ fn store_buffering() -> Bug {
         .cannot_show("The model is sequentially consistent, and there is no implementation here.")
 }
 
-/// A3 without `turn = self`.
+/// Removes `turn = self` from the wait at A3, so a process waits only for the other's flag.
 fn without_turn() -> Bug {
     let model = Mutation::new(|_, state, action| match *action {
         Action::A3(process) if state.c[usize::from(other(process))] => {

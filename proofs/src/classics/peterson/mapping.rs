@@ -1,5 +1,6 @@
-//! The map from Peterson's algorithm to the abstract lock: the instance of `Lock.tla` in
-//! `Peterson.tla`.
+//! Maps Peterson's algorithm to the abstract lock, as `Peterson.tla` instantiates `Lock.tla`. `A0`,
+//! `A3`, `Cs` and `A4` are the lock's `L0`, `L1`, `Cs` and `L2`, while `A1` and `A2` stutter. The
+//! check compares the program counters and whether the lock is free.
 
 use bisim_models::classics::mutual_exclusion::abstract_lock::{self, AbstractLock};
 use bisim_models::classics::peterson::{Action, Pc, Peterson, State, other};
@@ -37,7 +38,7 @@ fn other_goes_first(state: &State, action: &abstract_lock::Action) -> bool {
     let &abstract_lock::Action::L1(process) = action else { return false };
     let (me, rival) = (usize::from(process), usize::from(other(process)));
     let gives_way = match state.pc[me] {
-        // It will give the turn to the other one, which waits for nothing else.
+        // This process has yet to give the turn away, which lets a waiting rival enter first.
         Pc::A1 | Pc::A2 => true,
         Pc::A3 => state.turn == other(process),
         _ => false,
@@ -61,7 +62,7 @@ impl Refinement for PetersonRefinesLock {
         &self.lock
     }
 
-    /// `pc_translation` of the specification. The lock is free when no process has it.
+    /// Maps labels as `pc_translation` in `Peterson.tla` does. The lock is free if no one holds it.
     fn map(&self, state: &Untyped) -> abstract_lock::State {
         let state: &State = state.get();
         let pc = state.pc.map(|pc| match pc {
@@ -74,7 +75,7 @@ impl Refinement for PetersonRefinesLock {
         abstract_lock::State { pc: pc.to_vec(), lock }
     }
 
-    /// The steps on flag and turn are no steps of the lock.
+    /// Returns the abstract lock's actions for a step. Setting the flag or the turn has none.
     fn label(
         &self,
         _: &Untyped,

@@ -10,7 +10,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![writes_beside_readers()]
 }
 
-/// `Write` without `readers = {}`.
+/// Removes the guard `readers = {}` from `Write`, so a writer does not wait for readers.
 fn writes_beside_readers() -> Bug {
     let model = Mutation::new(|_: &ReadersWriters, state, action| {
         let (Some(&(Wants::Write, actor)), Action::ReadOrWrite) =

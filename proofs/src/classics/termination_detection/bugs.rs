@@ -9,7 +9,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![white_sender()]
 }
 
-/// `SendMsg` without its paint.
+/// Makes `SendMsg` activate the receiver without coloring the sender black.
 fn white_sender() -> Bug {
     let model = Mutation::new(|_: &TerminationDetection, state, action| match *action {
         Action::SendMsg { i, j } => Some(TerminationDetection::activate(state, i, j)),

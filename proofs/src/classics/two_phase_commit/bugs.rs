@@ -13,7 +13,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![abort_after_prepared(), commit_before_all_prepared()]
 }
 
-/// `RMChooseToAbort` without its guard.
+/// Weakens the guard of `RMChooseToAbort`, so a prepared resource manager can still abort.
 fn abort_after_prepared() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::RMChooseToAbort(r) = action else { return None };
@@ -36,7 +36,7 @@ fn abort_after_prepared() -> Bug {
         .killed_by([explored(model, "TCConsistent")])
 }
 
-/// `TMCommit` that counts to one less than it should.
+/// Enables `TMCommit` when all resource managers but one have prepared.
 fn commit_before_all_prepared() -> Bug {
     let model = Mutation::new(|_, state, action| {
         if *action != Action::TMCommit {

@@ -22,7 +22,7 @@ fn code<M: Makes>() -> Mutant {
     interleaved::<CounterAlgorithm, Judged<M>>(additions).failing("count")
 }
 
-/// `for i := 0; i < 10; i++ { go c.Inc() }; fmt.Println(c.Value())`: nothing waits.
+/// The bug of the Go program `for i := 0; i < 10; i++ { go c.Inc() }; fmt.Println(c.Value())`.
 fn no_wait_group() -> Bug {
     let model = Mutation::new(|model: &Counter, state, action| match action {
         Action::Wait => Some(Err(Disabled("this program does not wait"))),
@@ -63,8 +63,8 @@ impl Counts for TornCount {
     }
 }
 
-/// `v := c.v; v = v + 1; c.v = v` without a lock: `Inc` is first a read, then a write of the value
-/// read plus one. The memory holds, for each goroutine, one more than the value it has read.
+/// Splits `Inc` into a read and a write, as in `v := c.v; c.v = v + 1` without a lock. The mutant's
+/// `memory` holds each goroutine's `v + 1`, or 0 before its read.
 fn lost_update() -> Bug {
     let model = Mutation::remembering(|model: &Counter, state, action, memory| {
         let &Action::Inc(goroutine) = action else { return None };
@@ -94,7 +94,7 @@ fn lost_update() -> Bug {
         .killed_by([explored(model, "prints the number of increments"), code::<TornCount>()])
 }
 
-/// Returns the result of a look of its own from an addition.
+/// A mutant counter whose `add` returns the result of a separate load.
 struct LooksAgain(<Loom as Runtime>::Word);
 
 impl Makes for LooksAgain {

@@ -1,5 +1,5 @@
-//! The model's program, written with the shipped wait group and the shipped counters, under
-//! shuttle. Each call of the program is one step of the model.
+//! Runs the model's Go program with the library's wait group and counters, under shuttle. Each
+//! `Statement` maps to the action of the same name, and the check compares the printed counts.
 
 use bisim_models::common::Spec as _;
 use bisim_models::counter::{Action, Counter, Main, State};
@@ -21,7 +21,7 @@ pub(super) enum Statement {
     Print,
 }
 
-/// The program, from the point at which it has started all goroutines.
+/// The conformance check of the Go program. It begins after all goroutines have been started.
 pub(super) struct Program;
 
 impl Algorithm for Program {
@@ -89,13 +89,13 @@ impl<const WAITS: bool> System<Program> for Counting<WAITS> {
         [0; 3]
     }
 
-    /// The mapping has compared the output.
+    /// Checks nothing, because `ProgramMapping` has already compared the printed counts.
     fn end(self, _: &[(Statement, [u64; 3])]) -> Result<(), String> {
         Ok(())
     }
 }
 
-/// A goroutine is done when it begins to say so. The other statements take their step at their end.
+/// The mapping that takes `Done` when its call begins, and any other action when its call returns.
 #[derive(Default)]
 pub(super) struct ProgramMapping;
 

@@ -1,5 +1,5 @@
-//! The shipped counters of one number as systems under test, and the scenarios that are run on
-//! them under loom. A load may be stale there, so they are judged by the results of their calls.
+//! The atomic, bounded and locked counters as systems under test, and their scenarios for loom.
+//! loom lets a load return a stale value, so only the results of the calls are checked.
 
 use std::marker::PhantomData;
 
@@ -68,7 +68,7 @@ impl Algorithm for CounterAlgorithm {
     }
 
     fn groups(quick: bool) -> Vec<Group<Self>> {
-        // A lock makes all interleavings too many.
+        // Bound the preemptions for the locked counters, which have too many interleavings.
         let locked = if quick { 1 } else { 2 };
         vec![
             group("AtomicCounter", Kind::AtomicCounter, quick),
@@ -89,7 +89,7 @@ impl Algorithm for CounterAlgorithm {
     }
 }
 
-/// Additions and looks of two threads, and additions of three.
+/// Returns the scenarios of two or three threads for a counter, or only the first if `quick`.
 fn group(name: &'static str, kind: Kind, quick: bool) -> Group<CounterAlgorithm> {
     let mut scenarios = if kind == Kind::Place {
         vec![
@@ -184,7 +184,7 @@ impl Makes for Shipped {
 /// return 1, 2, 3 and so on, once each. A thread must never read less than it has seen before.
 pub struct Judged<M> {
     counter: Box<dyn Counts>,
-    /// Memory that a place protects.
+    /// The number of successful `Enter` calls. Only the counter, used as a lock, protects it.
     entered: <Loom as Runtime>::Plain,
     made_by: PhantomData<M>,
 }

@@ -10,7 +10,7 @@ use crate::counter::gossip::GossipNodes;
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
 
-/// A node without rights decrements as if the other one of the two had passed its own on.
+/// Returns a mutant in which a node with no escrow share decrements by taking its peer's share.
 fn borrowing() -> NodeMutation<Replica<code::EscrowCounter>> {
     NodeMutation::on_event(|node: &Replica<code::EscrowCounter>, event| {
         let (to, mut copy) = (node.id(), node.counter().clone());

@@ -26,7 +26,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// A model in which node `to` merges the copy of node `from` in another way.
+/// Returns a mutant model in which gossip combines two replicas' states with `merge`.
 fn merging(merge: fn(&mut model::GCounter, &model::GCounter)) -> Mutation<Gossip<model::GCounter>> {
     Mutation::new(move |_, state: &State<model::GCounter>, action| {
         let Action::Gossip { from, to } = *action else { return None };
@@ -36,7 +36,7 @@ fn merging(merge: fn(&mut model::GCounter, &model::GCounter)) -> Mutation<Gossip
     })
 }
 
-/// The shipped counter with these counts for the two explored nodes.
+/// Returns a `GCounter` in which nodes 0 and 1 each have the count `count(node)`.
 fn counts(count: impl Fn(NodeId) -> u64) -> GCounter {
     let mut counts = GCounter::default();
     for node in [NodeId(0), NodeId(1)] {

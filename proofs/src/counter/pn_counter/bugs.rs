@@ -11,7 +11,7 @@ use crate::counter::gossip::GossipNodes;
 use crate::evidence::{Bug, explored, known};
 use crate::refinement::Failure;
 
-/// A decrement writes a lower count of increments, which the merge then loses.
+/// Returns a mutant in which a decrement lowers the increment count, so that a merge undoes it.
 fn lowering() -> NodeMutation<Replica<code::PnCounter>> {
     NodeMutation::on_effects(|node: &Replica<code::PnCounter>, event, effects, _| {
         let Event::Request(Request::Update(Update::Decrement(amount))) = *event else { return };

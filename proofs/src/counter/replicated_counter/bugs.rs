@@ -21,8 +21,8 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![counts_retry_twice(), changed_since(), error_means_unchanged(), damage_reads_zero()]
 }
 
-/// The client does not look for its add. It asks again if the store says that the counter has
-/// changed. The memory holds, for each client, whether the latest answer says so.
+/// The mutant retries whenever the counter has changed, even if its own add changed it. `memory`
+/// has one bit per client, set if the store's latest response to it reported a change.
 fn counts_retry_twice() -> Bug {
     let model =
         Mutation::remembering(|model: &ReplicatedCounter, state, action, memory| match *action {
@@ -86,7 +86,7 @@ fn changed_since() -> Bug {
         ])
 }
 
-/// After an error, the user hears that the add before is the last one that counts.
+/// After an error, the mutant replies with the previous add, as if the current one had failed.
 fn error_means_unchanged() -> Bug {
     let code = Code::on_effects(|node, event, effects, steps| {
         (CounterNodes::passing_on().effects)(node, event, effects, steps);

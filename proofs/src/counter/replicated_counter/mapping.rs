@@ -1,4 +1,6 @@
-//! The map from clients and their store to the model `replicated-counter`.
+//! Maps the counter's clients and their store to the model `replicated-counter`. A client takes
+//! `Begin` when it starts an add and `Learn` at a response, and the store's transaction is
+//! `Execute`. The check compares the stored keys, the clients' states and the sent messages.
 //!
 //! The store's first revision is 1, and the first change of the counter makes revision 2, which is
 //! 1 in the model. The map reads the keys as a client does.
@@ -153,7 +155,7 @@ impl NodeMapping for CounterNodes {
 }
 
 impl Counts for CounterNodes {
-    /// The count is the number of adds, each once.
+    /// Returns whether the stored count equals the number of adds that the store has recorded.
     fn follows(_: &((), Store), (_, store): &((), Store)) -> bool {
         let last = store.keys().filter_map(|kv| Added::parse(&kv.value));
         u64::try_from(look(store, 0).value) == Ok(last.map(|last| last.number).sum())
@@ -178,7 +180,7 @@ impl Note<Message> for model::Message {
     }
 }
 
-/// The model's message for a request of a client.
+/// Converts a client's request to the model's `Add` message, or returns `None` if it is no add.
 fn add_of(NodeId(client): NodeId, request: &Request) -> Option<model::Message> {
     let Request::Operation(Operation::Txn(Txn { compare, success, .. })) = request else {
         return None;
@@ -200,7 +202,7 @@ fn added(Added { number, value }: Added) -> model::Added {
     model::Added { number: small(number), value: small(value) }
 }
 
-/// A key that does not exist has revision 0, in the store and in the model.
+/// Converts a store revision to the model's, which is 1 less. A missing key has 0 in both.
 fn number(Revision(number): Revision) -> u8 {
     small(number.saturating_sub(1))
 }

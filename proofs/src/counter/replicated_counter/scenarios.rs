@@ -1,7 +1,7 @@
 //! Clients with large amounts and numbers, and with damaged responses, in lockstep with the model.
 //!
-//! An add of 1 in the model stands for an add of one unit, and the count wraps around. The numbers
-//! of the adds start just below a new digit, or near the end of a word.
+//! An add of 1 in the model stands for an add of one unit, and the count wraps around. The adds'
+//! sequence numbers start at 1, or just below a power of ten, `u32::MAX` or `u64::MAX`.
 
 use bisim::counter::replicated_counter::{Add, Added, Client, Ignored, Retry, Seen, count, read};
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol as _};
@@ -17,12 +17,12 @@ use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 const NAME: &str = "counter";
 const CLIENTS: u8 = 2;
 const STORE: NodeId = NodeId(CLIENTS as u32);
-/// The most adds of a client.
+/// The maximum number of adds per client.
 const ADDS: u8 = 100;
-/// The numbers before the first add of a client.
+/// The sequence numbers after which a client may start to number its adds.
 const STARTS: [u64; 5] = [0, 7, 997, u32::MAX as u64 - 2, u64::MAX - ADDS as u64];
 
-/// Values that are neither a count nor a marker.
+/// Corrupt stored values, which parse neither as a count nor as the record of a client's last add.
 const DAMAGED: [&[u8]; 9] = [
     b"",
     b"many",
@@ -35,7 +35,7 @@ const DAMAGED: [&[u8]; 9] = [
     b"18446744073709551616 1",
 ];
 
-/// The check of every operation.
+/// The name of the check that follows every operation.
 pub(super) const SAME: &str = "the clients and the count are the model's";
 
 /// An operation of one client.
@@ -57,7 +57,7 @@ enum What {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 enum Fault {
     Lost,
-    /// The counter's key, or else the marker, holds one of [`DAMAGED`].
+    /// The response has one of [`DAMAGED`] as the count if `counter`, or else in its last key.
     Damaged {
         counter: bool,
         value: u8,
@@ -66,29 +66,29 @@ enum Fault {
     Error,
     /// The response is that of another kind of request.
     Foreign,
-    /// The response is that of a transaction with so many puts, and no reads.
+    /// The response holds the results of this number of puts, and no reads.
     Puts(u8),
-    /// The response shows no keys at a later revision.
+    /// The response has a later revision and no keys, as if the counter had been deleted.
     Deleted,
 }
 
-/// A bug of the clients: the count that they read in the value of the counter's key.
+/// A mutant's parser, which converts the counter's stored value to a count.
 pub(super) type Misreading = fn(&[u8]) -> i64;
 
 /// The clients, their store, and the model.
 pub(super) struct Values {
     clients: Vec<Client>,
-    /// The adds of each client that have a reply.
+    /// The number of adds that each client has completed.
     replied: [u8; CLIENTS as usize],
     store: Store,
     /// The amount that 1 in the model stands for.
     unit: i64,
-    /// The number that 0 in the model stands for.
+    /// The offset from the model's sequence numbers of adds to those of the code.
     start: u64,
     bug: Option<Misreading>,
     model: ReplicatedCounter,
     state: State,
-    /// The classes of the model's steps in this operation.
+    /// The kinds of action that the model took in this operation, as indices, for coverage.
     taken: Vec<usize>,
 }
 
@@ -114,7 +114,7 @@ fn faulty(mut response: Response, fault: Fault, seen: Seen) -> (Result<Response,
         Fault::Foreign => response.answer = Answer::Put,
         Fault::Puts(puts) => *answers = vec![Answer::Put; puts.into()],
         Fault::Damaged { counter, value } => {
-            // The counter exists, but the marker may not.
+            // The first key is the counter. The last is the client's last add, if it has one.
             let mut keys = keys.flatten();
             if let Some(key) = if counter { keys.next() } else { keys.last() } {
                 key.value = DAMAGED[usize::from(value) % DAMAGED.len()].to_vec().into();
@@ -147,8 +147,8 @@ impl Values {
         Added { number: self.start + u64::from(added.number), value: self.amount(added.value) }
     }
 
-    /// Gives a client an event, and compares it with the model, which has taken its steps. Returns
-    /// the request that the client sends.
+    /// Delivers `event` to a client, and compares the client with the already updated model. If
+    /// `reason` is set, the client must ignore the event. Returns the request that it sends.
     fn give(
         &mut self,
         client: usize,
@@ -178,7 +178,7 @@ impl Values {
         Ok(sent)
     }
 
-    /// Makes the client send its request, for a new add or again.
+    /// Makes a client begin its next add or retry its pending one, and returns its request.
     fn ask(&mut self, client: u8) -> Result<Option<Request>, Failed> {
         let index = usize::from(client);
         let number = self.replied[index] + 1;

@@ -16,12 +16,12 @@ pub(super) fn theorem() -> Theorem {
     )
 }
 
-/// An answer as a tuple of the relations `answer` and `seen`.
+/// Converts a response to a tuple of the specification's relations `answer` and `seen`.
 fn tuple(client: Client, seen: Seen) -> [usize; 4] {
     [client, seen.revision, seen.value, seen.last.map_or(0, |last| last.number)].map(usize::from)
 }
 
-/// A client that still works on an add asks the store for it.
+/// Fires the specification's transition `ask` if the client has a pending add.
 fn ask(next: &State, client: Client, shadow: &mut Shadow<'_>) -> Checked {
     let memory = next.clients[usize::from(client)];
     let Some(add) = memory.adding else { return Ok(()) };
@@ -29,7 +29,7 @@ fn ask(next: &State, client: Client, shadow: &mut Shadow<'_>) -> Checked {
     shadow.fire("ask", elements![client, revision, value, last, add, value + 1])
 }
 
-/// The initial shadow. A request at the last revision asks for a value beyond it.
+/// Returns the specification's initial state. A request's count can exceed the last revision by 1.
 fn start(spec: &Specification, bounds: [u8; 3]) -> Result<Shadow<'_>, String> {
     let [clients, adds, revision] = bounds.map(usize::from);
     let sizes = [

@@ -1,4 +1,4 @@
-//! The known bugs of counters of one number. Each mutant of the code wraps a shipped counter.
+//! The known bugs of the shared counters. Each mutant of the code wraps a counter of the library.
 
 mod steps;
 
@@ -23,7 +23,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// A counter whose calls pass through a function.
+/// A counter whose calls the function `F` intercepts, to seed a bug.
 struct Wrapped<F>(Box<dyn Counter>, F);
 
 impl<F: Fn(&dyn Counter, Call) -> Reply + Send + Sync> Counter for Wrapped<F> {

@@ -1,4 +1,4 @@
-//! The counters of one number: atomic, bounded, locked, and owned by an actor.
+//! The checks of the shared counters: atomic, bounded, locked, and owned by an actor.
 
 mod bugs;
 mod mapping;

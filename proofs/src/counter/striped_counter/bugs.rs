@@ -18,7 +18,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![torn_add(), claimed_linearizable(), missed_stripe(), stripe_read_twice()]
 }
 
-/// Adds by a look and a store.
+/// A mutant counter that adds with a separate load and store.
 #[derive(Debug)]
 struct TornAdd(<Loom as Runtime>::Word);
 
@@ -65,7 +65,7 @@ fn claimed_linearizable() -> Bug {
         )
 }
 
-/// The production build with another sum.
+/// Returns a mutant that reads the production counter with the faulty function `sum`.
 fn summing(sum: fn(&bisim::counter::StripedCounter) -> u64) -> Mutant {
     Sequences::<Production>::mutant(sum, SUM)
 }

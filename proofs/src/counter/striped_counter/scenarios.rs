@@ -1,8 +1,8 @@
 //! The shipped striped counter as a system under test, and the scenarios that are run on it.
 //!
-//! Each addition is of a power of two of its own, as in the model, so that a sum shows the
-//! additions that it has counted. A look uses relaxed loads, which under loom may see old values:
-//! there it is judged by its sum. Under shuttle each load is a step of the model.
+//! Each addition adds a distinct power of two, as in the model, so a sum shows which additions it
+//! includes. A sum uses relaxed loads, which may be stale under loom, so loom checks only its
+//! result. Under shuttle each load is a step of the model.
 
 use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;
@@ -18,11 +18,11 @@ use crate::threads::{
 
 use Call::{Get, Increment};
 
-/// The most additions of a thread.
+/// The maximum number of additions per thread.
 const EACH: usize = 2;
-/// The most threads.
+/// The maximum number of threads in a scenario.
 const THREADS: usize = 4;
-/// The stripes of the shipped counter under an explorer.
+/// The number of stripes that the counter has under loom and shuttle.
 const STRIPES: usize = 2;
 
 impl Algorithm for StripedAlgorithm {
@@ -43,7 +43,7 @@ impl Algorithm for StripedAlgorithm {
         vec![("threads", threads), ("stripes", STRIPES), ("increments", EACH)]
     }
 
-    /// The model's looks are between the additions, so that most of its steps are not taken here.
+    /// Does not require every model step to be covered, since only additions are mapped under loom.
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let two = vec![
             Scenario::new([&[Increment], &[Increment]]),
@@ -76,7 +76,7 @@ impl Algorithm for StripedAlgorithm {
     }
 }
 
-/// Looks beside additions, also of the thread that looks.
+/// Returns scenarios that read the sum during other threads' additions, or after their own.
 fn looks() -> Group<StripedAlgorithm> {
     let scenarios = vec![
         Scenario::new([&[Get, Get], &[Increment, Increment]]),
@@ -121,9 +121,9 @@ shipped!(bisim_loom Loom bisim_shuttle Shuttle);
 #[derive(Debug, Default)]
 pub struct PowersOfTwo<C> {
     counter: C,
-    /// The additions of each thread that have ended.
+    /// For each thread, the bit set of its completed additions.
     ended: [AtomicU32; THREADS],
-    /// All additions that have begun.
+    /// The bit set of all additions that have begun.
     begun: AtomicU32,
 }
 
@@ -143,7 +143,7 @@ impl<C: Stripes> System<StripedAlgorithm> for PowersOfTwo<C> {
             self.ended[thread].fetch_or(addition, Relaxed);
             return 0;
         }
-        // The thread must see its own additions. Nothing orders it after those of the others.
+        // The sum must include this thread's additions. It may miss those of other threads.
         let before = self.ended[thread].load(Relaxed);
         let sum = self.counter.sum() as u32;
         let begun = self.begun.load(Relaxed);

@@ -6,7 +6,7 @@ use proptest::sample::select;
 
 use crate::sequences::{Bounds, bounds};
 
-/// The most balls.
+/// The maximum number of balls (keys or requests).
 pub(super) const BALLS: u8 = 12;
 
 pub(super) const SAMPLED: &str = "2 to 5 bins of 1 to 3 points, 12 keys or requests, factor 1 to \
@@ -17,7 +17,7 @@ pub(super) fn bin_name(bin: u8) -> String {
 }
 
 pub(super) fn ball_name(ball: u8) -> String {
-    // Two digits: the names have the order of the numbers.
+    // Pad to two digits, so that the names sort in numeric order.
     format!("ball {ball:02}")
 }
 

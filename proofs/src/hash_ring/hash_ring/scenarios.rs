@@ -61,27 +61,27 @@ pub(super) fn sampled_operations() -> impl Strategy<Value = Operation> {
     ]
 }
 
-/// The members as another process knows them: names and weights.
+/// The name and the weight of each member of a ring.
 pub(super) type Members = Vec<(String, u32)>;
 
-/// A ring, shipped or with a bug.
+/// A hash ring under test: the implementation, or a mutant.
 pub(super) trait Adapter {
-    /// Makes a node a member with this weight. Returns the weight that it had if it was one.
+    /// Adds a node or changes its weight. Returns its previous weight, if it was a member.
     fn set(&mut self, name: &str, weight: u32) -> Option<u32>;
 
     /// Removes a node. Returns the weight that it had if it was a member.
     fn remove(&mut self, name: &str) -> Option<u32>;
 
-    /// The owner of a key.
+    /// Returns the node that owns `key`.
     fn owner(&self, key: &[u8]) -> Option<String>;
 
-    /// All nodes with points that follow a key.
+    /// Returns the preference list of `key`: the distinct nodes that follow it on the ring.
     fn preference(&self, key: &[u8]) -> Vec<String>;
 
-    /// The points in the order of the ring.
+    /// Returns each point's hash, node and replica number, in ring order.
     fn points(&self) -> Vec<(u64, String, u32)>;
 
-    /// The ring that another process builds of the same members, all at once and in this order.
+    /// Builds a new ring from `members` in the given order, as another process would.
     fn elsewhere(&self, members: &Members) -> Box<dyn Adapter>;
 }
 
@@ -110,7 +110,7 @@ impl Adapter for HashRing<String, Truncated> {
         let mut ring = Self::with(*self.hash(), self.virtual_nodes());
         let members = members.iter().cloned().map(|(name, weight)| Member { name, weight });
         ring.change(members.map(Change::Set)).expect("the ring is small");
-        // The other process has read it from a snapshot.
+        // Round-trip the ring through JSON, as if the other process had loaded a snapshot.
         let text = serde_json::to_string(&ring).expect("a ring has string keys only");
         let read: Self = serde_json::from_str(&text).expect("a ring can read its own snapshot");
         Box::new(read)

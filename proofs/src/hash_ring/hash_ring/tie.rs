@@ -13,8 +13,8 @@ pub(super) fn theorem() -> Theorem {
     Theorem::new::<HashRing>(include_str!("specification.pyv"), run)
 }
 
-/// Runs random operations on the shipped ring beside its model, and follows the changes. The keys
-/// of its look-ups have 64 bits, which is too many for a sort.
+/// Runs random operations on the ring and its model, and replays the membership changes in the
+/// specification. It skips lookups, because the specification cannot enumerate 64-bit keys.
 fn run(spec: &Specification, seed: u64) -> Result<u64, Divergence> {
     let operations = proptest::collection::vec(Ring::operations(), 40);
     let (bounds, operations) = runs::draw(&(Ring::bounds(), operations), seed);
@@ -71,7 +71,7 @@ impl Tie for HashRing {
             }
             Action::RemoveNode { node } => shadow.fire("change", &[node.into(), 0]),
             Action::LookUp { key, node: Some(node) } => {
-                // The answer names a node. The specification checks that node's nearest point.
+                // The model's lookup returns a node, but the specification needs its nearest point.
                 let own = state.ring.iter().filter(|point| point.node == node);
                 let nearest = own.min_by_key(|point| (point.slot < key, **point));
                 let point = points(self, state).iter().position(|point| Some(point) == nearest);

@@ -1,4 +1,6 @@
-//! The map from the steps of the shipped lock to those of the model.
+//! Maps the actor lock's channel operations to the model's actions. A client's send is `Ask` or
+//! `Leave`, the actor's receive is `Serve`, and the return of a reply to the caller is `Hear`. The
+//! check compares the number of queued requests, and each reply.
 
 use bisim_models::lock::actor_lock::{Action, Client, Request};
 
@@ -14,15 +16,15 @@ pub struct ActorLockAlgorithm;
 /// when its call returns. The actor serves a request in one step, when it receives the request.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ActorLockMapping {
-    /// True if a client has handed the owner a request that it has not yet received.
+    /// Whether a client has passed a request directly to the blocked actor, which has yet to wake.
     handed: bool,
-    /// True if the last step of the owner was to receive such a request.
+    /// Whether the actor's last step was to wake up with a directly passed request.
     received: bool,
 }
 
 type Place<'a> = At<'a, ActorLockAlgorithm>;
 
-/// Returns whether a step is one of the owner, whose thread comes after those of the clients.
+/// Returns whether the actor takes this step. Its thread is numbered after the clients' threads.
 fn is_owner(at: &Place<'_>) -> bool {
     at.thread == at.scenario.threads()
 }
@@ -52,7 +54,7 @@ impl Mapping<ActorLockAlgorithm> for ActorLockMapping {
         let all_gone = state.clients.iter().all(|client| *client == Client::Gone);
         let queue_agrees = || match noted.seen.map(|seen| seen.buffered + usize::from(self.handed))
         {
-            // A request that was handed over is not in the buffer.
+            // The count includes a request that bypassed the buffer because the actor was waiting.
             Some(code) if code != waiting => {
                 Err(format!("{code} requests wait, in the model {waiting}"))
             }
@@ -61,7 +63,7 @@ impl Mapping<ActorLockAlgorithm> for ActorLockMapping {
         if is_owner(at) {
             return match noted.step {
                 Take | WaitToReceive { timed: false } => queue_agrees(),
-                // The owner answers, and drops its end of the channel for the answer.
+                // The actor sends a reply or drops the reply channel. The model takes no step.
                 Put | Hand | Close => Ok(()),
                 Return if self.received => Ok(()),
                 Return | Drained if all_gone && waiting == 0 && state.holder.is_none() => Ok(()),
@@ -72,7 +74,7 @@ impl Mapping<ActorLockAlgorithm> for ActorLockMapping {
         let asks = call.request != Request::Leave;
         match noted.step {
             Put | Hand => queue_agrees(),
-            // The only receiver of the answers has the answer that was sent to it.
+            // The client receives its reply, so the model must have served its request.
             Take | Return if asks => match state.clients[usize::from(call.client)] {
                 Client::Answered { .. } => Ok(()),
                 model => Err(format!("the client has a reply, in the model it is {model:?}")),

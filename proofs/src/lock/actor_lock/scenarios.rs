@@ -35,7 +35,7 @@ impl Algorithm for ActorLockAlgorithm {
     type Model = ActorLock;
     type Setup = ();
     type Call = Call;
-    /// The answer; true for a client that leaves.
+    /// The actor's reply, or `true` for `Leave`.
     type Outcome = bool;
     type Step = Noted;
     type Mapping = ActorLockMapping;
@@ -54,8 +54,8 @@ impl Algorithm for ActorLockAlgorithm {
         threads.chain(["owner".to_owned()]).collect()
     }
 
-    /// All interleavings of two clients and the owner would be millions. In a hurry, one client
-    /// shows how a request and its answer meet, and two show how the lock changes hands.
+    /// Bounds the preemptions, because two clients and the actor have millions of interleavings. A
+    /// quick run checks request and reply with one client, and the lock's handover with two.
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let pair = Group::new("a pair", vec![clients([&[Acquire], &[Acquire]])]);
         if quick {
@@ -89,8 +89,8 @@ impl Algorithm for ActorLockAlgorithm {
         }
     }
 
-    /// In the model a client may also leave while it waits for an answer. In the code it waits
-    /// within its call.
+    /// Returns whether `call` can begin with `action`. The model also lets a client leave while it
+    /// awaits a reply. The code cannot do that, because the client blocks inside its call.
     fn is_first(call: Call, state: &State, action: &Action) -> bool {
         match *action {
             Action::Ask { request, .. } => call.request == request,
@@ -124,7 +124,7 @@ fn scenario(requests: &[Vec<Request>]) -> Scenario<Call> {
     Scenario { setup: (), calls: calls.collect() }
 }
 
-/// One thread that plays all clients: it makes their calls one after the other.
+/// Returns a scenario in which a single thread makes the calls of all clients in sequence.
 fn in_turn_of(clients: u8, calls: &[(u8, Request)]) -> Scenario<Call> {
     let ends = (0..clients).map(|client| (client, Leave));
     let mut left = vec![false; clients.into()];
@@ -173,7 +173,7 @@ shipped!(bisim_loom bisim_shuttle);
 
 /// A system under test whose clients increment a non-atomic counter each time they get the lock.
 pub struct Locked<R: Runtime, C> {
-    /// Each client is used by one thread alone, until it leaves.
+    /// The clients, each used by only one thread. An entry is `None` once its client has left.
     clients: Vec<Mutex<Option<C>>>,
     count: R::Plain,
 }

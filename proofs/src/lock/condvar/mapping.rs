@@ -1,4 +1,8 @@
-//! The map from the steps of the shipped condition variable to those of the model.
+//! Maps the atomic operations of a monitor to the actions of the model `condvar`.
+//!
+//! Operations on the mutex are `Lock` and `Unlock`, on the tokens `Give` and `Take`, and on the
+//! waiter count `Peek`, `Enqueue`, `Choose` and `Withdraw`. The other actions use a waiter's futex
+//! word. The check compares these values, the sleeping threads and each call's result.
 
 use bisim_models::lock::condvar::{Action, Pc, State, Word};
 use serde::{Deserialize, Serialize};
@@ -11,11 +15,11 @@ use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 pub(crate) enum Call {
     /// Takes a token, with `wait` in a loop.
     Take,
-    /// The same with `wait_while`.
+    /// Takes a token, with `wait_while`.
     TakeWhile,
-    /// The same with `wait_for`. It gives up at the first time-out, also beside a token.
+    /// Takes a token, with `wait_for`. Gives up at the first time-out, even if a token is there.
     TimedTake,
-    /// The same with `wait_while_for`, which tests once more after a time-out.
+    /// Takes a token, with `wait_while_for`, which tests for a token once more after a time-out.
     TimedTakeWhile,
     /// Adds a token, and calls `notify_one`.
     Give,
@@ -24,7 +28,7 @@ pub(crate) enum Call {
 }
 
 impl Call {
-    /// The tokens that it adds.
+    /// Returns the number of tokens that the call adds.
     pub(super) fn tokens(self) -> u32 {
         match self {
             Self::Take | Self::TakeWhile | Self::TimedTake | Self::TimedTakeWhile => 0,
@@ -33,7 +37,7 @@ impl Call {
         }
     }
 
-    /// Returns whether its waits have a deadline.
+    /// Returns whether the call waits with a deadline.
     pub(super) fn is_timed(self) -> bool {
         matches!(self, Self::TimedTake | Self::TimedTakeWhile)
     }
@@ -48,39 +52,39 @@ pub(crate) enum Outcome {
     Notified(usize),
 }
 
-/// The condition variable, compared with its model. In each scenario every call can end.
+/// The conformance check of the condition variable. No scenario leaves a call blocked forever.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct CondvarAlgorithm;
 
-/// The words of a monitor, in the order in which it makes them. Each wait makes one more.
+/// The indices of the monitor's atomics, in creation order. Each wait creates one more atomic.
 const TOKENS: usize = 0;
 const MUTEX: usize = 1;
 const WAITING: usize = 2;
 const QUEUE_LOCK: usize = 3;
 const FIRST_WAIT: usize = 4;
 
-/// The model's values of a waiter's word, by the code's.
+/// The model's states of a waiter's futex word, indexed by the word's value in the code.
 const WORDS: [Word; 3] = [Word::Awake, Word::Asleep, Word::Signalled];
 
 const NO_SUCH_STEP: &str = "the model has no such step";
 
 /// The mapping from `impls/src/lock/condvar` to `models/src/lock/condvar.rs`.
 ///
-/// Each critical section of the queue changes the count of waiters once, if only by 0, and that
-/// change is its action. Of the mutex the model sees only the steps that take and free it.
+/// Each critical section of the wait queue writes the waiter count once, possibly unchanged, and
+/// that write maps to the section's action. Only locking and unlocking the user's mutex are mapped.
 #[derive(Debug, Default)]
 pub(crate) struct CondvarMapping {
-    /// The thread of each wait so far. A waiter makes its word and joins the queue under the mutex,
-    /// so this is also the order of the words.
+    /// The thread of each wait so far. A waiter creates its futex word and joins the queue under
+    /// the mutex, so entry `i` owns the atomic with index `FIRST_WAIT + i`.
     waits: Vec<u8>,
-    /// The thread of each signal in the calls that have not ended.
+    /// The notifiers whose calls are in progress, each listed once per waiter that it signalled.
     signals: Vec<usize>,
     /// The threads that have taken a token in their current call.
     takers: Vec<usize>,
 }
 
 impl CondvarMapping {
-    /// The thread that has made the word of a wait.
+    /// Returns the thread that waits on the futex word with index `object`.
     fn waiter(&self, object: usize) -> Result<u8, String> {
         let waiter = self.waits.get(object - FIRST_WAIT);
         waiter.copied().ok_or_else(|| "the word belongs to no wait".to_owned())
@@ -134,7 +138,7 @@ fn extract(threads: &mut Vec<usize>, thread: usize) -> usize {
 }
 
 impl Mapping<CondvarAlgorithm> for CondvarMapping {
-    /// A notifier reads the count of waiters without a lock.
+    /// Loads map to actions too, because a notifier reads the waiter count without a lock.
     const LOADS: bool = true;
 
     fn actions(
@@ -168,7 +172,7 @@ impl Mapping<CondvarAlgorithm> for CondvarMapping {
             WAITING => same("the waiters are", step.word as usize, at.state.queue.len()),
             QUEUE_LOCK => Ok(()),
             object => {
-                // A late wake-up may find the thread asleep in a later wait.
+                // A delayed wake may target the word of a finished wait, which has no sleeper.
                 let waiter = self.waiter(object)?;
                 let is_latest = !self.waits[object - FIRST_WAIT + 1..].contains(&waiter);
                 let sleeps = is_latest && at.state.thread(waiter).pc == Pc::Sleeping;

@@ -88,8 +88,8 @@ pub(super) fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// Nodes with a bug, killed where they no longer refine the model. The store changes so often
-/// before the bug shows.
+/// Returns an exhaustive and a sampled refinement check of `bug`, which must both fail with
+/// `check`. `changes` bounds the store's revisions in the exhaustive one.
 fn nodes(bug: Code, changes: u32, check: Failure) -> [Mutant; 2] {
     let scope = Bounds { max: changes, ..SMALL }.params();
     [
@@ -98,7 +98,7 @@ fn nodes(bug: Code, changes: u32, check: Failure) -> [Mutant; 2] {
     ]
 }
 
-/// The resource with another rule than "no token smaller than one before".
+/// Returns a mutant model whose resource accepts a write if `rule(token, fence)` holds.
 fn accepting(rule: fn(u8, u8) -> bool) -> Mutation<LeaseLock> {
     Mutation::new(move |_: &LeaseLock, state: &State, action| {
         let Action::Accept { token } = *action else { return None };
@@ -137,7 +137,7 @@ fn unfenced() -> Bug {
         )
 }
 
-/// The transaction of a write to the resource.
+/// Returns the transaction in `message` if it is a fenced write to the resource.
 fn fenced_in(message: &mut Message) -> Option<&mut Txn> {
     txn_in(message).filter(|txn| txn.compare.iter().any(|of| of.relation == Relation::Less))
 }
@@ -163,7 +163,7 @@ fn refuses_only_the_last() -> Bug {
         ])
 }
 
-/// In the model the store forgets its revision whenever no client waits for the lock.
+/// The mutant model restarts the tokens at 1 whenever a client joins an empty queue.
 fn tokens_begin_again() -> Bug {
     let model = Mutation::new(|model: &LeaseLock, state: &State, action| match action {
         Action::Acquire { .. } if state.queue.is_empty() => {
@@ -235,7 +235,7 @@ fn youngest_key_holds() -> Bug {
 
 const TWO_HOLDERS: &str = "two clients hold the lock";
 
-/// A client believes in its lease for so many milliseconds, not for 800.
+/// Returns a timer's duration in microseconds, with `MILLISECONDS` instead of 800 ms for a lease.
 fn believing<const MILLISECONDS: u64>(timer: &Role<Timer, LeaseId>, usual: u64) -> u64 {
     match timer {
         Role::Client(Timer::Lease(_)) => MILLISECONDS * 1_000,
@@ -250,7 +250,7 @@ fn counts_from_the_answer() -> Bug {
             _ => None,
         });
         let renewed: Vec<_> = renewed.collect();
-        // A client that gives its lease up cancels both timers.
+        // A confirmed renewal cancels one lease timer, whereas giving up the lease cancels both.
         if let [side] = renewed[..] {
             effects.push(Effect::Arm(Role::Client(Timer::Lease(side))));
         }
@@ -311,7 +311,7 @@ fn error_means_unchanged() -> Bug {
         .killed_by([edges, schedules, simulated::<SimulatedLock>(code, "reported as refused")])
 }
 
-/// The value of a fence, with a write number of at least so many digits.
+/// Returns a fence's value with its write number zero-padded to `digits` digits.
 fn padded(value: &Bytes, digits: usize) -> Bytes {
     let text = String::from_utf8_lossy(value);
     let (token, number) = text.split_once(' ').expect("a fence holds a token and a number");
@@ -346,7 +346,7 @@ fn pad(answer: &mut Answer) {
     }
 }
 
-/// The store sees the numbers without their zeros, and the client still knows its own writes.
+/// The mutant unpads requests and pads responses again, so a client still recognizes its writes.
 fn unpadded_write_number() -> Bug {
     let sending = Code::on_sending(|_, message| fenced_in(message).into_iter().for_each(unpad));
     let arrival = |_: &_, _, message: &mut Message| {

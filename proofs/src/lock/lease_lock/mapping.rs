@@ -1,4 +1,9 @@
-//! The map from clients and their store to the model `lease-lock`.
+//! Maps the lock's clients and their store to the model `lease-lock`.
+//!
+//! A client's steps are `Hold`, `Write` and `Stop`. The store takes `Acquire` when it creates a
+//! client's key, `Grant` when it reports that key as the oldest, `Accept` when it applies a write,
+//! and `Expire` when a key's lease ends. The check compares the revision, the queue, the held
+//! tokens, the fence and the sent messages, and validates each reply.
 //!
 //! The store's first revision is 1, and the model's is 0. Client `i` uses lease `i + 1`.
 
@@ -25,7 +30,7 @@ pub(super) const NAME: &str = "lock";
 /// The key that holds the resource's greatest token.
 pub(super) const FENCE: &str = "fence";
 
-/// The cluster that is explored first. It takes seconds.
+/// The bounds of the first exhaustive search, which takes seconds.
 pub(super) const SMALL: Bounds = Bounds { max: 3, calls: 3, ..Bounds::SMALL };
 
 /// The refinement mapping from the lock's clients and their store to the model `lease-lock`.
@@ -121,7 +126,7 @@ impl NodeMapping for LeaseLockNodes {
                 holding() == Some(token)
                     && (fence() >= Some(token) || nodes.scope().reuses_call_ids(after))
             }
-            // The store refuses none of these writes.
+            // All writes here are valid, so only a reused call id can explain a refusal.
             Role::Client(Reply::Refused(_)) => {
                 holding().is_some() && nodes.scope().reuses_call_ids(after)
             }
@@ -184,18 +189,18 @@ impl NodeMapping for LeaseLockNodes {
     }
 
     fn scopes() -> impl proptest::strategy::Strategy<Value = Bounds> {
-        // More changes than a schedule can make.
+        // No sampled schedule reaches the bound of 250 revisions.
         Bounds::sampled(2..=4, 250..=250)
     }
 }
 
-/// The client that wants the lock in a step of the model.
+/// Returns the client of an `Acquire` or `Grant` action, or `None` for any other action.
 fn wants<'s>(state: &'s StateOf<LeaseLockNodes>, action: &Action) -> Option<&'s Client> {
     let (Action::Acquire { client } | Action::Grant { client }) = *action else { return None };
     state.clients().nth(client.into())?
 }
 
-/// Returns whether the key of a holder who writes is still in the store.
+/// Returns whether the writer's key is still in the store, or `None` unless `action` is `Accept`.
 fn has_key(state: &StateOf<LeaseLockNodes>, action: &Action) -> Option<bool> {
     let Action::Accept { token } = *action else { return None };
     // The first revision is 0 in the model, and 1 in the store.
@@ -207,8 +212,8 @@ pub(super) fn has_key_of(store: &Store, Token(created): Token) -> bool {
     store.keys().any(|kv| kv.create_revision == created)
 }
 
-/// Returns whether the lease of a client has ended: its key is gone, or the store has answered one
-/// of its calls so. A late copy of a request may have granted the lease again since.
+/// Returns whether a client's lease has ended: its key is gone, or `LeaseNotFound` is in flight to
+/// it. The store's leases cannot decide this, as a duplicate request may grant the lease again.
 fn has_ended(state: &StateOf<LeaseLockNodes>, node: NodeId) -> bool {
     let Some(Some(client)) = state.clients().nth(node.0 as usize) else { return false };
     let says_so = |envelope: &Envelope<Message>| match envelope.message {
@@ -221,7 +226,7 @@ fn has_ended(state: &StateOf<LeaseLockNodes>, node: NodeId) -> bool {
         || state.network.under_way().iter().any(says_so)
 }
 
-/// The token with which a client believes that it holds the lock.
+/// Returns the client's fencing token if the client believes that it holds the lock.
 pub(super) fn held(client: &Client) -> Option<Token> {
     match client.phase() {
         Phase::Holding(_, token) => Some(token),
@@ -229,7 +234,7 @@ pub(super) fn held(client: &Client) -> Option<Token> {
     }
 }
 
-/// The model's actions that the store takes when it carries out a request.
+/// Returns the model's actions for a request that the store has executed.
 fn executes(before: &Store, Executed { client, request, result }: &Executed) -> Vec<Action> {
     let Ok(response) = result else { return Vec::new() };
     match request {
@@ -282,7 +287,7 @@ fn lease_of(txn: &Txn) -> Option<LeaseId> {
     }
 }
 
-/// The token in a write to the resource.
+/// Returns the fencing token of a write to the resource.
 fn written(txn: &Txn) -> model::Revision {
     match txn.success.first() {
         Some(Operation::Put(put)) => parse(&put.value),
@@ -290,7 +295,7 @@ fn written(txn: &Txn) -> model::Revision {
     }
 }
 
-/// The oldest key in the queue, as the store reports it to a client.
+/// Returns the oldest key of the lock's queue, if `response` reports one.
 fn first(response: &Response) -> Option<Key> {
     let last = match &response.answer {
         Answer::Txn { answers, .. } => answers.last()?,

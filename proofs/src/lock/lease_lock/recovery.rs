@@ -1,4 +1,4 @@
-//! No dead state of the lock: a client that reaches the store gets the lock, whoever has vanished.
+//! Checks recovery: a client that can reach the store gets the lock, even if the others crashed.
 
 use bisim::lock::lease_lock::{Client, Phase, Reply, Request, Timer};
 use bisim::protocol::{Effect, NodeId};
@@ -13,7 +13,6 @@ use crate::evidence::{Bug, known};
 use crate::shared::store_clients::recovery::{Clients, round};
 use crate::simulation::Rng;
 
-/// The check.
 pub(super) type Check = Recoveries<Lock>;
 type Node = Role<Client, Server>;
 
@@ -61,14 +60,15 @@ fn write() -> Request {
     Request::Write { fence: FENCE.into(), operations: Vec::new() }
 }
 
-/// Returns whether a client has acquired the lock in the calm, and whether it has then written.
+/// Returns whether a client has acquired the lock since the faults stopped, and then written.
 fn progress(calm: &Calm<'_, Node>, id: NodeId) -> (bool, bool) {
     let mut replies = calm.replies().iter().filter(|(of, _)| *of == id).map(|(_, reply)| reply);
     let has_acquired = replies.any(|reply| matches!(reply, Role::Client(Reply::Acquired(_))));
     (has_acquired, replies.any(|reply| matches!(reply, Role::Client(Reply::Written(_)))))
 }
 
-/// Each user gives back a lock from before the calm, takes it, writes, and gives it back.
+/// Runs one fault-free round, and returns whether all clients have written. A client first releases
+/// a lock that it got before the faults stopped. Then it acquires, writes and releases.
 fn all_write(calm: &mut Calm<'_, Node>) -> bool {
     round(calm, |calm, id, client, lease| match (client.phase(), progress(calm, id)) {
         (Phase::Idle, (_, false)) => Some(Request::Acquire { lease }),

@@ -1,4 +1,6 @@
-//! The refinement mapping from the steps of the mutex's implementation to those of the model.
+//! Maps the mutex's atomic operations to the model's actions. A compare-exchange is `Acquire` or
+//! `Fail`, a swap is `Mark` or `Release`, and futex calls are `Sleep`, `Refuse`, `Expire` and
+//! `Wake`. The check compares the futex word, the sleeping threads and each call's result.
 
 use bisim_models::lock::mutex::{Action, Call, Pc, State, Word};
 
@@ -18,7 +20,7 @@ pub struct MutexAlgorithm;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct MutexMapping;
 
-/// The model's value of a word.
+/// Converts a value of the futex word to the model's lock state.
 fn word_of(word: u32) -> Result<Word, String> {
     match word {
         0 => Ok(Word::Unlocked),
@@ -28,7 +30,7 @@ fn word_of(word: u32) -> Result<Word, String> {
     }
 }
 
-/// Compares the values that an operation saw with the state before it.
+/// Checks the value that `operation` read, and its deadline, against the model's prior state.
 fn saw(at: &At<'_, MutexAlgorithm>, operation: Operation) -> Result<(), String> {
     let seen = match operation {
         Operation::CompareExchange { old, .. } | Operation::Swap { old, .. } => old,
@@ -70,7 +72,7 @@ impl Mapping<MutexAlgorithm> for MutexMapping {
         Ok(vec![action])
     }
 
-    /// The model sees the last attempt as one more call, of `try_lock`.
+    /// Maps a final attempt to lock after a time-out to an extra `try_lock` call in the model.
     fn last_attempt(
         &mut self,
         at: &At<'_, MutexAlgorithm>,
@@ -101,7 +103,7 @@ impl Mapping<MutexAlgorithm> for MutexMapping {
         taken: bool,
     ) -> Result<(), String> {
         same("the thread is", Pc::Idle, at.state.thread(at.number()).pc)?;
-        // A call that has had the lock ends by freeing it.
+        // A call acquired the lock exactly if its last action is part of an unlock.
         let last = last.map(|(_, action)| action);
         let model = matches!(last, Some(Action::Release { .. } | Action::Wake { .. }));
         same("the lock was taken:", taken, model)

@@ -34,8 +34,8 @@ impl Algorithm for MutexAlgorithm {
 
     fn reason(group: &Group<Self>, state: &State, action: &Action) -> Option<&'static str> {
         let Action::Fail { thread, .. } = *action else { return None };
-        // The thread has found the lock taken before, and now it is taken as well. The code tries
-        // again only when it has seen the lock free in between, which takes two calls of others.
+        // The model lets a spinning thread fail again at any time. The code retries only after it
+        // sees the lock free, so a second failure needs two calls by other threads.
         let others = (0..).zip(&state.threads).filter(|(other, _)| *other != thread);
         let begun: usize =
             others.map(|(_, other)| group.rounds() - usize::from(other.rounds)).sum();

@@ -18,7 +18,7 @@ pub(super) fn theorem() -> Theorem {
 /// The names of the variants of `Pc`, in their order.
 const LOCATIONS: &[&str] =
     &["idle", "spinning", "marking", "waiting", "sleeping", "holding", "waking"];
-/// The same for `Word`.
+/// The names of the variants of `Word`, in their order.
 const VALUES: &[&str] = &["unlocked", "locked", "contended"];
 
 impl Tie for Mutex {

@@ -1,4 +1,6 @@
-//! The map from the steps of the permits' implementation to those of the model.
+//! Maps the atomic operations of `Permits` to the model's actions. A write of the free count is
+//! `Take`, `Return` or `Withdraw`, drawing a ticket is `Join`, seeing a grant is `Resume`, and a
+//! failed try is `Fail`. The check compares the free count and each call's result.
 
 use std::collections::BTreeSet;
 use std::mem::take;
@@ -8,14 +10,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
-/// A request for this number of permits, and their return if it succeeds.
+/// A call that requests the given number of permits, and releases them if it gets them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Call {
-    /// It waits for as long as it takes.
+    /// Blocks until the permits are granted.
     Acquire(u8),
-    /// It does not wait.
+    /// Fails instead of blocking.
     Try(u8),
-    /// It waits until a deadline.
+    /// Blocks at most until a deadline.
     Timed(u8),
 }
 
@@ -26,24 +28,24 @@ impl Call {
     }
 }
 
-/// The permits, compared with their model.
+/// The conformance check of `Permits` against its model.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PermitsAlgorithm;
 
 /// The mapping from `impls/src/lock/permits/raw.rs` to `models/src/lock/permits`.
 ///
-/// A critical section writes at most one of the two numbers, and that write is its action. One that
-/// writes neither takes its action at the unlock. The queue itself is not observed: a waiter that
-/// the code serves out of turn cannot `Resume`.
+/// A critical section writes either the free count or the ticket count, and that write maps to its
+/// action. If it writes neither, its unlock does. The queue is checked indirectly: the model does
+/// not enable `Resume` for a waiter that the code serves out of order.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PermitsMapping {
-    /// True if the holder of the mutex has written a number.
+    /// Whether the current critical section has written the free count or the ticket count.
     has_written: bool,
-    /// The threads whose deadline has passed, and which have not yet looked for their request.
+    /// The threads that have timed out, but have not yet tried to withdraw their request.
     expired: BTreeSet<u8>,
 }
 
-/// The words, in the order in which the permits make them. Each later one is a waiter's eventcount.
+/// The indices of the atomics, in creation order. Any higher index is a waiter's eventcount.
 const MUTEX: usize = 0;
 const FREE: usize = 1;
 const TICKETS: usize = 2;
@@ -67,7 +69,7 @@ impl Mapping<PermitsAlgorithm> for PermitsMapping {
             (MUTEX, Swap { new: 0, .. }) => match (take(&mut self.has_written), call) {
                 (false, _) if self.expired.remove(&thread) => Action::Resume { thread },
                 (false, Call::Try(_)) => Action::Fail { thread, count },
-                // The action has been taken, or the thread tries again.
+                // An earlier write in this critical section was its action, or the thread retries.
                 _ => return Ok(Vec::new()),
             },
             (MUTEX, _) => return Ok(Vec::new()),
@@ -79,7 +81,7 @@ impl Mapping<PermitsAlgorithm> for PermitsMapping {
                 self.expired.insert(thread);
                 return Ok(Vec::new());
             }
-            // The model has no wake-ups. The explorers themselves find one that is lost.
+            // The model has no wake-ups. loom and shuttle detect a lost one as a deadlock.
             _ => return Ok(Vec::new()),
         };
         Ok(vec![action])

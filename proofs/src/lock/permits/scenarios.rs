@@ -34,12 +34,12 @@ impl Setup for Total {
     }
 }
 
-/// A large request that can time out between a holder and a small request.
+/// Returns a scenario in which a large request can time out while a small one waits behind it.
 pub(super) fn large_between_small() -> Scenario<Call, Total> {
     Scenario::new([&[Acquire(1)], &[Timed(2)], &[Acquire(1)]])
 }
 
-/// A return that can serve two waiters.
+/// Returns a scenario in which one release can serve two waiters.
 pub(super) fn large_before_small() -> Scenario<Call, Total> {
     Scenario::new([&[Acquire(2)], &[Acquire(1)], &[Acquire(1)]])
 }
@@ -60,7 +60,7 @@ impl Algorithm for PermitsAlgorithm {
     const SCRIPTED: bool = true;
     const STALLED_CASES: u32 = 3;
 
-    /// All scenarios of a group have one total.
+    /// Takes the number of permits from the first scenario, as it is the same throughout a group.
     fn constants(scenarios: &[Scenario<Call, Total>]) -> Vec<(&'static str, usize)> {
         let threads = scenarios.iter().map(Scenario::threads).fold(2, usize::max);
         let Total(total) = scenarios.first().map(|scenario| scenario.setup).unwrap_or_default();
@@ -93,7 +93,7 @@ impl Algorithm for PermitsAlgorithm {
             (Just(Total(total)), vec(vec(select(calls.collect::<Vec<_>>()), 1..=3), 2..=5))
         });
         let scenarios = scenarios.prop_map(|(setup, calls)| Scenario { setup, calls });
-        // One return, or one time-out of a large request, may serve many waiters.
+        // Long queues, in which one release or one time-out can serve several waiters.
         let behind =
             select(&[Acquire(1), Acquire(1), Acquire(1), Timed(1), Acquire(2), Timed(4)][..]);
         let queues = (select(&[1, 4, 4][..]), vec(behind, 4)).prop_map(|(held, behind)| {
@@ -123,7 +123,7 @@ impl Algorithm for PermitsAlgorithm {
     }
 }
 
-/// Permits: the implementation, or a mutant.
+/// A weighted semaphore under test: the implementation, or a mutant.
 pub(super) trait Weighted: Send + Sync + 'static {
     fn with_total(total: u64) -> Self;
 
@@ -131,13 +131,13 @@ pub(super) trait Weighted: Send + Sync + 'static {
     fn holding(&self, thread: usize, call: Call, section: &dyn Fn() -> u8) -> Option<u8>;
 }
 
-/// Data that permits guard. Requests for more than half of them exclude each other.
+/// A system under test in which a holder of more than half of the permits updates non-atomic data.
 pub(super) struct Guarded<R: Runtime, P> {
     permits: P,
     total: u8,
-    /// The permits of the threads in the section, which no explorer sees.
+    /// The number of permits now held. It is a std atomic, so loom and shuttle ignore it.
     held: AtomicU8,
-    /// The sections of the requests for more than half of the permits.
+    /// The number of critical sections that ran with more than half of the permits.
     exclusive: R::Plain,
 }
 
@@ -146,10 +146,10 @@ impl<R: Runtime, P> Guarded<R, P> {
         2 * call.count() > self.total
     }
 
-    /// Returns the permits that were held when the thread had entered.
+    /// Runs the critical section. Returns how many permits all threads held just after it began.
     fn section(&self, call: Call) -> u8 {
         let held = self.held.fetch_add(call.count(), Relaxed) + call.count();
-        // An explorer may switch threads at this read, so that two sections overlap.
+        // The scheduler may switch threads at this read, so that critical sections can overlap.
         let sections = self.exclusive.get();
         if self.is_exclusive(call) {
             self.exclusive.set(sections + 1);
@@ -194,7 +194,7 @@ macro_rules! implemented {
                 Self::new($copy::lock::Permits::new(total))
             }
 
-            /// Every other thread takes owned guards.
+            /// Uses owned guards on odd-numbered threads, and borrowed guards on the others.
             fn holding(&self, thread: usize, call: Call, section: &dyn Fn() -> u8) -> Option<u8> {
                 let count: u64 = call.count().into();
                 let section = |held: u64| {

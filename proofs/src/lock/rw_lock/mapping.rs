@@ -1,4 +1,8 @@
-//! The map from the steps of the shipped readers-writer lock to those of the model.
+//! Maps the readers-writer lock's atomic operations to the model's actions.
+//!
+//! A compare-exchange of the state takes the lock or registers a waiter (`exchanged`), and other
+//! updates undo that (`added`). Eventcount operations are the steps of sleeping and waking
+//! (`on_eventcount`). The check compares the state, the sleeping threads and each call's result.
 
 use bisim_models::lock::rw_lock::{Action, Pc, State, Word};
 use serde::{Deserialize, Serialize};
@@ -49,11 +53,11 @@ const WAITING: u32 = 1 << 17;
 const READERS_WAIT: u32 = 1 << 30;
 const WRITER: u32 = 1 << 31;
 
-/// The words, in the order in which the lock makes them.
+/// The indices of the lock's atomics, in creation order.
 const STATE: usize = 0;
 const READERS_EVENTS: usize = 1;
 
-/// The model's value of the state.
+/// Unpacks the bits of the lock's state into the model's `Word`.
 fn word_of(state: u32) -> Word {
     let small = |count: u32| u8::try_from(count).unwrap_or(u8::MAX);
     Word {
@@ -64,7 +68,7 @@ fn word_of(state: u32) -> Word {
     }
 }
 
-/// The action that an exchange of the state is.
+/// Returns the model's action for a successful compare-exchange of the state from `old` to `new`.
 fn exchanged(thread: u8, old: u32, new: u32, call: Call) -> Option<Action> {
     let counted = old.wrapping_sub(WAITING).wrapping_add(WRITER);
     Some(if new == old.wrapping_add(READER) {
@@ -82,7 +86,7 @@ fn exchanged(thread: u8, old: u32, new: u32, call: Call) -> Option<Action> {
     })
 }
 
-/// The action that an addition to the state is.
+/// Returns the model's action for an unconditional update of the state from `old` to `new`.
 fn added(thread: u8, old: u32, new: u32) -> Option<Action> {
     let less = |part: u32| new == old.wrapping_sub(part);
     Some(if less(READER) {
@@ -100,7 +104,7 @@ fn added(thread: u8, old: u32, new: u32) -> Option<Action> {
     })
 }
 
-/// The action that a step on an eventcount is.
+/// Returns the model's action for an operation on an eventcount.
 fn on_eventcount(thread: u8, step: &Atomic) -> Option<Action> {
     let readers = step.object == READERS_EVENTS;
     Some(match step.operation {
@@ -118,7 +122,7 @@ fn on_eventcount(thread: u8, step: &Atomic) -> Option<Action> {
     })
 }
 
-/// Compares the values that a step saw with the state before it.
+/// Checks the value that `step` read, and its deadline, against the model's prior state.
 fn saw(at: &At<'_, RwLockAlgorithm>, step: &Atomic) -> Result<(), String> {
     match step.operation {
         Operation::Sleep { timed: false, .. } if at.state.thread(at.number()).timed => {
@@ -143,7 +147,7 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
         saw(at, step)?;
         let action = match step.operation {
             _ if step.object != STATE => on_eventcount(thread, step),
-            // An attempt that fails because the state has changed in between is made again.
+            // A failed compare-exchange changes nothing, so the model takes no step.
             Operation::CompareExchange { old, expected, .. } if old != expected => {
                 return Ok(Vec::new());
             }
@@ -154,8 +158,8 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
         Ok(vec![action.ok_or("the model has no such step")?])
     }
 
-    /// The model sees a reader's last attempt as one more call. A writer is still counted, so it
-    /// returns to its attempt as after a spurious wake-up. If that fails, it times out at once.
+    /// Maps a final attempt after a time-out. For a reader it is an extra call in the model. A
+    /// writer still counts as waiting, so it retries, and times out again at once if it fails.
     fn last_attempt(
         &mut self,
         at: &At<'_, RwLockAlgorithm>,
@@ -193,12 +197,12 @@ impl Mapping<RwLockAlgorithm> for RwLockMapping {
         taken: bool,
     ) -> Result<(), String> {
         same("the thread is", Pc::Idle, at.state.thread(at.number()).pc)?;
-        // The last step of `try_write` reads the word, so the model's word is the one that it saw.
+        // `try_write` reads the state in its last step, so it may fail only on a held lock.
         if at.call == Some(Call::TryLock) && !taken && at.state.word.is_free() {
             return Err("try_write fails, but in the model the lock is free".to_owned());
         }
-        // A call that has had the lock ends by leaving it, and one that has not by giving up. Both
-        // may have found readers to be woken.
+        // The last action shows whether the call had the lock. `WakeReaders` allows either result,
+        // because it can follow both an unlock and a writer's time-out.
         let last = last.map(|(_, action)| action);
         let possible = match last {
             Some(Action::WakeReaders { .. }) => true,

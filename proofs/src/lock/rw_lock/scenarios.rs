@@ -16,7 +16,7 @@ use crate::threads::{
 
 use Call::{Downgrade, Lock, Read, TimedLock, TimedRead, TryLock, TryRead};
 
-/// The reason why loom does not miss the orderings of an eventcount.
+/// The reason why loom finds no failure when an eventcount's memory orderings are weakened.
 const LATEST: &str = "loom runs each read-modify-write on the latest value, so a thread that reads \
                       after an event also sees the earlier changes; real processors need the \
                       ordering";
@@ -43,8 +43,8 @@ impl Algorithm for RwLockAlgorithm {
         let waiting = [Lock, TimedLock, Read, TimedRead];
         let pairs = Group::new("pairs", pairs(Self::CALLS));
         let trios = Group::new("trios", trios(&waiting)).compared(Compared::Steps);
-        // The last writer that gives up wakes a reader only after two preemptions, and only after
-        // three does the other reader still hold the lock then. The samples reach that too.
+        // loom needs two preemptions for a timed-out writer to wake a reader, and three for that to
+        // happen while the other reader holds the lock. The sampled schedules also cover this.
         let gives_up = vec![Scenario::new([&[Read], &[TimedLock], &[Read]])];
         let gives_up = Group::new("a writer gives up", gives_up).compared(Compared::Steps);
         if quick {
@@ -53,7 +53,7 @@ impl Algorithm for RwLockAlgorithm {
         vec![pairs.bounded(4), trios.bounded(2), gives_up.bounded(3)]
     }
 
-    /// The later samples have only calls that wait, so that readers and writers queue together.
+    /// Uses only blocking calls in the last two samples, so readers and writers queue together.
     fn sampled() -> Vec<Samples<Self>> {
         let script = |calls| Scenario { setup: (), calls };
         let any = vec(vec(select(Self::CALLS), 1..=4), 2..=4).prop_map(script);
@@ -87,7 +87,7 @@ impl Algorithm for RwLockAlgorithm {
     }
 }
 
-/// Compares a count with the number of writers that have raised it by one.
+/// Checks that `count` equals the number of calls that took the write lock.
 pub(super) fn written(count: u32, results: &[(Call, bool)]) -> Result<(), String> {
     let writers = results.iter().filter(|(call, _)| !call.reads());
     excluded(count, writers.map(|(_, taken)| *taken))

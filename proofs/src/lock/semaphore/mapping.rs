@@ -1,4 +1,6 @@
-//! The map from the steps of the shipped semaphore to those of the model.
+//! Maps the semaphore's atomic operations to the model's actions. A compare-exchange is `Take` or
+//! `Return` if it changes the permits, `Announce` or `Withdraw` if it changes the waiter count, and
+//! `Enter` if it changes both. The check compares both counts, the sleepers and each result.
 
 use bisim_models::lock::mutex::Call;
 use bisim_models::lock::semaphore::{Action, Pc, State};
@@ -38,7 +40,7 @@ impl Mapping<SemaphoreAlgorithm> for SemaphoreMapping {
             {
                 return Err(format!("it saw {seen}, in the model {}", word(at.state)));
             }
-            // The exchange has read the word, and the thread tries again unless P finds no permit.
+            // A failed compare-exchange maps to no action, unless an acquire found no free permit.
             CompareExchange { old, expected, new } if old != expected => {
                 let fails = new + 1 == expected && old % WAITING == 0;
                 return Ok(fails.then_some(Action::Fail { thread, call }).into_iter().collect());
@@ -57,7 +59,7 @@ impl Mapping<SemaphoreAlgorithm> for SemaphoreMapping {
         }])
     }
 
-    /// The model sees the last attempt as one more call, of `try_acquire`.
+    /// Maps a final attempt after a time-out to an extra `try_acquire` call in the model.
     fn last_attempt(
         &mut self,
         at: &At<'_, SemaphoreAlgorithm>,

@@ -38,7 +38,7 @@ impl Algorithm for SemaphoreAlgorithm {
     type Model = Semaphore;
     type Setup = Permits;
     type Call = Call;
-    /// True if P has succeeded.
+    /// Whether the call acquired a permit.
     type Outcome = bool;
     type Step = Atomic;
     type Mapping = SemaphoreMapping;
@@ -85,7 +85,7 @@ impl Algorithm for SemaphoreAlgorithm {
 pub struct Guarded<R: Runtime, S> {
     semaphore: S,
     permits: u32,
-    /// The threads between P and V, which no explorer sees.
+    /// The number of threads that hold a permit. It is a std atomic, so loom and shuttle ignore it.
     inside: AtomicU32,
     count: R::Plain,
 }

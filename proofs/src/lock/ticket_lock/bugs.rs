@@ -22,7 +22,7 @@ fn two_threads() -> Scenario<Call> {
     Scenario::new([&[Lock], &[Lock]])
 }
 
-/// A ticket lock that draws in two steps.
+/// A mutant ticket lock that takes a ticket with a separate load and store.
 #[derive(Debug)]
 struct TwoStepDraw<R: Runtime> {
     next: R::Word,
@@ -49,7 +49,7 @@ impl<R: Runtime> RawLock for TwoStepDraw<R> {
     }
 }
 
-/// The memory has, for each thread, one more than the number that it has seen.
+/// The mutant's `memory` has one byte per thread: the loaded ticket plus 1, or 0 before the load.
 fn two_step_draw() -> Bug {
     let model = Mutation::remembering(|_: &TicketLock, state, action, memory| {
         let &Action::Draw { thread } = action else { return None };

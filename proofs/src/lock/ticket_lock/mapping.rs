@@ -1,4 +1,6 @@
-//! The map from the steps of the shipped ticket lock to those of the model.
+//! Maps the ticket lock's atomic operations to the model's actions. Incrementing the next ticket is
+//! `Draw`, or `TryDraw` with a compare-exchange, and the store in unlock is `Serve`. The check
+//! compares both ticket counters and each call's result.
 
 use bisim_models::lock::ticket_lock::{Action, State};
 
@@ -13,7 +15,7 @@ pub struct TicketLockAlgorithm;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct TicketLockMapping;
 
-/// The first word that the lock makes: the number to be drawn next.
+/// The index of the atomic that holds the next ticket.
 const NEXT: usize = 0;
 
 impl Mapping<TicketLockAlgorithm> for TicketLockMapping {

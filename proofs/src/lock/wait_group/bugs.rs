@@ -17,7 +17,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![early_done(), relaxed_done()]
 }
 
-/// A wait group whose worker looks whether it is the last before it is done.
+/// A mutant whose `done` checks for the last worker with a separate load before its decrement.
 #[derive(Debug)]
 struct EarlyDone<R: Runtime>(R::Word);
 
@@ -55,7 +55,7 @@ impl<R: Runtime> Waits for EarlyDone<R> {
     }
 }
 
-/// The memory has two bits for each thread: whether it has looked, and whether it was the last.
+/// The mutant's `memory` has two bits per thread: it has loaded the count, and the count was 1.
 fn early_done() -> Bug {
     let model = Mutation::remembering(|_: &WaitGroup, state, action, memory| {
         let &Action::Done { thread } = action else { return None };

@@ -1,4 +1,6 @@
-//! The map from the steps of the shipped wait group to those of the model.
+//! Maps the wait group's atomic operations to the model's actions. An increment is `Add`, a
+//! decrement is `Done`, a waiter's read is `Look`, and futex calls are `Sleep`, `Refuse`, `Expire`
+//! and `WakeAll`. The check compares the count, the sleeping threads and each call's result.
 
 use bisim_models::lock::wait_group::{Action, Pc, State};
 use serde::{Deserialize, Serialize};
@@ -43,7 +45,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
                 return Err(format!("it read the count {seen}, in the model {working}"));
             }
             Swap { old, new } if old == new => Action::Look { thread },
-            // It has seen another number than it had expected, and tries again.
+            // The code retries a failed compare-exchange, so the model takes no step.
             CompareExchange { old, expected, .. } if old != expected => return Ok(Vec::new()),
             CompareExchange { old, new, .. } if new == old + 1 => Action::Add { thread },
             CompareExchange { old, new, .. } if new + 1 == old => Action::Done { thread },
@@ -58,7 +60,7 @@ impl Mapping<WaitGroupAlgorithm> for WaitGroupMapping {
         Ok(vec![action])
     }
 
-    /// The model sees the last attempt as one more wait, whose deadline passes at once.
+    /// Maps a final read of the count after a time-out to an extra wait with an expired deadline.
     fn last_attempt(
         &mut self,
         at: &At<'_, WaitGroupAlgorithm>,

@@ -42,7 +42,7 @@ impl Algorithm for WaitGroupAlgorithm {
     }
 }
 
-/// The functions of a wait group.
+/// A wait group under test: the implementation, or a mutant.
 pub trait Waits: Default + Send + Sync + 'static {
     /// Begins a piece of work.
     fn add(&self);
@@ -50,7 +50,7 @@ pub trait Waits: Default + Send + Sync + 'static {
     /// Ends a piece of work.
     fn done(&self);
 
-    /// Makes `work` a piece of work of a thread.
+    /// Runs `work` between `add` and `done`.
     fn during(group: &Arc<Self>, _thread: usize, work: impl FnOnce()) {
         group.add();
         work();
@@ -75,7 +75,7 @@ macro_rules! waits {
                 self.done();
             }
 
-            /// The threads take turns with the three ways to add work.
+            /// Registers the work with `add`, `enter` or `enter_owned`, by the thread's index.
             fn during(group: &Arc<Self>, thread: usize, work: impl FnOnce()) {
                 let guard = match thread % 3 {
                     0 => None,
@@ -102,15 +102,15 @@ macro_rules! waits {
 
 waits!(bisim bisim_loom bisim_shuttle);
 
-/// The places for work: the most calls of a scenario that work.
+/// The number of result slots. Each `Work` call writes the next one.
 const PLACES: usize = 64;
 
-/// A wait group, and work that each worker leaves in plain memory: after a wait it must be seen.
+/// A system under test whose workers write non-atomic data, which must be visible after a wait.
 #[derive(Debug)]
 pub struct Working<R: Runtime, G> {
     group: Arc<G>,
     work: [R::Plain; PLACES],
-    /// The number of pieces that have begun and ended, which no explorer sees.
+    /// The numbers of `Work` calls that have begun and ended, hidden from loom and shuttle.
     begun: AtomicU32,
     ended: AtomicU32,
 }
@@ -128,12 +128,12 @@ impl<R: Runtime, G: Waits> System<WaitGroupAlgorithm> for Working<R, G> {
             G::during(&self.group, thread, || {
                 let place = self.begun.fetch_add(1, Relaxed) as usize % PLACES;
                 self.work[place].set(1);
-                // In one step with the first one of `done`: an explorer switches before it.
+                // Count the work before `done`, so a wait that begins from now on must see it.
                 self.ended.fetch_add(1, Relaxed);
             });
             return true;
         }
-        // On real threads more may end before the sum is read, but not fewer.
+        // This is a lower bound on the visible work, since more may finish during the wait.
         let ended = self.ended.load(Relaxed);
         if call == Wait {
             self.group.wait();

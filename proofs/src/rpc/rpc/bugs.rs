@@ -35,7 +35,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// A model whose server executes a call, and then changes the next state.
+/// Returns a mutant model that applies `change` to the state after each `Execute` step.
 fn executing(change: fn(&State, CallName, &mut State)) -> Mutation<Rpc> {
     Mutation::new(move |model: &Rpc, state, action| match *action {
         Action::Execute { id, .. } => {

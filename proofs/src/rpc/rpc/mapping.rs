@@ -1,7 +1,9 @@
-//! The map from clients and their server to the model `rpc`.
+//! Maps RPC clients and their server to the model `rpc`. Each step that a node reports is the
+//! action of the same name. The check compares the epochs, the pending and completed calls, the
+//! number of executions and the sent messages, and validates each reply.
 //!
-//! The procedure adds 1 to a counter, so that its output tells the execution. The rest of the
-//! cluster sees a node as it was before its oldest write that is not durable. So does the model.
+//! The procedure adds 1 to a counter, so its output identifies the execution. The mapping uses each
+//! node's state from before its oldest pending write, because other nodes see no later state.
 
 use bisim::protocol::NodeId;
 use bisim::rpc::{CallId, Client, ClientStep, Message, Reply, Server, ServerStep};
@@ -29,7 +31,7 @@ impl NodeMapping for RpcNodes {
     type Scope = RpcScope;
 
     const CLAIM: &'static str = "the implementation refines rpc";
-    /// The first server promises exactly-once.
+    /// One scope for each call semantics: exactly once, at most once and at least once.
     const EXPLORED: &'static [RpcScope] =
         &[RpcScope::small(2), RpcScope::small(1), RpcScope::small(0)];
     const SAMPLED: &'static str = "1 to 3 clients and a server, with each call semantics";
@@ -64,7 +66,7 @@ impl NodeMapping for RpcNodes {
 
     fn map(nodes: &Nodes<Self>, state: &StateOf<Self>) -> model::State {
         let (server, clients) = state.sites.split_last().expect("there is a server");
-        // A server that has begun an epoch remembers more than its disk.
+        // Use the server's memory once its epoch has begun, or else its disk and the next epoch.
         let (known, ahead) = match seen(server) {
             Some(Role::Server(node)) if node.state().epoch.0 > 0 => (node.state(), 0),
             _ => (&server.disk.1, 1),
@@ -110,7 +112,7 @@ impl NodeMapping for RpcNodes {
         }]
     }
 
-    /// A node that has not begun its epoch durably begins the same one again.
+    /// Maps a crash to no action if the node's epoch is not yet durable, as the restart reuses it.
     fn crash(before: &Site<Node>, node: NodeId) -> Option<Action> {
         match seen(before)? {
             Role::Client(client) => {
@@ -150,7 +152,7 @@ impl NodeMapping for RpcNodes {
     }
 
     fn scopes() -> impl Strategy<Value = RpcScope> {
-        // More of everything than a schedule can use.
+        // The bounds on calls and crashes are too high for a sampled schedule to reach.
         let most = RpcScope { calls: 60, crashes: 20, faulty: true, ..RpcScope::small(0) };
         (1..=3_u32, 0..3_u32).prop_map(move |(clients, semantics)| RpcScope {
             semantics,
@@ -160,7 +162,7 @@ impl NodeMapping for RpcNodes {
     }
 }
 
-/// A node as the others may know it.
+/// Returns the node as its peers can observe it: as it was before its oldest pending write.
 fn seen(site: &Site<Node>) -> Option<&Node> {
     let before = site.pending.first().and_then(|pending| pending.before.as_ref());
     before.map(|before| &*before.node).or(site.node.as_ref())

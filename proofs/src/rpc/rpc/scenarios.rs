@@ -14,11 +14,11 @@ use crate::simulation::{Answers, Local, Rng, Turn};
 
 pub(super) use giving_up::SimulatedCallers;
 
-/// The promises of a server, in the order of the model's.
+/// The call semantics that a server can guarantee, in the order of the model's `Semantics::ALL`.
 pub(super) const PROMISES: [Semantics; 3] =
     [Semantics::AtLeastOnce, Semantics::AtMostOnce, Semantics::ExactlyOnce];
 
-/// Their names.
+/// The names of the call semantics, in the order of `PROMISES`.
 const SEMANTICS: &[&str] = &["at-least-once", "at-most-once", "exactly-once"];
 
 scope! {
@@ -33,7 +33,7 @@ scope! {
 }
 
 impl RpcScope {
-    /// One client and two calls.
+    /// Returns the bounds for one client, two calls and one crash.
     pub(super) const fn small(semantics: u32) -> Self {
         Self { semantics, clients: 1, calls: 2, crashes: 1, faulty: false }
     }
@@ -80,7 +80,7 @@ impl Local for SimulatedRpc {
         }
     }
 
-    /// A client repeats its calls on its own.
+    /// Returns a new call, or `None` after a time-out, because the client retries by itself.
     fn request(&self, _: &Self::Node, turn: Turn, _: &mut Rng) -> Option<Role<u64, ()>> {
         (!turn.again).then_some(Role::Client(turn.number))
     }

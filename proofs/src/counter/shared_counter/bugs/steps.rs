@@ -1,4 +1,4 @@
-//! Wrong steps of the model. The playground compiles this file too, so it needs only the models.
+//! Mutated steps of the model. The playground also compiles this file, so it uses only the models.
 
 use bisim_models::common::{Disabled, Spec as _};
 use bisim_models::counter::shared::{Action, Call, SharedCounter, State, Thread};

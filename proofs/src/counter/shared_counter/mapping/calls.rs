@@ -1,4 +1,4 @@
-//! The production build, one call at a time, with counts of 64 bits.
+//! Compares the production counters' replies with the model, one call at a time, on 64-bit counts.
 
 use bisim_models::common::Spec as _;
 use bisim_models::counter::shared::{Call, SharedCounter, State};
@@ -10,13 +10,13 @@ use super::whole;
 use crate::counter::edges::{LAST_UNIT, UNITS};
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
-/// The check of every call.
+/// The name of the check that follows every call.
 pub(in super::super) const REPLY: &str = "the reply is the model's";
 
 /// An amount, which may depend on the count.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Amount {
-    /// This amount.
+    /// A fixed amount.
     Of(u64),
     /// The amount that brings the count to the end of its range, plus this offset.
     ToTheEnd(i8),
@@ -26,7 +26,7 @@ pub(in super::super) enum Amount {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Operation {
     Add(Amount),
-    /// A counter without subtraction adds instead.
+    /// Subtracts the amount, or adds it if the counter cannot subtract.
     Subtract(Amount),
     Get,
 }

@@ -11,7 +11,7 @@ use crate::threads::Setup;
 /// The bound of a bounded counter under shuttle.
 pub(in super::super) const BOUND: u64 = 3;
 
-/// Returns the calls that a counter has, with an amount.
+/// Returns the calls to sample from. The last subtracts `amount`, or adds it if `kind` cannot.
 pub(in super::super) fn calls(kind: Kind, amount: u64) -> [Call; 4] {
     let other = if kind.wraps() { Call::Add(amount) } else { Call::Subtract(amount) };
     [Call::Get, Call::Add(amount), Call::Add(amount), other]
@@ -20,7 +20,7 @@ pub(in super::super) fn calls(kind: Kind, amount: u64) -> [Call; 4] {
 /// Makes a counter of the production build with a bug, given its kind and its bound.
 pub(in super::super) type Wrapper = fn(Kind, u64) -> Box<dyn Counter>;
 
-/// The shipped counters of one number.
+/// The library's implementations of a shared counter.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Kind {
     #[default]
@@ -35,12 +35,12 @@ impl Kind {
     pub(in super::super) const ALL: [Self; 5] =
         [Self::Atomic, Self::Bounded, Self::Locked, Self::RwLocked, Self::Actor];
 
-    /// Returns whether the count wraps around. The other counters refuse a call, and can subtract.
+    /// Returns whether the count wraps on overflow. Other kinds refuse the add, and can subtract.
     pub(in super::super) fn wraps(self) -> bool {
         !matches!(self, Self::Bounded | Self::Actor)
     }
 
-    /// The model of the production build. Only the bounded counter uses the bound.
+    /// Returns the model of this kind of counter. Only the bounded counter uses `bound`.
     pub(in super::super) fn model(self, threads: u8, bound: u64) -> SharedCounter {
         let largest = if self == Self::Bounded { bound } else { u64::MAX };
         SharedCounter::of(threads, largest, self.wraps())
@@ -53,9 +53,9 @@ impl Setup for Kind {
     }
 }
 
-/// A counter, shipped or with a bug.
+/// A counter under test: the implementation, or a mutant.
 pub(in super::super) trait Counter: Send + Sync {
-    /// Makes a call. A counter without subtraction refuses one, which the model does not allow.
+    /// Makes a call and returns its reply. A counter that cannot subtract refuses `Subtract`.
     fn call(&self, call: Call) -> Reply;
 
     /// Ends the counter, and returns its count.
@@ -64,7 +64,7 @@ pub(in super::super) trait Counter: Send + Sync {
     }
 }
 
-/// Implements [`Counter`] for one copy of the library.
+/// Implements [`Counter`] for the counters in `$copy`, the production or the shuttle build.
 macro_rules! counters {
     ($copy:ident) => {
         counters!($copy: AtomicCounter LockedCounter RwLockedCounter);
@@ -98,8 +98,8 @@ counters!(bisim);
 counters!(bisim_shuttle);
 
 impl Counter for ActorCounter {
-    /// A subtraction is an update. It refuses an odd amount with `None`, and an even one with a
-    /// panic, which the owner must take as a refusal too.
+    /// Subtracts with `update`. On underflow its closure returns `None` for an odd amount and
+    /// panics for an even one. The actor must treat both as a refusal.
     fn call(&self, call: Call) -> Reply {
         let handle = self.handle();
         let reply = match call {
@@ -122,7 +122,7 @@ impl Counter for ActorCounter {
     }
 }
 
-/// Makes a counter of one copy of the library, with `$actor` as its actor.
+/// Creates a counter of `$kind` from the crate `$copy`. `Kind::Actor` evaluates `$actor`.
 macro_rules! make {
     ($copy:ident, $kind:ident, $bound:ident, $actor:expr) => {
         match $kind {
@@ -135,12 +135,12 @@ macro_rules! make {
     };
 }
 
-/// A counter of the production build.
+/// Creates a counter of the production build.
 pub(in super::super) fn shipped(kind: Kind, bound: u64) -> Box<dyn Counter> {
     make!(bisim, kind, bound, Box::new(ActorCounter::start()))
 }
 
-/// A counter on shuttle's types.
+/// Creates a counter that runs under shuttle.
 pub(in super::super) fn explored(kind: Kind, bound: u64) -> Box<dyn Counter> {
     make!(bisim_shuttle, kind, bound, panic!("the actor does not run under shuttle"))
 }

@@ -16,7 +16,7 @@ use crate::shared::real_threads::{RealThreads, together};
 use crate::simulation::Rng;
 
 const THREADS: usize = 3;
-/// The calls of each thread.
+/// The number of calls that each thread makes.
 const CALLS: usize = 60;
 
 pub(in super::super) const HISTORIES: RealThreads = RealThreads {
@@ -25,8 +25,8 @@ pub(in super::super) const HISTORIES: RealThreads = RealThreads {
     case,
 };
 
-/// A call that has returned. The clock orders memory, so a call that ends before another one begins
-/// happens before it, although the counter's own orderings may be relaxed.
+/// A completed call with its logical start and end times. The clock is a `SeqCst` atomic, so calls
+/// that do not overlap are ordered by happens-before, even if the counter's orderings are relaxed.
 #[derive(Clone, Copy, Debug)]
 struct Recorded {
     begin: u32,
@@ -56,7 +56,7 @@ fn case(number: u32, rng: &mut Rng) -> Result<usize, String> {
 }
 
 /// Searches for an order of the calls that respects real time, that the model allows, and that ends
-/// with this count. The calls that have taken effect decide the count, so each set is tried once.
+/// at `count`. The set of applied calls determines the state, so the search visits each set once.
 fn linearize(
     model: &SharedCounter,
     history: &[[Recorded; CALLS]],

@@ -1,5 +1,6 @@
-//! The three comparisons with `models/src/counter/shared.rs`: of atomic steps under shuttle, of
-//! calls in the production build, and of histories on real threads.
+//! Compares the counters with `models/src/counter/shared.rs`. A call's start is `Invoke`, its
+//! linearization point is `Apply`, and its end is `Return`, which checks the reply. `steps` checks
+//! atomic operations under shuttle, `calls` sequential calls, and `histories` real threads.
 
 mod calls;
 pub(super) mod counters;
@@ -13,7 +14,7 @@ pub(super) use calls::{Calls, REPLY};
 pub(super) use histories::HISTORIES;
 pub(super) use steps::{SharedAlgorithm, SharedMapping};
 
-/// Takes the three steps of a call that no other call overlaps.
+/// Runs one whole call in the model. Fails if the model does not allow `reply`.
 fn whole(
     model: &SharedCounter,
     state: &State,

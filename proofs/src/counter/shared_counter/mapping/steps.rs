@@ -5,20 +5,20 @@ use bisim_models::counter::shared::{Action, Call, Reply};
 use super::counters::{BOUND, Kind};
 use crate::threads::{At, Atomic, Mapping, Operation, same};
 
-/// The bits of an explored read-write lock that count its holders: the writer and the readers.
+/// The bits of the readers-writer lock's state that hold the writer flag and the reader count.
 const HOLDERS: u32 = 1 << 31 | ((1 << 17) - 1);
 
-/// The counters under shuttle. The actor is not among them, because it starts a real thread.
+/// The conformance check under shuttle. It omits the actor counter, which starts a real thread.
 pub(in super::super) struct SharedAlgorithm;
 
-/// A call takes effect when it changes the number, when it sees the number that decides its reply,
-/// or when it takes the lock.
+/// The mapping that takes `Apply` when a call changes the count, reads the count that decides its
+/// reply, or takes the lock.
 #[derive(Default)]
 pub(in super::super) struct SharedMapping;
 
 type Place<'a> = At<'a, SharedAlgorithm>;
 
-/// Returns the count that a step on the number saw, and whether the call takes effect with it.
+/// Returns the count that `operation` read, and whether it is the call's linearization point.
 fn on_number(call: Call, operation: Operation) -> Result<(u32, bool), String> {
     let seen = match operation {
         Operation::Swap { old, .. } => return Ok((old, true)),
@@ -36,7 +36,7 @@ fn on_number(call: Call, operation: Operation) -> Result<(u32, bool), String> {
     Ok((seen, decides))
 }
 
-/// Returns whether a step takes the lock, whose state is the first word.
+/// Returns whether `step` acquires the counter's lock, whose state is the atomic with index 0.
 fn locks(kind: Kind, step: &Atomic) -> bool {
     let (old, new) = match step.operation {
         _ if step.object != 0 => return false,

@@ -11,7 +11,7 @@ use super::mapping::counters::{self, BOUND, Counter, Kind, calls};
 use super::mapping::{SharedAlgorithm, SharedMapping};
 use crate::threads::{Absent, Algorithm, Atomic, Loom, Samples, Scenario, Shuttle, System, Tell};
 
-/// The largest count of the model for the other counters. No scenario reaches it.
+/// The model's maximum count for the counters that have no bound. No scenario reaches it.
 const UNREACHED: usize = 100;
 
 impl Algorithm for SharedAlgorithm {
@@ -43,15 +43,15 @@ impl Algorithm for SharedAlgorithm {
     }
 }
 
-/// Code that makes counters on shuttle's types: the shipped code, or code with a bug.
+/// A factory for counters that run under shuttle: the library's, or mutants.
 pub(super) trait Makes: Send + Sync + 'static {
-    /// Makes a counter. By default it is the shipped one.
+    /// Creates a counter of `kind`. The default has no seeded bug.
     fn make(kind: Kind) -> Box<dyn Counter> {
         counters::explored(kind, BOUND)
     }
 }
 
-/// The shipped counters.
+/// The factory for the library's own counters.
 pub(super) struct Shipped;
 
 impl Makes for Shipped {}

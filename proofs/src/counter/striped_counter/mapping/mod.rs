@@ -1,4 +1,6 @@
-//! The map from the steps of the shipped striped counter to those of the model.
+//! Maps the striped counter's atomic operations to the model's actions. An add to a stripe is
+//! `Increment`. A sum is `Begin`, one `Read` for each load of a stripe, and `Return`. The check
+//! compares the stripe at each step, and the returned sum.
 
 mod production;
 mod sums;

@@ -16,12 +16,12 @@ use serde::{Deserialize, Serialize};
 use crate::counter::edges::{LAST_UNIT, UNITS};
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
-/// The check after an addition.
+/// The name of the check that follows each addition.
 const STRIPES: &str = "the stripes are the model's";
-/// The check of a sum.
+/// The name of the check that follows each read of the sum.
 pub(in super::super) const SUM: &str = "the sum is the model's";
 
-/// The additions of a case: each has its own bit of the model's 32.
+/// The most additions in a test case. Each sets its own bit of the model's 32-bit count.
 const ADDITIONS: u32 = 32;
 
 /// Returns the values of the stripes.
@@ -30,7 +30,7 @@ pub(in super::super) fn stripes(counter: &StripedCounter) -> Vec<u64> {
     shown.split(['(', ')']).filter_map(|part| part.parse().ok()).collect()
 }
 
-/// The model with as many stripes as the production build, beyond the range of its parameters.
+/// Returns a model with as many stripes as the production build, ignoring the parameter's range.
 pub(super) fn model(threads: u32, increments: u32) -> model::StripedCounter {
     let params = Params::preset(model::StripedCounter::PARAMETERS, Preset::Quick)
         .with("threads", threads)
@@ -39,8 +39,8 @@ pub(super) fn model(threads: u32, increments: u32) -> model::StripedCounter {
     model::StripedCounter::new(&params).expect("the model accepts any small numbers")
 }
 
-/// Returns the sum that a look of the model returns if no addition overlaps it. The model has one
-/// look, so each look branches off from the run.
+/// Returns the sum that the model reads in `state` when no addition overlaps the read. It works on
+/// a copy of the state, because the model allows only one read per run.
 pub(super) fn look(model: &model::StripedCounter, state: &State) -> Option<u64> {
     let reads = state.stripes.iter().map(|_| Action::Read);
     let mut actions = [Action::Begin].into_iter().chain(reads).chain([Action::Return]);
@@ -68,14 +68,14 @@ impl Adder {
 
     fn add(&self, counter: &Arc<StripedCounter>, amount: u64) {
         let (done, ended) = mpsc::channel();
-        // If the addition panics, the comparison of the stripes fails.
+        // Ignore channel errors: if the thread panics, the later comparison of the stripes fails.
         _ = self.0.send((Arc::clone(counter), amount, done));
         _ = ended.recv();
     }
 }
 
-/// The thread of each stripe; none for a stripe that no new thread takes. Other threads of the
-/// process take stripes meanwhile, so many more threads are tried than there are stripes.
+/// One thread per stripe that adds to that stripe, or `None` if none was found. Unrelated threads
+/// are assigned stripes concurrently, so the search tries up to 64 threads per stripe.
 static ADDERS: LazyLock<Vec<Option<Adder>>> = LazyLock::new(|| {
     let mut adders: Vec<_> = stripes(&StripedCounter::new()).iter().map(|_| None).collect();
     for _ in 0..64 * adders.len() {
@@ -94,7 +94,7 @@ static ADDERS: LazyLock<Vec<Option<Adder>>> = LazyLock::new(|| {
 /// An operation on the counter and on the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Operation {
-    /// The thread of a stripe adds. The number wraps around at the number of stripes.
+    /// Adds to the stripe with index `stripe`, modulo the number of stripes.
     Add { stripe: u8 },
     /// Reads the sum.
     Sum,
@@ -103,7 +103,7 @@ pub(in super::super) enum Operation {
 /// The counter and its model.
 pub(in super::super) struct Production {
     counter: Arc<StripedCounter>,
-    /// The shipped sum, or one with a bug.
+    /// The function that reads the sum: the library's, or a mutant.
     sum: fn(&StripedCounter) -> u64,
     /// The amount that 1 in the model stands for. Products wrap around, as the counter does.
     unit: u64,
@@ -116,7 +116,7 @@ impl Production {
         let failed = |why| Failed { check: STRIPES, why };
         let stripe = usize::from(stripe) % ADDERS.len();
         let action = Action::Increment { thread: 0, stripe: stripe as u8 };
-        // The model has no more additions after the last bit.
+        // Skip the operation once the model has made all of its `ADDITIONS`.
         let Ok(next) = self.model.step(&self.state, &action) else { return Ok(Vec::new()) };
         let adder = ADDERS[stripe].as_ref();
         let adder = adder.ok_or_else(|| failed(format!("no thread adds to stripe {stripe}")))?;

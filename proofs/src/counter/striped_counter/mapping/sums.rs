@@ -12,7 +12,7 @@ use crate::shared::real_threads::{RealThreads, together};
 use crate::simulation::Rng;
 
 const THREADS: u32 = 4;
-/// The additions of each thread. Together they have the model's 32 bits.
+/// The number of additions per thread. Each sets its own bit of the model's 32-bit count.
 const EACH: u32 = 8;
 
 pub(in super::super) const SUMS: RealThreads = RealThreads {
@@ -21,7 +21,7 @@ pub(in super::super) const SUMS: RealThreads = RealThreads {
     case,
 };
 
-/// A sum, with the additions that had ended before it and those that had begun by its end.
+/// A read of the sum, with bit sets of the additions that ended before it and began before its end.
 #[derive(Debug)]
 struct Sum {
     ended: u32,
@@ -39,7 +39,7 @@ fn case(_: u32, rng: &mut Rng) -> Result<usize, String> {
             counter.add(u64::from(addition) << shift);
             let ended = ended.fetch_or(addition, SeqCst) | addition;
             let sum = counter.sum().rotate_right(shift as u32);
-            // A read-modify-write sees every addition that the relaxed loads can have seen.
+            // Read `begun` with `fetch_or` to get its latest value, which covers all of `sum`.
             Sum { ended, sum, begun: begun.fetch_or(0, SeqCst) }
         });
         sums.collect::<Vec<_>>()
@@ -51,8 +51,8 @@ fn case(_: u32, rng: &mut Rng) -> Result<usize, String> {
     }
 }
 
-/// Returns whether the model returns this sum. Its bits name the additions that the look has
-/// counted. The model takes those, each thread's on a stripe of its own, and then looks.
+/// Returns whether `sum` includes all of `ended` and only bits of `begun`, and the model can return
+/// it. Each bit is one addition, which the model replays with one stripe per thread.
 fn allows(model: &model::StripedCounter, &Sum { ended, sum, begun }: &Sum) -> bool {
     let mut counted = (0..THREADS * EACH).filter(|bit| sum >> bit & 1 == 1);
     let state = model.initial().pop().and_then(|initial| {

@@ -26,7 +26,7 @@ pub(super) fn bugs() -> Vec<Bug> {
 const CAPACITY: &str = "no bin holds more than ceil(c m / n) balls";
 const ROOM: &str = "the bin of a new request holds no more than ceil(c m / n)";
 
-/// The placement with another capacity, or with overflow that is not checked.
+/// Places all balls in bins of `capacity`. Unless `checked`, overflow may go to a full bin.
 fn placement(model: &BoundedLoad, state: &State, capacity: usize, checked: bool) -> Placement {
     let mut placed: Placement = state.placed.iter().map(|_| None).collect();
     for ball in model.in_order(state) {
@@ -41,8 +41,7 @@ fn placement(model: &BoundedLoad, state: &State, capacity: usize, checked: bool)
     placed
 }
 
-/// The balls of a removed bin are counted twice when they are placed again. The memory is their
-/// number.
+/// The mutant's `memory` is the number of balls from removed bins, which it counts twice.
 fn total_not_reduced() -> Bug {
     let model = Mutation::remembering(|model, state, action, mut stale| {
         if let Action::RemoveBin(bin) = *action {
@@ -74,8 +73,8 @@ fn forwarded_unchecked() -> Bug {
         .title("a full node forwards a key to the next node, even if that node is full too")
         .source("Mirrokni et al. 2018; envoyproxy/envoy 12529")
         .killed_by([
-            // With c = 1 every bin of the standard preset holds one ball, and any second one is too
-            // many.
+            // At load factor 1 each bin of the standard preset has capacity 1, so a second ball
+            // exceeds it.
             explored_at(model.clone(), CAPACITY, &[("percent", 100)]).from(Preset::Standard),
             explored_at(model, ROOM, &[("percent", 100), ("requests", 1)]).from(Preset::Standard),
             Sequences::<Bins>::mutant(Variant::ForwardedUnchecked, BOUND),
@@ -99,7 +98,7 @@ fn removal_leaves_hole() -> Bug {
         ])
 }
 
-/// A placed ball stays, and a new one takes the first bin with room that is left.
+/// The mutant puts a new ball into its first bin with room, and moves no other ball.
 fn first_come_first_placed() -> Bug {
     let model = Mutation::new(|model, state, action| {
         let Action::Place(ball) = *action else { return None };
@@ -119,7 +118,7 @@ fn first_come_first_placed() -> Bug {
         ])
 }
 
-/// Without requests in flight no bin has any room then.
+/// With this bug every capacity is 0 while no request is in flight, so the first one finds no bin.
 fn new_request_uncounted() -> Bug {
     let model = Mutation::new(|model, state, action| {
         let Action::Place(ball) = *action else { return None };

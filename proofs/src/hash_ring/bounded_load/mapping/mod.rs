@@ -1,5 +1,6 @@
-//! The map from the operations of the shipped bins to the steps of the model, and the checks that
-//! are made after each of them.
+//! Runs the bounded-load rings in lockstep with their model. Adding and removing a node (bin) are
+//! `AddBin` and `RemoveBin`, and for a key or request (ball) they are `Place` and `Remove`. After
+//! each operation the check compares the placement, the loads and the capacities.
 
 mod variant;
 mod weighted;
@@ -17,22 +18,22 @@ use variant::Mutated;
 pub use variant::Variant;
 pub(super) use weighted::WeightedBins;
 
-/// The placement is the model's.
+/// The name of the check that the code and the model put each ball into the same bin.
 pub(super) const PLACED: &str = "the placement is the model's";
-/// No node is given more than it may hold.
+/// The name of the check that no node is assigned more than its capacity.
 pub(super) const BOUND: &str = "no bin is filled over its capacity";
 
-/// The bins with the balls, which are keys or requests.
+/// The ring under test: the library's ring for keys, its ring for requests, or a mutant.
 enum System {
     Keys(BoundedLoad<String, String, Truncated>),
     Requests(Requests),
     Mutated(Mutated),
 }
 
-/// The requests in flight.
+/// A ring that balances requests, with a record of the requests in flight.
 struct Requests {
     ring: BoundedRequests<String, Truncated>,
-    /// The bin of each request, as its client knows it.
+    /// The bin that `acquire` returned for each request in flight.
     served: [Option<u8>; BALLS as usize],
 }
 
@@ -40,16 +41,16 @@ struct Requests {
 /// bins, and keys or requests are called balls.
 pub struct Bins {
     system: System,
-    /// The most bins.
+    /// The maximum number of bins.
     bins: u8,
-    /// True if the balls are requests.
+    /// Whether the ring places requests, which never move, instead of keys.
     requests: bool,
     model: bounded_load::BoundedLoad,
     state: State,
     only: Option<&'static str>,
 }
 
-/// The place of a ball in words.
+/// Describes a ball's bin for an error message.
 fn place(bin: Option<u8>) -> String {
     bin.map_or("nowhere".to_owned(), |bin| format!("in bin {bin}"))
 }
@@ -112,14 +113,14 @@ impl System {
         bin.and_then(|bin| number(bin))
     }
 
-    /// Returns whether the implementation's own figures of loads and capacities are right.
+    /// Returns whether the loads and capacities that the implementation reports match the model.
     fn figures(&self, model: &bounded_load::BoundedLoad, state: &State) -> bool {
         let balls = state.balls.len();
         state.bins.iter().all(|bin| {
             let (name, held) = (bin_name(bin as u8), load(&state.placed, bin as u8));
             let (load, capacity, balls) = match self {
                 Self::Keys(keys) => (keys.load(&name), keys.capacity(&name), balls),
-                // This capacity is that for one more request.
+                // `BoundedRequests::capacity` already counts the next request.
                 Self::Requests(Requests { ring, .. }) => {
                     (ring.load(&name), ring.capacity(&name), balls + 1)
                 }
@@ -131,7 +132,7 @@ impl System {
 }
 
 impl Bins {
-    /// No bins and no balls yet. The model has the slots for bins up to this weight.
+    /// Creates an empty ring, and a model with enough points for weights up to `heaviest`.
     fn up_to(
         heaviest: u32,
         bounds: &Bounds,
@@ -174,7 +175,7 @@ impl Bins {
         self.only.is_none_or(|only| only == check)
     }
 
-    /// Compares the system with the model, after this ball has come or something else has happened.
+    /// Compares the ring with the model. `new` is the ball that was just placed, if any.
     fn compare(&self, new: Option<u8>) -> Result<(), Failed> {
         let balls = 0..self.state.placed.len() as u8;
         let found: Placement = balls.map(|ball| self.system.bin(ball)).collect();
@@ -182,7 +183,7 @@ impl Bins {
         for bin in self.state.bins.iter().map(|bin| bin as u8) {
             let load = load(&found, bin);
             let capacity = self.model.capacity_of(bin, self.state.bins, self.state.balls.len());
-            // Requests do not move, so that a bin may be over its capacity until some have ended.
+            // Requests never move, so only the bin of a new request must be within its capacity.
             let is_bounded = !self.requests || filled == Some(bin);
             if self.checks(BOUND) && is_bounded && load > capacity {
                 let why = format!("bin {bin} holds {load} balls, but its capacity is {capacity}");
@@ -229,8 +230,8 @@ impl Sequential for Bins {
         &self.state
     }
 
-    /// An operation that changes nothing, such as adding a bin that is there, is no action of the
-    /// model.
+    /// Applies `action` to the ring and the model. The ring must report a change exactly if the
+    /// model enables the action.
     fn take(&mut self, action: &Action) -> Result<Vec<usize>, Failed> {
         let action = match *action {
             Action::AddBin(bin) => Action::AddBin(bin % self.bins),

@@ -1,4 +1,4 @@
-//! Bins as others have built them: the bugs of the implementation.
+//! Mutants of the bounded-load hash ring.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,17 +23,17 @@ pub enum Variant {
     NewRequestUncounted,
 }
 
-/// Bins with a bug. Apart from the bug all keys are placed anew after each change, and requests
-/// stay where they are.
+/// A bounded-load ring with the bug `variant`. Apart from the bug, it places all keys again after
+/// each change, and never moves a request.
 pub(super) struct Mutated {
     variant: Variant,
     ring: HashRing<String, Truncated>,
     percent: usize,
-    /// True if the balls are requests.
+    /// Whether the ring places requests, which never move, instead of keys.
     requests: bool,
     balls: BTreeSet<(u64, String)>,
     placed: BTreeMap<String, String>,
-    /// Balls of bins that were removed, counted twice.
+    /// The number of balls from removed bins that `TotalNotReduced` counts twice.
     stale: usize,
 }
 
@@ -48,7 +48,7 @@ impl Mutated {
         Self { variant, ring, percent, requests, balls, placed, stale: 0 }
     }
 
-    /// The bin of a ball.
+    /// Returns the bin that holds `ball`.
     pub(super) fn bin(&self, ball: &str) -> Option<&String> {
         self.placed.get(ball)
     }
@@ -64,7 +64,7 @@ impl Mutated {
         balls.into_iter().for_each(|ball| self.place(ball));
     }
 
-    /// Places a ball beside those that are placed.
+    /// Places one ball without moving the others.
     fn place(&mut self, ball: String) {
         let bins = self.ring.live();
         if bins == 0 {
@@ -76,12 +76,12 @@ impl Mutated {
         let tried: Vec<_> = self.ring.replicas(&ball).collect();
         let room = |bin: &&&String| self.load(bin) < capacity;
         let bin = match (self.variant, tried.iter().find(room)) {
-            // The overflow goes to the next bin without another look.
+            // The bug: a full bin forwards the ball without checking the next bin's load.
             (Variant::ForwardedUnchecked, _) if self.load(tried[0]) >= capacity => {
                 tried[1 % tried.len()]
             }
             (_, Some(first)) => first,
-            // The capacities hold all balls that are counted.
+            // All bins can be full only if the capacity did not count this ball.
             (_, None) => return,
         };
         self.placed.insert(ball, bin.clone());

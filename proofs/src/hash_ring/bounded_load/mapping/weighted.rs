@@ -1,7 +1,7 @@
 //! Bins with weights, in lockstep with the model.
 //!
-//! The model's weights are constants of the bins that are there. So a bin with a new weight is
-//! removed, and added again with that weight. A member of weight 0 is no bin of the model.
+//! The model cannot change the weight of a bin on the ring. So a change of weight maps to
+//! `RemoveBin` and then `AddBin`. A node of weight 0 is absent from the model.
 
 use bisim_models::common::Spec as _;
 use bisim_models::hash_ring::bounded_load::{Action, BoundedLoad, Placement, State};
@@ -15,13 +15,13 @@ use crate::threads::same;
 
 const HEAVIEST: u8 = 3;
 
-/// The implementation reports the keys that have moved in the model.
+/// The name of the check that the code reports exactly the keys that moved in the model.
 const MOVED: &str = "the moved keys are the model's";
 
 /// An operation on the bins and on the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Operation {
-    /// Makes a bin a member with a weight, or removes it.
+    /// Adds a bin or changes its weight, or removes it if `weight` is `None`.
     Set {
         bin: u8,
         weight: Option<u8>,
@@ -30,7 +30,7 @@ pub(in super::super) enum Operation {
     Remove(u8),
 }
 
-/// Returns the weight that a bin gets, given its old weight and the new one.
+/// A function from a bin's old and requested weights to the weight that it gets. Mutants vary it.
 pub(in super::super) type Weighing = fn(Option<u32>, u32) -> u32;
 
 /// The bins and their model.
@@ -80,7 +80,7 @@ impl WeightedBins {
         Ok(actions.iter().map(BoundedLoad::class_of).collect())
     }
 
-    /// Compares the keys that have moved, apart from one that came or went, and the list of keys.
+    /// Compares `moved()` and `keys()` with the model. An added or removed key is not a move.
     fn moved(&self, before: &State) -> Result<(), String> {
         let Bins { system: System::Keys(keys), model, state, .. } = &self.bins else {
             return Ok(());

@@ -31,7 +31,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     bugs
 }
 
-/// The row of the catalogue that waits for a ring without a list of members.
+/// The known bug that cannot be seeded, because it needs a ring whose nodes discover each other.
 pub(super) const DEFERRED: &[Deferred] =
     &[deferred("K14", "a certain order of joins, failures and rejoins breaks a Chord ring")
         .source("Zave, Using Lightweight Modeling To Understand Chord, 2012")
@@ -48,7 +48,7 @@ fn code(variant: Variant, check: &'static str) -> Mutant {
     Sequences::<Ring>::mutant(variant, check)
 }
 
-/// The model with the ring replaced after each action that changes the members.
+/// Returns a mutant model in which `ring` can replace the state after each membership change.
 fn replaced(
     ring: impl Fn(&HashRing, &State, &Action, State) -> Option<State> + Send + Sync + 'static,
 ) -> Mutation {
@@ -61,8 +61,8 @@ fn replaced(
     })
 }
 
-/// A table instead of a ring: for every key a point of the node that a function chooses among the
-/// members, which are numbered anew after every change.
+/// Returns a mutant model that gives each key to the member with index `choose(key, members)`. The
+/// members are renumbered after every change.
 fn table(choose: fn(u64, u64) -> u64) -> Mutation {
     replaced(move |model, _, _, mut next| {
         let weights = (0..).zip(&next.weights);
@@ -84,7 +84,7 @@ fn key_modulo_nodes() -> Bug {
         .title("a lookup picks the node by the key's hash modulo the number of nodes")
         .source("Karger et al. 1997, section 1")
         .killed_by([
-            // With two nodes every move is to the new one or from the old one.
+            // This needs three nodes: with two, every move involves the added or removed node.
             explored(model.clone(), "addition moves keys only to the new node")
                 .from(Preset::Standard),
             explored(model, REMOVAL).from(Preset::Standard),
@@ -92,7 +92,7 @@ fn key_modulo_nodes() -> Bug {
         ])
 }
 
-/// The points are the keys of a map: the last one takes the slot, and leaves it empty.
+/// The mutant keeps one point per hash value, as a map from hashes to nodes would.
 fn collision_overwrites() -> Bug {
     let model = replaced(|model, state, action, next| {
         let mut next = State { ring: state.ring.clone(), ..next };
@@ -144,7 +144,7 @@ fn last_come_first() -> Bug {
         .harming(FUNCTION, &[("heavy", 0)])
 }
 
-/// The model with look-ups that find another owner.
+/// Returns a mutant model whose lookups find a key's owner with `wrong`.
 fn finds(wrong: fn(&State, u64) -> Option<u8>) -> Mutation {
     let model = Mutation::new(move |_, state, action| {
         let Action::LookUp { key, node } = *action else { return None };
@@ -201,7 +201,7 @@ fn other_points_after_removal() -> Bug {
         ])
 }
 
-/// `jump_hash` over the members in order, of which only the last one may ever go.
+/// The mutant uses `jump_hash` and removes any member, although only the last may be removed.
 fn jump_with_removal() -> Bug {
     let model = table(|key, nodes| {
         let bucket = jump_hash(key.wrapping_mul(0x9e37_79b9_7f4a_7c15), nodes as u32);
@@ -216,7 +216,7 @@ fn jump_with_removal() -> Bug {
         ])
 }
 
-/// The next points instead of the next nodes: as many as there are nodes.
+/// Returns a faulty preference list, which follows the points without skipping repeated nodes.
 fn repeated(state: &State, key: u64) -> Action {
     let first = state.ring.iter().position(|point| point.slot >= key).unwrap_or(0);
     let (before, after) = state.ring.split_at(first);

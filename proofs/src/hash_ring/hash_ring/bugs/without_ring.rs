@@ -29,7 +29,7 @@ fn jump_in_signed_buckets() -> Bug {
         .killed_by([Sequences::<Jump>::mutant(code, ALLOWED)])
 }
 
-/// Finds the owner among the same members under other names or weights.
+/// Returns the member that owns `key` after `other` has replaced each member's name and weight.
 fn among(
     nodes: &Nodes,
     key: &[u8],

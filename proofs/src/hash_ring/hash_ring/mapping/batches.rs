@@ -14,16 +14,16 @@ use super::{ALLOWED, POINTS, name, number};
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
 const NODES: u8 = 4;
-/// With the default number of points, a heavier node has more than the model can number.
+/// The maximum weight. At the default number of points, weight 3 would overflow the model's `u8`.
 const HEAVIEST: u8 = 2;
 
-/// The ring reports the moved ranges and the shares that follow from the model's points.
+/// The name of the check that `diff` and `shares` agree with the model's points.
 const REPORTS: &str = "the moved ranges and the shares are the model's";
 
 /// A batch of changes. A node may occur several times.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Batch {
-    /// Sets the weights of these nodes, and removes those without one.
+    /// Sets the weight of each listed node, or removes the node if its weight is `None`.
     Change(Vec<(u8, Option<u8>)>),
     /// Makes exactly these nodes the members.
     SetMembers(Vec<(u8, u8)>),
@@ -50,19 +50,19 @@ fn member(node: u8, weight: u8) -> Member<String> {
     Member { name: name(node % NODES), weight: weight.into() }
 }
 
-/// The model's owner of a slot. Its search is linear, so it begins at the slot.
+/// Returns the model's owner of `slot`. A binary search first shortens the model's linear scan.
 fn owner_at(state: &State, slot: u64) -> Option<u8> {
     let rest = &state.ring[state.ring.partition_point(|point| point.slot < slot)..];
     owner(rest, slot).or_else(|| owner(&state.ring, 0))
 }
 
-/// The part of the circle that has so many slots.
+/// Returns `slots` as a fraction of the 2^64 hash values.
 fn part(slots: u128) -> f64 {
     slots as f64 / 2_f64.powi(64)
 }
 
 impl Batches {
-    /// Changes the ring. Returns the weights that the batch asks for.
+    /// Applies `batch` to the ring, and returns the weight that each node should now have.
     fn change(&mut self, batch: &Batch) -> Result<Vec<Option<u8>>, Failed> {
         let mut weights = self.state.weights.to_vec();
         let is_accepted = match batch {
@@ -99,7 +99,7 @@ impl Batches {
         let mut ends: Vec<_> = slots.chain([u64::MAX]).collect();
         ends.sort_unstable();
         ends.dedup();
-        // The longest ranges in which both owners are constant.
+        // Split the ring into maximal ranges that have one old owner and one new owner.
         let (mut ranges, mut widths) = (Vec::<(u64, u64, _)>::new(), [0_u128; NODES as usize]);
         for (index, &end) in ends.iter().enumerate() {
             let start = index.checked_sub(1).map_or(0, |before| ends[before] + 1);
@@ -178,7 +178,7 @@ impl Sequential for Batches {
     }
 
     fn take(&mut self, batch: &Batch) -> Result<Vec<usize>, Failed> {
-        // The clone shares its points with the ring, as a reader's does.
+        // The clone shares its points with the ring, so this also tests copy-on-write.
         let (before, mut classes) = ((self.ring.clone(), self.state.clone()), Vec::new());
         for (node, weight) in (0..).zip(self.change(batch)?) {
             classes.push(self.step(match (before.1.weights[usize::from(node)], weight) {
@@ -192,7 +192,7 @@ impl Sequential for Batches {
         let model = self.state.ring.iter().map(|p| (p.slot, Some(p.node), u32::from(p.replica)));
         same((POINTS, "the points are"), points.collect::<Vec<_>>(), model.collect())?;
         self.reports(&before)?;
-        // The owner changes between a point and the slot after it.
+        // Look up some points and the hashes just after them, where the owner can change.
         let slots = self.state.ring.iter().step_by(self.state.ring.len() / 4 + 1);
         let keys = slots.flat_map(|point| [point.slot, point.slot.wrapping_add(1)]);
         for key in keys.chain([0, u64::MAX]).collect::<Vec<_>>() {

@@ -1,8 +1,8 @@
 //! The rings of libketama and nginx in lockstep with the ring of [one key](super::one_key).
 //!
 //! A point of the model stands for the 160 points of one unit of weight. Its slot is the distance
-//! from the key to the nearest of them. In libketama a weight is a share of all points, so that a
-//! change moves keys between other servers too, unless the weights are equal. Here they are.
+//! from the key to the nearest of them. The libketama servers all have weight 1, because with
+//! unequal weights libketama also moves keys between servers that did not change.
 
 use std::sync::{LazyLock, OnceLock};
 
@@ -22,29 +22,29 @@ const SERVERS: [(&str, &str); 4] = [
     ("[::1]", "[::1]\0"),
     ("Unix:/run/cache:1", "/run/cache:1\0"),
 ];
-/// The points of one unit of weight.
+/// The number of points on the ring per unit of weight.
 const POINTS: usize = 160;
-/// The number of keys.
+/// The number of distinct keys from which a test case draws its key.
 const KEYS: u32 = 1 << 11;
 
-/// Finds the owner of a hash among sorted points, with a bug.
+/// A mutant's lookup, which finds the owner of a hash among sorted points.
 pub(in super::super) type Search = fn(&[(u32, u8)], u32) -> Option<u8>;
 
-/// Makes a server a member with a weight, or removes it.
+/// An operation that sets a server's weight, or removes the server if `weight` is `None`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) struct Configure {
     node: u8,
     weight: Option<u8>,
 }
 
-/// The program whose placement a ring has.
+/// The program whose key placement a ring reproduces.
 #[derive(Clone, Copy)]
 enum Program {
     Ketama,
     Nginx,
 }
 
-/// A point, and a key that has it as its hash or as a word of its digest.
+/// A position on the ring, and the bytes that were hashed to get it.
 type Point = (u32, Vec<u8>);
 
 /// The points of each server at its largest weight, for each program.
@@ -85,7 +85,7 @@ impl Program {
     }
 }
 
-/// A server in a shipped ring.
+/// A server, as an index into `SERVERS`.
 struct Server(u8);
 
 impl AsRef<str> for Server {
@@ -94,7 +94,7 @@ impl AsRef<str> for Server {
     }
 }
 
-/// A shipped ring, built once: it never changes.
+/// A ring of the library. It is immutable, so each configuration is built once and cached.
 enum Shipped {
     Ketama(Ketama<Server>),
     Nginx(Nginx<Server>),
@@ -116,7 +116,7 @@ impl Shipped {
     }
 }
 
-/// The servers of one key, and their model.
+/// A check of one key's owner in a libketama or nginx ring against the model.
 pub(in super::super) struct Compatible {
     program: Program,
     search: Option<Search>,
@@ -125,10 +125,10 @@ pub(in super::super) struct Compatible {
 }
 
 impl Compatible {
-    /// The look-ups of the key in the shipped ring of the model's members.
+    /// Returns the key's owner and replicas in the library's ring, as actions for the model.
     fn look_ups(&self) -> [Action; 2] {
         let weights = &self.ring.state.weights;
-        // The search for a further server would pass all points.
+        // Take only as many replicas as exist, since asking for more would scan the whole ring.
         let servers = weights.iter().filter(|weight| **weight > Some(0)).count();
         macro_rules! ask {
             ($ring:ident) => {{
@@ -169,7 +169,7 @@ impl Sequential for Compatible {
         drawn.prop_map(|(node, weight)| Configure { node, weight: weight.checked_sub(1) })
     }
 
-    /// The first keys lie exactly on points.
+    /// Starts a test case. Low key numbers select the bytes of a point, to test exact hits.
     fn begin(bounds: &Bounds, search: Option<Search>, _: Option<&'static str>) -> Option<Self> {
         let [nginx, key] = values(bounds, [("nginx", 0..=1), ("key", 0..=KEYS)])?;
         let program = if nginx == 1 { Program::Nginx } else { Program::Ketama };

@@ -14,23 +14,23 @@ use super::one_key::{KEY, OneKey};
 use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
 const BLOCKS: u8 = 15;
-/// The buckets of the largest block: all blocks together have `u32::MAX`.
+/// The largest block size, at which all blocks together have `u32::MAX` buckets.
 const LARGEST: u32 = u32::MAX / BLOCKS as u32;
 
-/// Adds or removes the last blocks until there are so many.
+/// An operation that grows or shrinks the range of buckets to `blocks` blocks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) struct Resize {
     blocks: u8,
 }
 
-/// The buckets of one key, and their model.
+/// A check of one key's bucket under jump hash against the model.
 pub(in super::super) struct Jump {
-    /// The shipped function, or one with a bug.
+    /// The function under test: `jump_hash`, or a mutant.
     bucket: fn(u64, u32) -> Option<u32>,
     key: u64,
-    /// The buckets of a block.
+    /// The number of buckets per block. Each block is one node of the model.
     block: u32,
-    /// The blocks that are members: always the first ones.
+    /// The current number of blocks. The model's members are the nodes `0..blocks`.
     blocks: u8,
     ring: OneKey,
 }

@@ -1,5 +1,6 @@
-//! The map from the operations of the shipped ring to the steps of the model, and the checks that
-//! are made after each of them.
+//! Runs the hash ring in lockstep with its model. An insertion is `AddNode` or `Reweigh`, a removal
+//! is `RemoveNode`, and queries are `LookUp` and `PreferenceList`. The model must allow each
+//! result, and must have the same points as the ring after each operation.
 
 mod batches;
 mod compatible;
@@ -31,15 +32,15 @@ pub(super) use rendezvous::{Nodes, Owner, Scores};
 pub(super) use small::Small;
 pub use variant::Variant;
 
-/// The model allows the changes and answers of the implementation.
+/// The name of the check that the model allows each change and each lookup result.
 pub(super) const ALLOWED: &str = "the model allows the ring's answer";
-/// The implementation's points are those of the model.
+/// The name of the check that the ring and the model have the same points.
 pub(super) const POINTS: &str = "the points are those of the model";
-/// A ring that another process builds of the same members gives the same answers.
+/// The name of the check that a ring rebuilt from the same members finds the same owners.
 pub(super) const ELSEWHERE: &str = "another process with these members agrees";
-/// No key moves between nodes that did not change.
+/// The name of the check that no key moves between nodes that did not change.
 pub(super) const MOVES: &str = "no key moves needlessly";
-/// Each node has the share of the keys that it has of the circle.
+/// The name of the check that each node's share of the keys matches its share of the ring.
 pub(super) const SHARES: &str = "keys are shared out as the circle is";
 
 /// A hash ring under test, paired with its model. Each operation runs on both, and the results are
@@ -52,16 +53,16 @@ pub struct Ring {
     only: Option<&'static str>,
 }
 
-/// The keys whose owners are compared before and after a change.
+/// The number of keys whose owners are compared before and after a change.
 const PROBES: u16 = 64;
-/// The keys that are counted for the shares.
+/// The number of keys that are looked up to measure each node's share.
 const MEASURED: u32 = 4_000;
 
 fn name(node: u8) -> String {
     format!("node {node}")
 }
 
-/// An owner in words.
+/// Returns the owner's name for an error message.
 fn owner_name(owner: &Option<String>) -> &str {
     owner.as_deref().unwrap_or("no node")
 }
@@ -75,7 +76,7 @@ impl Ring {
         self.only.is_none_or(|only| only == check)
     }
 
-    /// The members, the last one first: another process may know them in any order.
+    /// Returns the members in reverse order, to test that the order of insertion does not matter.
     fn members(&self) -> Members {
         let weights = (0..).zip(&self.state.weights);
         let members = weights.filter_map(|(node, weight)| Some((name(node), (*weight)?.into())));
@@ -103,7 +104,7 @@ impl Ring {
         }
     }
 
-    /// The result of the ring decides which step it took: an addition, or another weight.
+    /// Sets a node's weight. The model takes `AddNode` or `Reweigh`, depending on the old weight.
     fn set(&mut self, node: u8, weight: u8) -> Result<Vec<usize>, Failed> {
         let node = node % self.model.nodes();
         let owners = self.owners();
@@ -136,8 +137,8 @@ impl Ring {
         Ok(())
     }
 
-    /// Compares the owners of the probes: a key moves only to a node that has become heavier, or
-    /// from one that has become lighter.
+    /// Checks that sampled keys moved only to `node` if its weight grew from `was` to `is`, and
+    /// otherwise only away from it.
     fn moved_only(
         &self,
         before: &[Option<String>],
@@ -199,8 +200,8 @@ impl Ring {
         Ok(Vec::new())
     }
 
-    /// Counts keys, node by node. A count that is six standard deviations from its expectation is
-    /// seen once in five hundred million.
+    /// Checks that each node's number of keys is within six standard deviations of its expected
+    /// share. A correct count fails this about once in 500 million times.
     fn measure(&self) -> Result<Vec<usize>, Failed> {
         if !self.checks(SHARES) {
             return Ok(Vec::new());
@@ -225,7 +226,7 @@ impl Ring {
         Ok(Vec::new())
     }
 
-    /// The part of the circle of each node, by the model.
+    /// Returns the fraction of the hash space that each node owns in the model.
     fn shares(&self) -> Vec<f64> {
         let mut shares = vec![0.0; usize::from(self.model.nodes())];
         let whole = (1_u128 << self.hash.bits) as f64;

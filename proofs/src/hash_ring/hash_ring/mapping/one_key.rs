@@ -12,7 +12,7 @@ use super::ALLOWED;
 use crate::report::{brief, to_value};
 use crate::sequences::Failed;
 
-/// The slot of the key.
+/// The position of the single key on the model's ring.
 pub(super) const KEY: u64 = 0;
 
 /// A ring with one point for each unit of weight.
@@ -22,7 +22,7 @@ pub(super) struct OneKey {
 }
 
 impl OneKey {
-    /// A ring without members. `ranks` has the rank of each node at each weight, node by node.
+    /// Creates an empty ring. `ranks` lists each node's rank at each weight, grouped by node.
     pub(super) fn new(heaviest: u8, ranks: Vec<u64>) -> Self {
         let model = HashRing::of(0, 1, vec![heaviest; ranks.len() / usize::from(heaviest)]);
         Self { state: model.empty(ranks.into()), model }
@@ -38,7 +38,7 @@ impl OneKey {
         }
     }
 
-    /// Takes actions, each of which must be enabled in its turn. Returns their classes.
+    /// Takes `actions` in order, and returns the index of each one's kind. Fails at a disabled one.
     pub(super) fn take(
         &mut self,
         actions: impl IntoIterator<Item = Action>,

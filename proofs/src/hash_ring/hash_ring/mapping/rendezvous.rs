@@ -17,39 +17,39 @@ use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 use crate::threads::same;
 
 const NODES: u8 = 5;
-/// The largest weight that 1 in the model stands for.
+/// The largest scale factor from the model's weights to the code's that fits a `u32`.
 const LARGEST: u32 = u32::MAX / HEAVIEST as u32;
-/// The longest key: more than two of the hash's largest blocks.
+/// The maximum key length in bytes, which spans more than two of the hash's largest blocks.
 const LONGEST: u32 = 120;
 
-/// The model lets a key have any slot. A hash that skips a byte would crowd similar keys.
+/// The name of the check that the hash uses every byte of a key, which the model cannot detect.
 const EVERY_BYTE: &str = "every byte of a key decides its slot";
 
-/// The shipped nodes.
+/// The library's rendezvous hashing, with a truncated hash.
 pub(in super::super) type Nodes = Rendezvous<String, Truncated>;
-/// Finds the owner of a key: the shipped function, or one with a bug.
+/// A function that finds a key's owner: the library's, or a mutant.
 pub(in super::super) type Owner = fn(&Nodes, &[u8]) -> Option<String>;
 
-/// Makes a node a member with a weight, or removes it.
+/// An operation that sets a node's weight, or removes the node if `weight` is `None`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) struct Set {
     node: u8,
     weight: Option<u8>,
 }
 
-/// The nodes of one key, and their model.
+/// A check of one key's owner under rendezvous hashing against the model.
 pub(in super::super) struct Scores {
     nodes: Nodes,
     owner: Owner,
     key: Vec<u8>,
-    /// A byte of the key that its hash does not depend on.
+    /// The index of a byte of the key that the hash ignores, if any. Such a byte fails the check.
     skipped: Option<usize>,
     /// The weight that 1 in the model stands for.
     unit: u32,
     ring: OneKey,
 }
 
-/// The finalizer of SplitMix64. It is part of the placement, on which programs must agree.
+/// The finalizer of SplitMix64. This copy detects a change in the library, which would move keys.
 fn mix(word: u64) -> u64 {
     let rounds = [(30, 0xbf58_476d_1ce4_e5b9), (27, 0x94d0_49bb_1331_11eb), (31, 1)];
     rounds.iter().fold(word, |word, (shift, factor)| (word ^ word >> shift).wrapping_mul(*factor))
@@ -113,7 +113,7 @@ impl Sequential for Scores {
         &self.ring.state
     }
 
-    /// The change returns the weight before it. Both look-ups follow each change.
+    /// Applies `set`, and compares the old weight, the key's owner and its replicas with the model.
     fn take(&mut self, set: &Set) -> Result<Vec<usize>, Failed> {
         if let Some(at) = self.skipped {
             let why = format!("the hash ignores byte {at} of a key of {} bytes", self.key.len());

@@ -1,4 +1,4 @@
-//! The ring to copy, in lockstep with the same model as the tuned ring.
+//! Runs the one-file ring in lockstep with the hash ring's model, and compares their lookups.
 
 use bisim::hash_ring::{RingHash as _, places};
 use bisim_models::common::Spec as _;

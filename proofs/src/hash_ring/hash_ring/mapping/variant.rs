@@ -1,4 +1,4 @@
-//! Rings as others have built them: the bugs of the implementation.
+//! Mutants of the hash ring.
 
 use std::collections::BTreeMap;
 
@@ -44,14 +44,14 @@ pub(super) fn mutated(variant: Variant, hash: Truncated, virtual_nodes: u32) -> 
     Box::new(Mutated::new(variant, hash, virtual_nodes))
 }
 
-/// A ring with a bug: the shipped one, used wrongly, or a list of points that is kept wrongly.
+/// A ring with the bug `variant`. It either misuses the library's ring or keeps its own points.
 struct Mutated {
     variant: Variant,
     hash: Truncated,
     virtual_nodes: u32,
     members: BTreeMap<String, u32>,
     ring: HashRing<String, Truncated>,
-    /// The points of the variants that keep their own, sorted by slot alone.
+    /// The points, sorted by hash, for the variants whose lookups do not use `ring`.
     kept: Vec<(u64, String)>,
 }
 
@@ -66,7 +66,7 @@ impl Mutated {
         places(&self.hash, name.as_bytes(), 0..weight * self.virtual_nodes).collect()
     }
 
-    /// Keeps the points of a member, each in its slot.
+    /// Inserts a member's points into `kept`. `Overwrites` first drops points with the same hash.
     fn keep(&mut self, name: &str, weight: u32) {
         for slot in self.slots(name, weight) {
             if self.variant == Overwrites {
@@ -77,14 +77,14 @@ impl Mutated {
         }
     }
 
-    /// Forgets the points of a member: by slot, or by name.
+    /// Removes a member's points from `kept`. `Overwrites` also drops others with the same hash.
     fn forget(&mut self, name: &str, weight: u32) {
         let slots = self.slots(name, weight);
         let overwrites = self.variant == Overwrites;
         self.kept.retain(|(slot, of)| if overwrites { !slots.contains(slot) } else { of != name });
     }
 
-    /// Numbers the points of all members in one go, so that none depends on the name of its node.
+    /// Rebuilds `kept` by hashing one running index across all members, instead of their names.
     fn number(&mut self) {
         self.kept.clear();
         let mut first = 0;
@@ -157,7 +157,7 @@ impl Adapter for Mutated {
             }
             StrictlyAfter => self.ring.node_at(hash.checked_add(1).unwrap_or(0)).cloned(),
             BiasedCast => {
-                // Three quarters of the circle: the last quarter falls on the first one.
+                // The modulo folds the last quarter of the hash space onto the first.
                 let circle = 1_u128 << self.hash.bits;
                 self.ring.node_at((u128::from(hash) % (circle * 3 / 4)) as u64).cloned()
             }

@@ -1,4 +1,4 @@
-//! The known bugs of the lock that belongs to an owner.
+//! The known bugs of the actor lock.
 
 mod variant;
 
@@ -26,7 +26,7 @@ fn sampled_with<O: Owner>() -> Mutant {
     SampledMutant::<ActorLockAlgorithm, OnShuttle<O, false>>::failing("divergence")
 }
 
-/// Takes a release from every client.
+/// A mutant actor that accepts a release from any client, not only from the holder.
 struct UnownedRelease;
 
 impl Owner for UnownedRelease {
@@ -56,7 +56,7 @@ fn unowned_release() -> Bug {
         .harming("mutual exclusion", &[])
 }
 
-/// Ignores that a client has left.
+/// A mutant actor that does not release the lock when its holder disconnects.
 struct Wedged;
 
 impl Owner for Wedged {
@@ -85,7 +85,7 @@ fn wedged_by_the_gone() -> Bug {
         ])
 }
 
-/// The owner as it is.
+/// The lock's actor without a bug.
 struct Unchanged;
 
 impl Owner for Unchanged {}

@@ -1,4 +1,4 @@
-//! The code of the lock, written so that a mutant can change one function of its owner.
+//! A copy of the actor lock in which a mutant can override one function of the actor.
 
 use std::marker::PhantomData;
 
@@ -7,20 +7,20 @@ use bisim_models::lock::actor_lock::Request;
 use crate::lock::actor_lock::{Client, Locked};
 use crate::threads::{Loom, Runtime as _, Shuttle};
 
-/// The functions of the owner in `impls/src/lock/actor_lock.rs`.
+/// The decisions of the actor in `impls/src/lock/actor_lock.rs`. A mutant overrides one.
 pub(super) trait Owner: Send + Sync + 'static {
-    /// Returns whether this client can give the lock back.
+    /// Returns whether `client` may release the lock.
     fn owns(holder: Option<u8>, client: u8) -> bool {
         holder == Some(client)
     }
 
-    /// A client leaves.
+    /// Handles a disconnect: releases the lock if `client` holds it.
     fn leave(holder: &mut Option<u8>, client: u8) {
         *holder = holder.filter(|holder| *holder != client);
     }
 }
 
-/// Serves a request. Returns the answer.
+/// Applies a client's request to `holder`, and returns the reply.
 fn serve<O: Owner>(holder: &mut Option<u8>, client: u8, request: Request) -> bool {
     match request {
         Request::Acquire => {
@@ -42,11 +42,11 @@ fn serve<O: Owner>(holder: &mut Option<u8>, client: u8, request: Request) -> boo
     }
 }
 
-/// Writes the clients of such a lock for one copy of the channels.
+/// Defines the client and the system under test for one build of the library: loom or shuttle.
 macro_rules! clients {
     ($system:ident $client:ident $copy:ident $runtime:ident) => {
-        /// The lock with an owner that may have a bug. If `ONE_CHANNEL`, the clients share one
-        /// channel for all answers.
+        /// The actor lock with the actor `O`, which may be a mutant. If `ONE_CHANNEL` is set, all
+        /// clients share one reply channel.
         pub(super) type $system<O, const ONE_CHANNEL: bool> =
             Locked<$runtime, $client<O, ONE_CHANNEL>>;
 

@@ -24,7 +24,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// The memory has a bit for each thread that has yet to join the queue.
+/// The mutant's `memory` has one bit per thread, set while its entry into the queue is delayed.
 fn late_enqueue() -> Bug {
     let model = Mutation::remembering(|model: &Condvar, state, action, memory| {
         let (thread, own) = (action.thread(), 1 << action.thread());
@@ -55,7 +55,7 @@ fn late_enqueue() -> Bug {
         ])
 }
 
-/// Lets a new waiter take the signal of an earlier one, which takes its place in the queue.
+/// Moves an earlier waiter's signal to the new waiter `thief`, and queues the earlier one again.
 fn steal(state: &mut State, thief: u8) {
     let is_signalled = |t: &u8| state.thread(*t).word == Word::Signalled;
     if let Some(victim) = (0..).take(state.threads.len()).find(is_signalled) {
@@ -135,7 +135,7 @@ fn trusted_wake_up() -> Bug {
         ])
 }
 
-/// One spurious wake-up would mend this bug, so it survives any check that relies on one.
+/// A spurious wake-up would hide this bug, so killing it shows that the checks rely on none.
 fn signal_without_wake() -> Bug {
     let model = Mutation::new(|model: &Condvar, state: &State, action| {
         let Pc::Waking(Some(waiter)) = state.thread(action.thread()).pc else { return None };

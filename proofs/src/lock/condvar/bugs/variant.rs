@@ -14,14 +14,14 @@ type Guard<'a> = MutexGuard<'a, AtomicU32>;
 
 /// The waiter frees the mutex before it joins the queue.
 pub(super) const LATE_ENQUEUE: u8 = 0;
-/// A waiter whose deadline has passed reports a time-out, although it was chosen.
+/// A waiter whose deadline has passed reports a time-out, although a notifier has dequeued it.
 pub(super) const TIME_OUT_WINS: u8 = 1;
-/// The waiter takes any wake-up for its signal.
+/// The waiter treats any wake-up, even a spurious one, as a notification.
 pub(super) const TRUSTS_WAKE_UP: u8 = 2;
-/// The notifier sets the word, and wakes no thread.
+/// The notifier sets the waiter's futex word, but does not wake the waiter.
 pub(super) const NO_WAKE: u8 = 3;
 
-/// A queue of waiters with one of these bugs. A waiter's word is 1 once it is signalled.
+/// A monitor with the bug `BUG`. Each queued waiter has a futex word, which is 1 once signalled.
 pub(super) struct Queued<const BUG: u8> {
     mutex: Mutex<AtomicU32>,
     queue: Mutex<VecDeque<Arc<AtomicU32>>>,
@@ -111,7 +111,7 @@ impl Monitor for SharedSemaphore {
             self.signals.acquire();
         }
         let is_notified = !timed || self.signals.acquire_for(TIMEOUT) || {
-            // Under the lock, either a signal is there or this thread is still counted.
+            // The wait timed out. Take a late signal if there is one, or else deregister.
             let mut waiters = self.waiters.lock();
             let is_signalled = self.signals.try_acquire();
             *waiters -= usize::from(!is_signalled);

@@ -15,7 +15,7 @@ pub(super) use monitor::{Monitor, Tokens};
 
 use Call::{Give, GiveTwo, Take, TakeWhile, TimedTake, TimedTakeWhile};
 
-/// The conditions of a scenario.
+/// The options of a scenario: when threads notify, and whether spurious wake-ups occur.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Conditions {
     /// True if threads notify before they free the mutex.
@@ -35,7 +35,7 @@ impl Setup for Conditions {
     }
 }
 
-/// A waiter and a notifier, of every kind.
+/// Returns two-thread scenarios that pair three kinds of wait with both kinds of notification.
 fn pairs(conditions: Conditions) -> Vec<Scenario<Call, Conditions>> {
     let pair = |take, give| Scenario::with(conditions, [&[take], &[give]]);
     [Take, TimedTake, TimedTakeWhile].map(|take| [pair(take, Give), pair(take, GiveTwo)]).concat()
@@ -55,7 +55,7 @@ impl Algorithm for CondvarAlgorithm {
     const SOURCE: &'static str = "lock/condvar";
     const STALLED_CASES: u32 = 3;
 
-    /// Two locks and a word multiply the interleavings, so only the simplest pair has them all.
+    /// Bounds the preemptions in all but the simplest scenario, as the interleavings are too many.
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let pairs = [Conditions::default(), LOCKED, SPURIOUS].map(pairs).concat();
         let several = vec![
@@ -79,7 +79,7 @@ impl Algorithm for CondvarAlgorithm {
         let callers = vec(vec(select(Self::CALLS), 1..=2), 1..=3);
         let parts = (callers, select(&[Give, GiveTwo][..]), any::<[bool; 2]>());
         let scenarios = parts.prop_map(|(mut calls, give, [notifies_locked, spurious])| {
-            // One more thread gives enough for all, since the others may wait before they give.
+            // An extra thread adds a token for every take, so that no call blocks forever.
             let takes = calls.iter().flatten().filter(|call| call.tokens() == 0).count();
             calls.push(vec![give; takes.div_ceil(give.tokens() as usize)]);
             Scenario { setup: Conditions { notifies_locked, spurious }, calls }

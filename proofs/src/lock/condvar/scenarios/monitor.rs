@@ -9,8 +9,8 @@ use crate::threads::{Loom, Plain, Runtime, Scenario, Shuttle, System, TIMEOUT, T
 
 type WordOf<M> = <<M as Monitor>::Runtime as Runtime>::Word;
 
-/// A mutex around a word, and a condition variable. The word is atomic only so that its changes are
-/// observed.
+/// A mutex that guards a token count, and a condition variable. The count is atomic only so that
+/// the conformance check observes its changes.
 pub(crate) trait Monitor: Send + Sync + Sized + 'static {
     type Runtime: Runtime;
     type Guard<'a>: Deref<Target = WordOf<Self>>;
@@ -39,16 +39,16 @@ pub(crate) trait Monitor: Send + Sync + Sized + 'static {
     }
 }
 
-/// The calls of the model on a monitor. No explorer sees the three counters.
+/// A system under test that gives and takes tokens. Its counters are hidden from loom and shuttle.
 pub(crate) struct Tokens<M: Monitor> {
     monitor: M,
     conditions: Conditions,
-    /// Set before each notification, outside the mutex if the notification is.
+    /// Non-atomic data that is written just before each notification. A woken waiter must see it.
     published: <M::Runtime as Runtime>::Plain,
-    /// The notifications that have begun, and those that have ended.
+    /// The numbers of `notify` calls that have begun and that have returned.
     begun: AtomicUsize,
     ended: AtomicUsize,
-    /// The waits that a notification has ended.
+    /// The number of waits that ended with a notification.
     received: AtomicUsize,
 }
 
@@ -97,13 +97,13 @@ impl<M: Monitor> Tokens<M> {
             "divergence: a wait for a token {ends} with {found} tokens"
         );
         if !timed {
-            // Each test but the first follows a notification.
+            // Without a deadline, every test of the condition but the first follows a notification.
             self.received.fetch_add(tests.saturating_sub(1), Relaxed);
         }
         (tokens, in_time)
     }
 
-    /// Waits once, and checks that a notification is a real one.
+    /// Waits once. If the wait reports a notification, asserts that a `notify` call overlapped it.
     fn wait<'a>(&'a self, tokens: M::Guard<'a>, timed: bool) -> (M::Guard<'a>, bool) {
         let earlier = self.ended.load(Relaxed);
         let (tokens, is_notified) = self.monitor.wait(tokens, timed);
@@ -136,7 +136,7 @@ impl<M: Monitor> System<CondvarAlgorithm> for Tokens<M> {
             Outcome::Taken | Outcome::TimedOut => 0,
         });
         let (sent, received) = (sent.sum::<usize>(), self.received.into_inner());
-        // `wait_while_for` does not say how its waits have ended.
+        // Skip the comparison for `wait_while_for`, whose notifications cannot be counted.
         if sent == received || results.iter().any(|(call, _)| *call == Call::TimedTakeWhile) {
             return Ok(());
         }
@@ -146,7 +146,7 @@ impl<M: Monitor> System<CondvarAlgorithm> for Tokens<M> {
 
 macro_rules! shipped {
     ($name:ident, $runtime:ident, $copy:ident) => {
-        /// The shipped mutex and condition variable.
+        /// A monitor made of the library's mutex and condition variable.
         pub(crate) struct $name($copy::lock::Mutex<$copy::sync::AtomicU32>, $copy::lock::Condvar);
 
         impl Monitor for $name {

@@ -1,4 +1,4 @@
-//! Clients whose queue is crowded with foreign keys, in lockstep with the model.
+//! Runs the lock in lockstep with its model, with many unrelated (foreign) keys under its prefix.
 //!
 //! The store answers each request at once. The model knows no foreign keys, so a client must get
 //! the lock exactly when the model grants it, however many pages of keys it has to read.
@@ -18,19 +18,19 @@ use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 
 const CLIENTS: u8 = 3;
 const STORE: NodeId = NodeId(CLIENTS as u32);
-/// The lease of the foreign keys that have one.
+/// The lease of the foreign keys, which belong to no client. Some of them have no lease.
 const FOREIGN: LeaseId = LeaseId(1);
-/// The most keys that crowd the queue at the start. A client reads 1, 32 and then 1,024 keys.
+/// The most foreign keys at the start. A client reads them in pages of 1, 32 and then 1,024.
 const CROWD: u32 = 1_030;
-/// The number of requests after which a client counts as asking without end.
+/// The number of requests for one event at which the check reports an endless loop.
 const REQUESTS: usize = 64;
-/// The check of every operation.
+/// The name of the check that follows every operation.
 const SAME: &str = "the replies and the store are the model's";
 
 /// An operation on the clients and on the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Operation {
-    /// An idle client asks for the lock, a waiting one looks again, and a holder writes.
+    /// The client requests the lock if it is idle, polls if it waits, and writes if it holds it.
     Proceed(u8),
     /// A client releases the lock, or stops waiting.
     Release(u8),
@@ -40,7 +40,7 @@ pub(in super::super) enum Operation {
     Delete(u8),
     /// The store executes a late copy of an earlier write.
     Duplicate(u8),
-    /// Other programs put this number of keys.
+    /// Other programs put this number of unrelated keys under the lock's prefix.
     Crowd(u8),
 }
 
@@ -49,12 +49,12 @@ pub(in super::super) struct Crowded {
     clients: Vec<Client>,
     /// The lease of each client that holds the lock or waits for it.
     leases: [Option<LeaseId>; CLIENTS as usize],
-    /// The token of each client's latest turn.
+    /// The fencing token with which each client last acquired the lock.
     tokens: [Option<Token>; CLIENTS as usize],
     store: Store,
     /// True if the holders call `fenced` themselves, so that the resource checks only their tokens.
     tokens_only: bool,
-    /// The number of leases and foreign keys so far.
+    /// A counter that gives each lease and each foreign key a unique name.
     names: u64,
     /// The requests that clients have sent in the current operation.
     sent: Vec<store::Request>,
@@ -63,7 +63,7 @@ pub(in super::super) struct Crowded {
     accepted: u64,
     model: LeaseLock,
     state: State,
-    /// The classes of the model's steps in this operation.
+    /// The kinds of action that the model took in this operation, as indices, for coverage.
     taken: Vec<usize>,
 }
 
@@ -84,8 +84,8 @@ impl Crowded {
         self.store.execute(request, &mut Vec::new())
     }
 
-    /// Gives a client an event, and answers its requests until it makes no more. Returns its
-    /// replies, and whether it will look at the queue again.
+    /// Delivers `event` to a client, and serves its requests until it sends no more. Returns its
+    /// replies, and whether it armed the timer to poll the queue again.
     fn give(&mut self, client: u8, mut event: Event<Client>) -> Result<(Vec<Reply>, bool), Failed> {
         let (mut replies, mut looks_again) = (Vec::new(), false);
         for _ in 0..REQUESTS {
@@ -136,13 +136,13 @@ impl Crowded {
         }
     }
 
-    /// Lets a client join the queue, or look at it again.
+    /// Lets a client join or poll the lock's queue, and compares its reply with the model.
     fn look(&mut self, client: u8) -> Result<(), Failed> {
         let index = usize::from(client);
         let (event, is_alive) = if let Some(lease) = self.leases[index] {
             (Event::Fired(Timer::Look), self.store.leases().any(|(id, _)| id == lease))
         } else {
-            // The order of the keys' names differs from the order of their creation.
+            // Scramble the lease id, so that keys sort differently by name and by creation.
             self.names += 1;
             let lease = LeaseId(self.names.wrapping_mul(0x9e37_79b9_7f4a_7c15));
             self.leases[index] = Some(lease);
@@ -164,7 +164,7 @@ impl Crowded {
         same("the client replies", found.0, Vec::from_iter(self.tokens[index].map(Reply::Acquired)))
     }
 
-    /// Lets a holder write. `token` is its token in the model, and `real` that in the code.
+    /// Lets a holder write. Its fencing token is `token` in the model and `real` in the code.
     fn write(&mut self, client: u8, token: u8, real: Token) -> Result<(), Failed> {
         let (fence, operations) = (FENCE.into(), vec![Put::new(&RESOURCE.into(), "").into()]);
         self.step(Action::Write { client });

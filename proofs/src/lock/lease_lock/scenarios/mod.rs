@@ -32,15 +32,15 @@ impl Leaseholder for Client {
 #[derive(Clone, Copy)]
 pub struct SimulatedLock {
     clients: u32,
-    /// The number of digits that the call ids of a client outgrow in its first life.
+    /// Until its first restart, a client numbers its calls from just below `10^digits`.
     digits: u64,
     /// The number of low bits that are zero in all lease ids.
     shift: u64,
 }
 
 impl SimulatedLock {
-    /// The id after which a client names its calls, and so numbers its writes. It gains a digit
-    /// within the first few calls, and is far above the ids of the client's earlier lives.
+    /// Returns the call id from which a client counts after `life` restarts. It is just below a
+    /// power of ten where possible, so that write numbers gain a digit, and above earlier ids.
     fn last_call(&self, NodeId(client): NodeId, life: u64) -> CallId {
         const MOST_DIGITS: u64 = u64::MAX.ilog10() as u64;
         let digits = if life == 0 { self.digits } else { self.digits.max(4) + life };
@@ -48,12 +48,12 @@ impl SimulatedLock {
         CallId(10_u64.pow(digits.min(MOST_DIGITS) as u32) + beyond - 3 - u64::from(client % 3))
     }
 
-    /// Now and then the holders put a key under the lock's name that is no contender's.
+    /// Returns whether holders in this run also write an unrelated key under the lock's prefix.
     fn is_nested(&self) -> bool {
         self.shift.is_multiple_of(5)
     }
 
-    /// A write to a key. The store refuses it if the key is empty.
+    /// Returns a request to write `key`. The store refuses it if `key` is empty.
     fn write(&self, key: &str) -> Request {
         let keys = [key].into_iter().chain(self.is_nested().then_some(NESTED));
         let operations = keys.map(|key| Put::new(&key.into(), "").into()).collect();
@@ -68,7 +68,7 @@ impl Local for SimulatedLock {
         Some(("a stale token was accepted", |disk, next| fence_of(&disk.1) <= fence_of(&next.1)));
 
     fn draw(rng: &mut Rng, clients: u32) -> Self {
-        // The ids draw from a copy, so that they do not change the faults of a seed.
+        // Use a copy of the generator, so that these draws do not change the faults of a seed.
         let mut rng = rng.clone();
         Self { clients, digits: rng.within(1..=19), shift: rng.within(0..=40) }
     }

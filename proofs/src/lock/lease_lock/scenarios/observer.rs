@@ -1,4 +1,4 @@
-//! The checks of what the simulated nodes put out: a client gives the lock up only when its lease
+//! Checks the effects of the simulated nodes: a client reports the lock as lost only when its lease
 //! may have ended, and the store applies each accepted write once.
 
 use std::collections::BTreeMap;
@@ -17,14 +17,14 @@ type Node = Role<Client, Server>;
 /// The text of the failure when a client replies `Lost` without a cause.
 pub(in crate::lock::lease_lock) const LOST_EARLY: &str = "lost a lease that cannot have ended";
 
-/// The text of the failure when a client waits behind a key that is no contender's.
+/// The text of the failure when a client waits behind a key that belongs to no other client.
 pub(in crate::lock::lease_lock) const WAITS_FOR_NOBODY: &str = "waits without seeing a contender";
 
 /// The leases of the clients, as their events and effects show them.
 #[derive(Default)]
 pub(super) struct Leases(BTreeMap<NodeId, Lease>);
 
-/// The lease of one client in its current life.
+/// The observed state of one client's lease since the client last started.
 #[derive(Default)]
 struct Lease {
     /// For each of the two lease timers, the client's latest call when the timer was armed.
@@ -123,7 +123,7 @@ impl Observer<Node> for Leases {
     }
 }
 
-/// Returns whether the event is an answer that shows a key with a lease.
+/// Returns whether the event is a response that lists a key with a lease.
 fn sees_a_lease(scene: &Scene<'_, Node>) -> bool {
     let Some((_, Message::Response { result: Ok(response), .. })) = scene.message() else {
         return false;
@@ -133,7 +133,7 @@ fn sees_a_lease(scene: &Scene<'_, Node>) -> bool {
     kvs.iter().any(|kv| kv.lease.0 != 0)
 }
 
-/// Each write puts the fence and the resource.
+/// Checks that the fence and the resource have equal versions, as each write puts both once.
 fn applies_once(server: &Server) -> Result<(), String> {
     let puts = |key| server.store().get(key).map_or(0, |kv| kv.version);
     match (puts(FENCE), puts(RESOURCE)) {

@@ -33,7 +33,7 @@ pub fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// The code with the function that a variant changes.
+/// Returns a mutant that runs the mutex variant `V` in `scenario` under loom.
 fn code<V: Variant>(scenario: fn() -> Scenario<Call>) -> CodeMutant<MutexAlgorithm> {
     interleaved::<_, Counted<Loom, Varied<Loom, V>>>(scenario)
 }
@@ -88,8 +88,7 @@ impl Variant for LateSleeper {
     }
 }
 
-/// By the time at which the thread sleeps the lock may be free, and its last owner has woken the
-/// sleepers that it saw.
+/// The holder can unlock between a thread's check and its sleep, and then nothing wakes the thread.
 fn late_sleeper() -> Bug {
     let model = Mutation::new(steps::late_sleeper);
     known("lock/late-sleeper", "L13")
@@ -141,7 +140,6 @@ impl Variant for ForgottenSleepers {
     }
 }
 
-/// The other threads that sleep lose the mark.
 fn forgotten_sleepers() -> Bug {
     let model = Mutation::new(steps::forgotten_sleepers);
     known("lock/forgotten-sleepers", "own")
@@ -175,7 +173,7 @@ impl Variant for WakeBeforeStore {
     }
 }
 
-/// The memory has one bit for each owner that has woken a sleeper already.
+/// The mutant's `memory` has one bit per thread, set once its current unlock has called wake.
 fn wake_before_store() -> Bug {
     let model = Mutation::remembering(|_, state, action, memory| match *action {
         Action::Wake { thread, woken } => {
@@ -238,8 +236,8 @@ impl Variant for PlainStore {
     }
 }
 
-/// A mark between the look and the store is lost. The memory has two bits for each owner: whether
-/// it has looked, and whether it saw a mark.
+/// The mutant's `memory` has two bits per thread: whether its unlock has loaded the lock's state,
+/// and whether that state was `Contended`.
 fn plain_store() -> Bug {
     let model = Mutation::remembering(|_, state, action, memory| match *action {
         Action::Release { thread } if at(state, thread) == Pc::Holding => {

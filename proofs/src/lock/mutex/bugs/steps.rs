@@ -1,12 +1,12 @@
-//! Wrong steps of the model. The playground compiles this file too, so it needs only the models.
+//! Mutated steps of the model. The playground also compiles this file, so it uses only the models.
 
 use bisim_models::common::Disabled;
 use bisim_models::lock::mutex::{Action, Mutex, Pc, State, Word};
 
-/// The result of a wrong step, or `None` where the model takes its own step.
+/// The result of a mutated step, or `None` to take the model's normal step.
 type Mutated = Option<Result<State, Disabled>>;
 
-/// Puts a thread to sleep, whatever the word is by now.
+/// Puts a thread to sleep without checking that the lock is still contended.
 pub(super) fn late_sleeper(_: &Mutex, state: &State, action: &Action) -> Mutated {
     match *action {
         Action::Sleep { thread } if at(state, thread) == Pc::Waiting => {
@@ -16,7 +16,7 @@ pub(super) fn late_sleeper(_: &Mutex, state: &State, action: &Action) -> Mutated
     }
 }
 
-/// Leaves a locked word unmarked, and lets a thread sleep on it.
+/// Lets a thread sleep on a held lock without marking the lock as contended.
 pub(super) fn skipped_mark(_: &Mutex, state: &State, action: &Action) -> Mutated {
     match *action {
         Action::Mark { thread }
@@ -34,7 +34,7 @@ pub(super) fn skipped_mark(_: &Mutex, state: &State, action: &Action) -> Mutated
     }
 }
 
-/// Lets a woken thread take the lock without marking the word.
+/// Lets a woken thread take the lock without marking it as contended.
 pub(super) fn forgotten_sleepers(_: &Mutex, state: &State, action: &Action) -> Mutated {
     match *action {
         Action::Mark { thread }
@@ -54,7 +54,7 @@ pub(super) fn at(state: &State, thread: u8) -> Pc {
     state.thread(thread).pc
 }
 
-/// Returns the state with another program counter for a thread.
+/// Returns a copy of `state` in which the program counter of `thread` is `pc`.
 pub(super) fn moved(state: &State, thread: u8, pc: Pc) -> State {
     let mut next = state.clone();
     next.threads[usize::from(thread)].pc = pc;

@@ -20,7 +20,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![barging(), one_served(), one_woken(), silent_time_out(), dropped_grant(), relaxed_grant()]
 }
 
-/// Explores the code that the mutants of the permits change, without any of their bugs.
+/// Checks that the mutants' copy of `Permits` conforms to the model when no bug is seeded.
 pub fn conform_unchanged_permits() -> Vec<ConformReport> {
     struct Unchanged;
     impl Variant for Unchanged {}
@@ -34,7 +34,7 @@ fn code<V: Variant>(scenario: fn() -> Scenario<Call, Total>) -> CodeMutant<Permi
     interleaved::<PermitsAlgorithm, Guarded<Loom, Varied<V>>>(scenario).within(2)
 }
 
-/// The state in which a thread is idle and outside the queue, with no other change.
+/// Returns a copy of `state` in which `thread` is idle and not queued.
 fn without(state: &State, thread: u8) -> State {
     let mut next = state.clone();
     next.threads[usize::from(thread)] = Thread::Idle;
@@ -42,7 +42,7 @@ fn without(state: &State, thread: u8) -> State {
     next
 }
 
-/// A thread in the model, if it exists.
+/// Returns the state of the thread that takes `action`, if that thread exists.
 fn thread_of(state: &State, action: &Action) -> Option<Thread> {
     state.threads.get(usize::from(action.thread())).copied()
 }

@@ -15,20 +15,20 @@ use crate::threads::Word;
 pub(super) trait Variant: Send + Sync + 'static {
     /// True if a new request takes no permits while others wait.
     const RESPECTS_QUEUE: bool = true;
-    /// The most waiters that a return serves.
+    /// The maximum number of waiters that get permits when a holder releases its own.
     const SERVED_BY_RETURN: usize = usize::MAX;
-    /// The most waiters that a time-out serves.
+    /// The maximum number of waiters that get permits when another waiter times out.
     const SERVED_BY_TIME_OUT: usize = usize::MAX;
-    /// The most of the served waiters that are woken.
+    /// The maximum number of waiters that are woken after one round of grants.
     const WOKEN: usize = usize::MAX;
     /// True if a waiter that is served after its deadline keeps the permits.
     const KEEPS_LATE_GRANT: bool = true;
 }
 
-/// The requests, each with the word that says whether it was granted.
+/// The waiting requests: a number of permits, and a futex word that becomes 1 on the grant.
 type Queue = Vec<(u64, Arc<AtomicU32>)>;
 
-/// Permits with the words of the implementation, in its order, and without the spinning.
+/// A copy of `Permits` without spinning. It creates its atomics in the order that the mapping uses.
 pub(super) struct Varied<V> {
     queue: Mutex<Queue>,
     free: AtomicU64,
@@ -69,7 +69,7 @@ impl<V: Variant> Varied<V> {
         true
     }
 
-    /// Adds the returned permits, and serves at most so many waiters.
+    /// Frees `returned` permits, and grants the requests of up to `most` waiters in FIFO order.
     fn grant(&self, mut queue: MutexGuard<'_, Queue>, returned: u64, most: usize) {
         let (mut free, mut served) = (self.free.load(Relaxed) + returned, Vec::new());
         while served.len() < most && queue.first().is_some_and(|(count, _)| *count <= free) {

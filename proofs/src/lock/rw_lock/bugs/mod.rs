@@ -40,7 +40,7 @@ pub fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// The code with the function that a variant changes.
+/// Returns a mutant that runs the lock variant `V` in `scenario` under loom.
 fn code<V: Variant>(scenario: fn() -> Scenario<Call>) -> CodeMutant<RwLockAlgorithm> {
     interleaved::<_, Varied<Loom, V>>(scenario)
 }

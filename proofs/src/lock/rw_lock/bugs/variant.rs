@@ -85,7 +85,7 @@ impl<R: Runtime, V> Default for Varied<R, V> {
 }
 
 impl<R: Runtime, V: Variant> Varied<R, V> {
-    /// Changes the state, which may be `seen`, unless `change` refuses. Returns whether it did.
+    /// Applies `change` in a CAS loop that first expects `seen`. Returns `false` if it gets `None`.
     fn attempt(&self, mut seen: u32, change: impl Fn(u32) -> Option<u32>) -> bool {
         while let Some(next) = change(seen) {
             match self.state.compare_exchange(seen, next, Acquire, Relaxed) {
@@ -96,8 +96,8 @@ impl<R: Runtime, V: Variant> Varied<R, V> {
         false
     }
 
-    /// Changes the state by `enter`, or by `stay` where that refuses. Returns whether it was the
-    /// first.
+    /// Atomically updates the state with `enter`, or with `stay` if `enter` returns `None`. Returns
+    /// whether `enter` succeeded.
     fn enter_or(&self, enter: impl Fn(u32) -> Option<u32>, stay: impl Fn(u32) -> u32) -> bool {
         let mut seen = self.state.load(Relaxed);
         loop {
@@ -180,7 +180,7 @@ impl<R: Runtime, V: Variant> Varied<R, V> {
         self.readers.wake_all();
     }
 
-    /// Reads twice: no thread may have written in between.
+    /// Reads the counter twice, releases the read lock, and asserts that both reads agree.
     fn look_under_the_lock(&self) -> bool {
         let (one, other) = (self.count.get(), self.count.get());
         self.unlock_read();

@@ -16,7 +16,7 @@ use Call::{Lock, Read, TimedLock};
 
 const NO_LOST_WAKE_UP: &str = "no lost wake-up";
 
-/// Wakes only writers when a writer leaves.
+/// A mutant in which releasing the write lock never wakes the readers.
 #[derive(Debug, Default)]
 struct WakesWritersOnly;
 
@@ -44,7 +44,7 @@ pub(super) fn wakes_writers_only() -> Bug {
         ])
 }
 
-/// Lets a reader look first, and counts it out later.
+/// A mutant in which a reader unlocks with a separate load and decrement of the state.
 #[derive(Debug, Default)]
 struct EarlyLook;
 
@@ -56,8 +56,8 @@ impl Variant for EarlyLook {
     }
 }
 
-/// The memory has two bits for each thread: whether it has looked, and whether it will wake a
-/// writer.
+/// The mutant's `memory` has two bits per thread: whether its unlock has loaded the state, and
+/// whether it will wake a writer.
 pub(super) fn early_look() -> Bug {
     let model = Mutation::remembering(|_, state, action, memory| match *action {
         Action::ReleaseRead { thread } if state.thread(thread).pc == Pc::Reading => {
@@ -89,7 +89,7 @@ pub(super) fn early_look() -> Bug {
         ])
 }
 
-/// Lets a writer give up without waking the readers that waited for it.
+/// A mutant in which a writer times out without waking the readers that waited behind it.
 #[derive(Debug, Default)]
 struct ForgottenReaders;
 
@@ -117,7 +117,7 @@ pub(super) fn forgotten_readers() -> Bug {
         ])
 }
 
-/// Reads the eventcount after the attempt: an event before that is not seen.
+/// A mutant that reads the eventcount after its failed attempt, and misses a wake-up in between.
 #[derive(Debug, Default)]
 struct LateLook;
 

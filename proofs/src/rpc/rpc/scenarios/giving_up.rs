@@ -1,4 +1,4 @@
-//! Simulated callers who give up calls: those that take long, and those that no network delivers.
+//! A simulation in which clients abandon calls that are slow or are never delivered.
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Out, Protocol, WriteId};
 use bisim::rpc::{CallId, Client, Epoch, Ignored, Message, Reply, Retry, Server};
@@ -8,23 +8,23 @@ use super::{SimulatedRpc, Tally};
 use crate::cluster::Role;
 use crate::simulation::{Answers, Local, Rng, Turn};
 
-/// The command of a call that is never delivered. No turn has this number.
+/// The command of a call that is never delivered. No ordinary call uses this value.
 const UNDELIVERABLE: u64 = 0;
 /// The number of later calls after which a caller gives up a call.
 const PATIENCE: u64 = 4;
-/// The most answers that a server needs for one caller, whose turn may make two calls.
+/// The most replies that the server may keep per client. One request can add two pending calls.
 const MOST_ANSWERS: usize = PATIENCE as usize + 2;
 
 /// A request of a caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Request {
     Call(u64),
-    /// A call that is never delivered, and then this one.
+    /// Makes a call that is never delivered, and then a call with this command.
     CallBehindLost(u64),
     GiveUp(CallId),
 }
 
-/// The shipped client, with a driver that can give up calls and drops the undeliverable ones.
+/// A wrapper of the library's client that can abandon calls, and drops the undeliverable ones.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) struct Caller(Client<Tally>);
 
@@ -43,7 +43,7 @@ impl Protocol for Caller {
     }
 
     fn handle<O: Out<Self>>(&mut self, event: Event<Self>, out: &mut O) {
-        // A client writes only when it starts, so no later write needs a name.
+        // A client writes only once, at startup, so write ids can restart at 0 for each event.
         let mut own = Effects::<Client<Tally>>::naming_from(WriteId(0), out.latest_write());
         let event = match event {
             Event::Request(Request::GiveUp(id)) => {
@@ -130,7 +130,7 @@ impl Local for SimulatedCallers {
         self.choose(client, turn, rng).map(Role::Client)
     }
 
-    /// Giving up ends that call alone, breaks no promise, and bounds the server's memory.
+    /// Checks the replies, the call semantics and the size of the server's table of saved replies.
     fn judge(&self, answers: &Answers<Self>, nodes: &[&Self::Node]) -> Result<(), String> {
         let Some(Role::Server(server)) = nodes.last() else {
             return Err("the server is not running".into());
