@@ -71,8 +71,8 @@ pub(super) fn sequential<C, S: Step, O>(events: &[Event<C, S, O>]) -> Option<Vec
 /// Does the work of `sequential`, given each event's thread and its atomic operation, if any.
 fn order(events: &[(usize, Option<&Atomic>)]) -> Option<Vec<usize>> {
     let mut before = Before::new(events.len());
-    // `threads` holds each thread's latest event, and `words` each atomic's latest event that is
-    // not a load. `written` lists each atomic's writes.
+    // `threads` holds each thread's latest event, and `words` each atomic's latest event other than
+    // a `Look` (a load that may be stale). `written` lists each atomic's writes.
     let (mut threads, mut words) = (BTreeMap::new(), BTreeMap::new());
     let mut written: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     let mut woken: BTreeMap<usize, usize> = BTreeMap::new();
