@@ -17,13 +17,12 @@ pub struct DefaultChecks {
     pub presets: &'static [Preset],
     /// The scopes that are searched.
     pub searched: Vec<&'static Scope>,
-    /// The scopes of random walks. The tests take all their walks, and `bisim` takes a share.
+    /// The scopes that use random walks. The tests run all the walks, and `bisim` a fraction.
     pub walked: Vec<&'static Scope>,
 }
 
 impl DefaultChecks {
-    /// Returns the default checks of a target's model. The first screen describes their bounds, in
-    /// `cli/screen.rs`.
+    /// Returns the default checks of a target's model. `cli/screen.rs` describes their bounds.
     pub fn of(target: &Target) -> Self {
         let (presets, searched): (&[_], &[_]) = match target.name() {
             // Only in a third ballot can a proposer learn of two different votes.

@@ -44,7 +44,7 @@ pub(super) const SELECT: RealThreads = RealThreads {
 
 type Ends = (Sender<()>, Receiver<()>);
 
-/// Sends into a full channel, or receives from an empty one.
+/// Checks a timed send into a full channel, or a timed receive from an empty one.
 fn send_or_receive(case: Timed, capacity: usize) -> Result<usize, String> {
     let ends = Arc::new(bounded(capacity));
     let (sender, receiver) = &*ends;

@@ -1,4 +1,4 @@
-//! Baselines: the counts that a preset is known to have.
+//! Baselines: the recorded verdict, state count and depth that each search must reproduce.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -58,14 +58,14 @@ impl Baseline {
         self.0.get(name)
     }
 
-    /// Replaces the counts of some bounds by those of a run, in the file that the next build
-    /// embeds. The source stays if the counts are the same.
+    /// Records `report` as the baseline for the preset or scope `name`, in the file that the next
+    /// build embeds. An entry that already agrees with the report keeps its `source`.
     ///
     /// # Errors
-    /// One line, when there is no checkout or the file cannot be written.
+    /// Returns a one-line message if there is no checkout, or the file cannot be read or written.
     pub(super) fn bless(&mut self, name: &str, report: &CheckReport) -> Result<(), String> {
         let path = folder()?.join(format!("{}.toml", report.target));
-        // The file may have changed since the build.
+        // Reread the file, because it may have changed since the build embedded it.
         *self = match std::fs::read_to_string(&path) {
             Ok(text) => Self::parse(report.target, &text)?,
             Err(why) if why.kind() == ErrorKind::NotFound => Self::default(),
@@ -89,7 +89,7 @@ impl Baseline {
 /// The folder of the baselines in the checkout that the program was built from.
 fn folder() -> Result<PathBuf, String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("baselines");
-    // Cargo marks the sources in its cache, which nothing may change.
+    // A `.cargo-ok` file marks sources in Cargo's cache, which must not be modified.
     let cached = folder.ancestors().any(|parent| parent.join(".cargo-ok").exists());
     if folder.is_dir() && !cached {
         return Ok(folder);
@@ -97,12 +97,13 @@ fn folder() -> Result<PathBuf, String> {
     Err("--bless needs a checkout of bisim: run it there with `cargo run --release --`".to_owned())
 }
 
-/// The verdict within the model's boundary, so that one baseline serves with `--safety` too.
+/// Returns the verdict to record. It ignores liveness that the model's boundary leaves undecided,
+/// so that the same baseline applies with and without `--safety`.
 fn verdict(report: &CheckReport) -> Verdict {
     if report.holds_within_boundary() { Verdict::Holds } else { report.verdict }
 }
 
-/// Returns whether a run has the known counts. Not every search finds the depth.
+/// Returns whether `report` matches `known`. Compares the depth only if the search computed it.
 fn agrees(known: &Known, report: &CheckReport) -> bool {
     known.verdict == verdict(report)
         && known.distinct == report.outcome.distinct

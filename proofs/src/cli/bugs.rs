@@ -15,8 +15,8 @@ use super::{pages, write};
 use crate::evidence::{Bug, BugOptions, Deferred, Fate, Mutant, Target};
 use crate::report::{Picture, Trace, counted};
 
-/// Runs every mutant of the targets. The command ends as violated if a mutant survives that should
-/// be killed, or if another check kills it than the one that is meant for it.
+/// Runs every mutant of the targets. Returns `Exit::Violated` if a mutant that this preset should
+/// expose survives, or is killed by a different check than the expected one.
 pub(super) fn run(args: &BugsArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     let preset = Preset::from(args.preset);
     let options = BugOptions { preset, interrupt: Arc::clone(interrupt) };
@@ -34,7 +34,7 @@ pub(super) fn run(args: &BugsArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, 
             let run = |mutant| (mutant, Mutant::run(mutant, bug.slug, &options));
             let fates: Vec<_> = bug.mutants.iter().map(run).collect();
             if interrupt.load(Ordering::Relaxed) {
-                // The last mutant was stopped halfway, which decides nothing.
+                // An interrupted mutant has no verdict, so leave this bug out of the results.
                 break 'all;
             }
             matrix.add(args, preset, (target, bug), &fates);
@@ -66,7 +66,7 @@ pub(super) fn run(args: &BugsArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, 
     Ok(if matrix.survived == 0 { Exit::Holds } else { Exit::Violated })
 }
 
-/// Prints the rows that wait, dim on a terminal.
+/// Prints the known bugs that cannot be injected, dimmed on a terminal.
 fn print_deferred(deferred: &[(&str, &Deferred)]) {
     let terminal = std::io::stdout().is_terminal();
     let (dim, plain) = if terminal { ("\x1b[2m", "\x1b[0m") } else { ("", "") };
@@ -76,7 +76,7 @@ fn print_deferred(deferred: &[(&str, &Deferred)]) {
     }
 }
 
-/// The number of rows that wait, and the features that they wait for.
+/// Returns a suffix that counts the bugs that cannot be injected, and names the features they need.
 fn waiting(deferred: &[(&str, &Deferred)]) -> String {
     let mut with: Vec<_> = deferred.iter().map(|(_, row)| row.with).collect();
     with.sort_unstable();

@@ -39,7 +39,7 @@ struct Checked {
     pictures: Vec<Picture>,
 }
 
-/// Checks the targets one after the other. The worst result is the command's.
+/// Checks the targets in order, and returns the worst result.
 pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     let chosen = select::select(&args.targets, Folders::WhereNoTarget)?;
     let plans = plan::all(args, &chosen, &options(args, interrupt))?;
@@ -78,7 +78,7 @@ pub(super) fn run(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
         println!("{}", line(&(summary(plans.len(), noun, &verdicts) + &unreached(&results))));
     }
     let mut document = json!({ "schema": 2, "results": results });
-    // A violation of the correct model would kill every mutant.
+    // Skip the mutants if the unmutated model is violated, because each would seem killed.
     if args.mutants && exit != Exit::Violated {
         let (end, mutants) = mutants::run(&plans, !args.json, interrupt);
         (exit, document["mutants"]) = (exit.worst(end), mutants);
@@ -105,14 +105,14 @@ fn check(args: &CheckArgs, plan: &Plan<'_>, options: &Options) -> Result<Checked
             search(args, plan, &options, &is_late)
         }
     };
-    // The time limit has a flag of its own, because that of signals ends the whole command.
+    // The time limit uses its own stop flag: the interrupt flag would end the later plans too.
     match args.seconds {
         Some(_) => until(|| is_late() || options.interrupt.load(Ordering::Relaxed), run),
         None => run(&options.interrupt),
     }
 }
 
-/// Searches, and prints the result unless it is wanted as JSON.
+/// Runs the search of `plan`, and prints the result unless `--json` is given.
 fn search(
     args: &CheckArgs,
     plan: &Plan<'_>,
@@ -144,7 +144,7 @@ fn search(
     Ok(Checked { exit: findings.exit, verdict: report.verdict.to_string(), document, pictures })
 }
 
-/// Meets the other processes.
+/// Connects to the other processes of a distributed search, whose addresses are in `file`.
 fn meet(
     file: &Path,
     args: &CheckArgs,
@@ -168,7 +168,7 @@ fn meet(
     Hosts::meet(&addresses, process, &what, workers, interrupt).map(Arc::new)
 }
 
-/// The verdicts on several targets in one line. An interrupt leaves some without a verdict.
+/// Summarizes the verdicts of `all` checks in one line. After an interrupt, some have no verdict.
 fn summary(all: usize, noun: &str, verdicts: &[(String, String)]) -> String {
     let number = |of: &str| verdicts.iter().filter(|(_, verdict)| verdict == of).count();
     let (hold, sampled) = (number("holds"), number("sampled"));
@@ -225,7 +225,7 @@ fn options(args: &CheckArgs, interrupt: &Arc<AtomicBool>) -> Options {
     }
 }
 
-/// All cores, and progress for a user who can see it.
+/// Returns the default search options: use all cores, and show progress on a terminal.
 pub(super) fn usual_options(interrupt: &Arc<AtomicBool>) -> Options {
     Options { interrupt: Arc::clone(interrupt), ..Options::on_all_cores() }
 }

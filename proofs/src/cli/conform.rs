@@ -18,13 +18,12 @@ use crate::cluster::SITUATION;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, Target};
 use crate::report::count;
 
-/// Checks the implementations on all cores, and prints their reports in order. The worst result is
-/// the command's.
+/// Checks the implementations in parallel, prints the reports in order, and returns the exit code.
 pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     if !args.log.is_empty() {
         return super::log::run(args, interrupt);
     }
-    // Other threads refer to the targets until the process ends.
+    // Leak the targets, because detached threads borrow them until the process exits.
     let chosen: &'static [Target] = select(&args.targets, Folders::Always)?.leak();
     applies(args, chosen)?;
     for target in chosen.iter().filter(|target| target.systems.is_empty()) {
@@ -57,7 +56,7 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
         }
         let reports = ended.next();
         if terminal {
-            // Back to the beginning of the line, which is cleared.
+            // Erase the progress message.
             let _ = write!(stderr(), "\r\x1b[K");
         }
         for report in reports.into_iter().flatten() {
@@ -82,7 +81,7 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     if args.json {
         println!("{}", json!({ "schema": 2, "seed": args.seed, "results": results }));
     } else if last != exit {
-        // The last line must agree with the exit code.
+        // An earlier check did worse than the last, so end with a line that explains the exit code.
         let mark = if exit == Exit::Violated { "✗" } else { "!" };
         println!("{mark} {}; see above", failed.join("; "));
     }
@@ -115,7 +114,7 @@ fn applies(args: &ConformArgs, chosen: &[Target]) -> Result<(), String> {
     Ok(())
 }
 
-/// The counts of a report in one line.
+/// Formats the statistics of `report` as one line, without the counts of rare states.
 pub(super) fn figures(report: &ConformReport) -> String {
     let figures = report.figures.iter().filter(|figure| !figure.name.starts_with(SITUATION));
     let figures = figures.map(|figure| match &figure.value {
@@ -128,7 +127,7 @@ pub(super) fn figures(report: &ConformReport) -> String {
     figures.collect::<Vec<_>>().join(" · ")
 }
 
-/// Prints each named situation with the number of runs that reached it.
+/// Prints each named rare state with the number of runs that reached it.
 pub(super) fn print_situations<'a>(runs: &str, situations: impl Iterator<Item = (&'a str, u64)>) {
     for (row, (name, reached)) in situations.enumerate() {
         if row == 0 {
@@ -138,7 +137,6 @@ pub(super) fn print_situations<'a>(runs: &str, situations: impl Iterator<Item = 
     }
 }
 
-/// The mark of a verdict.
 pub(super) fn mark(verdict: Verdict) -> &'static str {
     match verdict {
         Verdict::Holds => "✓",

@@ -1,4 +1,4 @@
-//! The counterexample on the first screen: a known bug of the mutex, in plain sentences.
+//! The sample counterexample that `bisim` prints without arguments: a mutex bug, in sentences.
 
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -27,7 +27,7 @@ pub(super) fn counterexample(interrupt: &Arc<AtomicBool>) -> Option<String> {
     let mut lines = vec![fold(&heading, 0)];
     for (number, step) in (1..).zip(&in_words("mutex", trace)?.stem) {
         lines.push(format!("  {number}  {}", step.title()));
-        // In a narrow terminal, the rest of a sentence takes the place of the step's changes.
+        // If a sentence is too long for the terminal, `changed` holds its continuation lines.
         lines.extend(step.changed.iter().map(|rest| format!("     {rest}")));
     }
     Some(lines.join("\n"))

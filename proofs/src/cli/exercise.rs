@@ -14,10 +14,10 @@ use crate::checker::fingerprint;
 use crate::evidence::{Bug, BugOptions, Fate, Target, params_of};
 use crate::report::{Trace, TraceFile, fold, render};
 
-/// The mistakes to choose from.
+/// The maximum number of choices in the multiple-choice question.
 const ANSWERS: usize = 4;
 
-/// Hides a known bug in a model, shows its counterexample, and asks which mistake it is.
+/// Injects a known bug into a model, shows its counterexample, and asks the user which bug it is.
 pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     end_without_verdict(interrupt, "interrupted");
     let seed = args.seed.unwrap_or_else(|| {
@@ -56,7 +56,7 @@ pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Ex
     Ok(Exit::Holds)
 }
 
-/// The counterexample of a bug in a model.
+/// Runs the model with `bug`, and returns the counterexample that the search finds.
 fn hidden(bug: &Bug) -> Option<(Trace, TraceFile)> {
     let mutant = bug.harm()?;
     let options = BugOptions { preset: mutant.from, ..BugOptions::default() };
@@ -93,7 +93,7 @@ fn ask(answers: &[&Bug], right: &Bug, hints: &[String]) -> Result<(), String> {
     }
 }
 
-/// The first step that the model without the bug does not take.
+/// Returns a hint that points to the first step of `trace` that the correct model does not take.
 fn departure(target: &Target, trace: &Trace, file: &TraceFile) -> String {
     let params = params_of(target.model.parameters, file).ok();
     match params.and_then(|params| WrongStep::first(target, &params, trace)) {

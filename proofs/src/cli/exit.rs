@@ -55,7 +55,7 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// From best to worst, for a command over several targets.
+    /// All outcomes, from the least to the most severe.
     const ORDER: [Self; 12] = [
         Self::Holds,
         Self::BaselineChanged,

@@ -23,7 +23,7 @@ pub(super) fn run(args: &ExploreArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     let listener = TcpListener::bind(address)
         .map_err(|why| format!("port {}: {why}; choose another with --port", args.port))?;
     let address = listener.local_addr().map_err(|why| why.to_string())?;
-    // Stateright's server does not return: the process ends under it.
+    // Stateright's server never returns, so another thread must exit the process on a signal.
     end_without_verdict(interrupt, "the Explorer has ended");
     let options = usual_options(interrupt);
     let mut outcome = subject.model.check(&options);

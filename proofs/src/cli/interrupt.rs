@@ -1,4 +1,4 @@
-//! Early ends of a command: at a time limit, or at a signal without a partial verdict.
+//! Stops a command early, at a time limit or on a signal.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::exit::Exit;
 use super::say;
 
-/// The time between two looks at a flag or at the clock.
+/// The interval at which a watcher thread polls its stop condition.
 const POLL: Duration = Duration::from_millis(50);
 
 /// Calls `run` with a flag that is set soon after `must_stop` returns true.
@@ -18,7 +18,7 @@ pub(super) fn until<T>(
 ) -> T {
     let stop = &Arc::new(AtomicBool::new(must_stop()));
     std::thread::scope(|scope| {
-        // The watcher ends with this sender, also after a panic.
+        // Dropping this sender stops the watcher thread, even if `run` panics.
         let (_running, ended) = mpsc::channel::<()>();
         scope.spawn(move || {
             while ended.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
@@ -29,8 +29,8 @@ pub(super) fn until<T>(
     })
 }
 
-/// Ends the process soon after the flag is set, with a line that says what is missing: for commands
-/// that have no partial verdict.
+/// Spawns a thread that prints `line` and exits the process once `interrupt` is set. Commands that
+/// have no partial result to report use this.
 pub(super) fn end_without_verdict(interrupt: &Arc<AtomicBool>, line: &'static str) {
     let interrupt = Arc::clone(interrupt);
     std::thread::spawn(move || {

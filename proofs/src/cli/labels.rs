@@ -1,8 +1,8 @@
-//! The names of figures as people read them. JSON and the API keep the released names.
+//! The printed labels of a report's statistics. JSON and the API keep the original names.
 
 use crate::report::count;
 
-/// Returns the printed name of a figure. It differs where the released one reads as a failure.
+/// Returns the printed label of a statistic. It replaces names that could be misread as failures.
 pub(super) fn label(name: &str) -> &str {
     match name {
         "writes lost" => "unsynced writes discarded",
@@ -15,7 +15,7 @@ pub(super) fn label(name: &str) -> &str {
 /// Formats a count with its label. For a count of 1, the label's first plural becomes singular.
 pub(super) fn labelled(number: u64, name: &str) -> String {
     let mut words: Vec<String> = label(name).split(' ').map(str::to_owned).collect();
-    // A noun after one of these words is not the one that is counted.
+    // The counted noun comes before the first preposition, so stop searching there.
     let is_link = |word: &str| ["after", "at", "from", "in", "of", "with"].contains(&word);
     let mut head = words.iter_mut().take_while(|word| !is_link(word));
     if let Some(noun) = head.find(|word| number == 1 && word.ends_with('s')) {

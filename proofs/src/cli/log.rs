@@ -16,13 +16,13 @@ use crate::evidence::Target;
 use crate::raft::etcd;
 use crate::report::{counted, escaped, fold, read_text, shortened};
 
-/// The steps that are shown before the one that is refused.
+/// The number of steps that are printed before the step that the model rejects.
 const SHOWN: usize = 5;
 
-/// The same on a page.
+/// The number of a log's last accepted steps that an HTML page shows.
 const DRAWN: usize = 100;
 
-/// The verdict on a file.
+/// The result of validating one log file.
 struct Checked {
     lines: usize,
     lanes: Vec<String>,
@@ -31,7 +31,7 @@ struct Checked {
     followed: Followed,
 }
 
-/// Holds the logs of another program against a model.
+/// Checks that each log of another program is a run of the target's model.
 pub(super) fn run(args: &ConformArgs, interrupt: &AtomicBool) -> Result<Exit, String> {
     let [name] = &args.targets[..] else {
         return Err(
@@ -153,7 +153,7 @@ fn document(path: &Path, Checked { lines, bounds, followed, .. }: Checked) -> Va
         "inserted": followed.inserted,
         "refused": refusal.map(|refusal| json!({ "line": refusal.line, "why": refusal.why })),
     });
-    // States may be large, and `json!` copies them.
+    // Free each state as early as possible: states may be large, and `json!` copies them.
     drop(followed.before);
     let steps = followed.steps.into_iter();
     document["steps"] =

@@ -46,7 +46,7 @@ use select::Folders;
 /// Parses this process's arguments, runs the `bisim` command, and returns its exit code (see
 /// [`Exit`]). Installs a panic hook and signal handlers for the whole process.
 pub fn main() -> ExitCode {
-    // The hook would print a second account of a panic, with a backtrace hint.
+    // Silence the default panic hook, because `panicked` reports the panic below.
     std::panic::set_hook(Box::new(|_| {}));
     let interrupt = crate::checker::on_signals();
     let ended = catch_unwind(AssertUnwindSafe(|| match Args::try_parse() {
@@ -64,7 +64,7 @@ pub fn main() -> ExitCode {
     if interrupt.load(Ordering::Relaxed) { Exit::Interrupted.into() } else { exit.into() }
 }
 
-/// Runs one command. An error is a line about wrong usage.
+/// Runs the command in `args`. An `Err` holds a one-line usage error.
 fn run(args: Args, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     match args.command {
         None => Ok(quick::run(args.verbose, interrupt)),
@@ -85,7 +85,7 @@ fn run(args: Args, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
     }
 }
 
-/// Prints the message of clap in one line. Help and version are no errors.
+/// Prints a clap error as one line. Help and version text are printed whole, and count as success.
 fn usage(error: &clap::Error) -> Exit {
     if !error.use_stderr() {
         print!("{error}");
@@ -100,7 +100,7 @@ fn usage(error: &clap::Error) -> Exit {
     let said = said.filter(|line| !line.is_empty() && !line.starts_with("For more"));
     let said = said.filter_map(|line| match line.strip_prefix("tip: ") {
         None => Some(line.to_owned()),
-        // `a similar value exists: 'quick'`; other tips are no names.
+        // Keep only the tips that suggest a name, such as `a similar value exists: 'quick'`.
         Some(tip) => {
             let (_, names) = tip.split_once(": ").filter(|_| tip.contains("similar"))?;
             Some(format!("– did you mean {}?", names.replace('\'', "")))
@@ -129,10 +129,10 @@ fn parameter_as_flag(error: &clap::Error) -> Option<String> {
     Some(format!("error: {flag} is a parameter of the model: write --set {name}={value}"))
 }
 
-/// Judges a panic: the output cannot be written, or the program is wrong.
+/// Reports the panic message `text` as an output failure or an internal error, with its exit code.
 fn panicked(text: &str) -> Exit {
     match text.strip_prefix("failed printing to stdout: ") {
-        // The reader has closed it, as `head` does.
+        // The reader has closed the pipe, as `head` does, so exit silently.
         Some(why) if why.starts_with("Broken pipe") => Exit::Unread,
         Some(why) => {
             say(&format!("error: the output cannot be written: {why}"));
@@ -145,7 +145,7 @@ fn panicked(text: &str) -> Exit {
     }
 }
 
-/// Prints a line on stderr. If nobody can read it there, that is no reason to end.
+/// Prints a line to stderr. Unlike `eprintln!`, it ignores write errors.
 fn say(line: &str) {
     let _ = writeln!(std::io::stderr(), "{line}");
 }
@@ -155,8 +155,8 @@ fn shown(target: &str, trace: &Trace, verbose: bool) -> Trace {
     (!verbose).then(|| in_words(target, trace)).flatten().unwrap_or_else(|| trace.clone())
 }
 
-/// Writes a trace below `out` and returns its path. A trace that cannot be written is a warning:
-/// the report still has it.
+/// Saves `trace` in the directory `out`, and returns its path. A failure only prints a warning,
+/// because the report also contains the trace.
 fn write(trace: &TraceFile) -> Option<PathBuf> {
     let written = trace.write(Path::new("out"));
     written

@@ -2,12 +2,12 @@
 
 use strsim::levenshtein;
 
-/// The name that a misspelt word most likely means, as a question, if one is near.
+/// Returns "did you mean NAME?" for the name closest to `word`, or `None` if none is close.
 pub(super) fn did_you_mean<'a>(
     word: &str,
     names: impl IntoIterator<Item = &'a str>,
 ) -> Option<String> {
-    // A bug may be meant by its name without its folder.
+    // Also match the part after the slash, because users may omit a bug's family.
     let distance = |name: &str| {
         let last = name.rsplit('/').next().unwrap_or(name);
         levenshtein(word, name).min(levenshtein(word, last))

@@ -31,7 +31,7 @@ interleaved  loom explores the thread interleavings of the code that uses atomic
 simulated    a cluster runs in virtual time, with clients and injected faults
 1/9          one of the family's nine models has this kind of evidence";
 
-/// The kind of a check, as far as the first screen tells kinds apart.
+/// The kind of a check, which decides where the summary counts it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     /// An exhaustive search of a model.
@@ -53,9 +53,9 @@ pub(super) enum Kind {
 pub(super) enum Progress {
     /// At these bounds, the model has no temporal property that every behaviour must satisfy.
     Unstated,
-    /// Each of them holds or is violated.
+    /// Every temporal property either holds or is violated.
     Decided,
-    /// At least one is undecided.
+    /// At least one temporal property is undecided.
     Undecided,
 }
 
@@ -72,7 +72,7 @@ impl Kind {
         })
     }
 
-    /// Returns the kind of the checks of the system that has this name in trace files.
+    /// Classifies a conformance check by its `Conformance::name`.
     fn of_system(name: &str) -> Self {
         match name {
             "one-step" => Self::SingleSteps,
@@ -100,7 +100,7 @@ pub(super) struct Entry {
     /// The name of the target to which the check belongs.
     pub(super) model: &'static str,
     pub(super) kind: Kind,
-    /// The column of the table. A tie has none.
+    /// The table column that counts this check, or `None` for `Kind::Tie`.
     pub(super) evidence: Option<Evidence>,
     /// The work that was done, in the unit of the column.
     pub(super) amount: u64,
@@ -149,7 +149,6 @@ impl Entry {
     }
 }
 
-/// The worst result of some checks.
 pub(super) fn worst<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> Exit {
     entries.into_iter().fold(Exit::Holds, |exit, entry| exit.worst(entry.exit))
 }
@@ -177,7 +176,7 @@ fn row(entries: &[Entry]) -> String {
         let sum = count(entries.map(|entry| entry.amount).fold(0, u64::saturating_add));
         match checked.len() {
             0 => "–".to_owned(),
-            // Every model is explored.
+            // Omit the fraction of models in this column, because every model is explored.
             _ if kind == Evidence::Explored => format!("{sum} {mark}"),
             checked => format!("{sum} {mark} {checked}/{models}"),
         }

@@ -1,4 +1,4 @@
-//! `--html FILE`: the runs of a command as a page.
+//! `--html FILE`: renders a command's traces as an HTML page.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -15,19 +15,19 @@ use crate::report::{
 };
 use crate::simulation::{Moment, Summary, Timeline};
 
-/// The operations of a history that are drawn at most.
+/// The maximum number of operations that the picture of a history shows.
 const MOST: usize = 120;
 
-/// Writes a page, if there is to be one.
+/// Writes `runs` as an HTML page to `path`. Does nothing if `path` is `None`.
 ///
 /// # Errors
-/// One line, when the file cannot be written.
+/// Returns a one-line message if the file cannot be written.
 pub(super) fn save(path: Option<&Path>, title: &str, runs: &[Picture]) -> Result<(), String> {
     let Some(path) = path else { return Ok(()) };
     write(path, &page(title, runs))
 }
 
-/// Writes the text of a page.
+/// Writes the HTML text `page` to `path`, and tells the user where it is.
 pub(super) fn write(path: &Path, page: &str) -> Result<(), String> {
     let written = write_whole(path, page);
     written.map_err(|why| format!("--html {}: {why}", path.display()))?;
@@ -35,14 +35,14 @@ pub(super) fn write(path: &Path, page: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// The bug in words: the mistake, and the place where it was made.
+/// Returns the lines that describe `bug`: its title with its source, and its note.
 fn about(bug: &Bug) -> Vec<String> {
     let Bug { slug, title, source, note, .. } = bug;
     let lines = [format!("The bug {slug}: {title} ({source})."), (*note).to_owned()];
     lines.into_iter().filter(|line| !line.is_empty()).collect()
 }
 
-/// The traces of a checked model: the violated property first.
+/// Returns a picture of each trace in `report`, with the violated property first.
 pub(super) fn of_check(target: &Target, report: &CheckReport) -> Vec<Picture> {
     let bug = report.bug.and_then(|slug| target.bugs.iter().find(|bug| bug.slug == slug));
     let violated = report.violated();
@@ -65,7 +65,7 @@ pub(super) fn of_check(target: &Target, report: &CheckReport) -> Vec<Picture> {
     properties.iter().filter_map(picture).collect()
 }
 
-/// A check of an implementation: its divergence, or its figures alone.
+/// Returns the picture of a conformance check: its statistics, and its counterexample if any.
 pub(super) fn of_conformance(report: &ConformReport, figures: String) -> Picture {
     let name = format!("{} {}", report.target, report.evidence);
     let text = vec![format!("{name}: {}: {figures}", report.verdict)];
@@ -75,7 +75,7 @@ pub(super) fn of_conformance(report: &ConformReport, figures: String) -> Picture
     }
 }
 
-/// A mutant with its counterexample.
+/// Returns the picture of a mutant's counterexample, or `None` if it has none.
 pub(super) fn of_mutant(target: &Target, bug: &Bug, run: &(&Mutant, Fate)) -> Option<Picture> {
     let (mutant, fate) = run;
     let name = format!("{}, {}: {}", bug.slug, mutant.evidence, mutant.check);
@@ -92,7 +92,7 @@ pub(super) fn of_mutant(target: &Target, bug: &Bug, run: &(&Mutant, Fate)) -> Op
     ))
 }
 
-/// A log of another program: its last steps, and the one that is refused.
+/// Returns the picture of a validated log: its last steps, and the step that the model rejects.
 pub(super) fn of_log(path: &Path, lanes: &[String], followed: &Followed) -> Picture {
     let steps = followed.steps.iter().map(|logged| logged.step.clone()).collect();
     let trace = Trace {
@@ -153,13 +153,13 @@ pub(super) fn of_simulation(
     timeline_page(&format!("{protocol}, simulated"), &[picture], &to_value(timeline))
 }
 
-/// Returns the label of an event. The messages of a service have an envelope.
+/// Returns the label of an event, after unwrapping the envelope of a service's message.
 fn label_of(event: &serde_json::Value) -> String {
     let body = event.pointer("/Message/message/body").unwrap_or(event);
     label(body.pointer("/Core/1").unwrap_or(body))
 }
 
-/// An object of a history: the operations that explain a "no", or the order that explains a "yes".
+/// Returns the picture of one key of a history: its linearization, or the conflicting operations.
 pub(super) fn of_history(path: &Path, key: KeyReport<'_>, assumed: &[String]) -> Option<Picture> {
     let text = match key.outcome() {
         Outcome::Linearizable => "linearizable: this order explains the result of every operation.",
@@ -211,7 +211,7 @@ pub(super) fn of_history(path: &Path, key: KeyReport<'_>, assumed: &[String]) ->
     })
 }
 
-/// These operations, and others at the same time.
+/// Returns `part` and the other operations that overlap its time span, at most `MOST` in all.
 fn around<'r>(part: &[Span<'r>], key: KeyReport<'r>) -> Option<Vec<Span<'r>>> {
     let first = part.iter().map(|span| span.begin()).min()?;
     let last = part.iter().filter_map(|span| span.end()).max().unwrap_or(usize::MAX);

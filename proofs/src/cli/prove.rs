@@ -1,4 +1,4 @@
-//! `bisim prove`: proves specifications with z3, and ties those of the targets to model and code.
+//! `bisim prove`: proves specifications with z3, and compares them with their models and code.
 
 use std::io::{IsTerminal as _, Write as _, stderr};
 use std::num::NonZeroUsize;
@@ -24,7 +24,7 @@ use crate::theorems::{Theorem, TieReport, theorems};
 
 const INSTALL: &str = "install z3 with `apt-get install z3` or `pip install z3-solver`";
 
-/// A target with its theorem, or a file.
+/// A specification to prove: a target's theorem, or the file `name` if `theorem` is `None`.
 struct Subject {
     name: String,
     theorem: Option<Theorem>,
@@ -152,13 +152,13 @@ fn prove<'a>(
     Ok(Outcome { name: &subject.name, proof, tie, guards, is_out_of_time })
 }
 
-/// Runs a tie until its end, an interrupt or the deadline.
+/// Compares `spec` with its model and code. Stops early at an interrupt or at the deadline.
 fn tie(theorem: &Theorem, spec: &Specification, preset: Preset, options: &Options) -> TieReport {
     let must_stop = || is_late(options) || options.interrupt.load(Ordering::Relaxed);
     until(must_stop, |stop| theorem.tie(spec, preset, stop))
 }
 
-/// Replaces the line of progress, on a terminal.
+/// Overwrites the progress line with `line`, if stderr is a terminal.
 fn progress(line: &str) {
     if stderr().is_terminal() {
         let _ = write!(stderr(), "\r{line:.78}\x1b[K");

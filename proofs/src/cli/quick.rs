@@ -1,4 +1,4 @@
-//! `bisim` without arguments: everything once, quickly.
+//! `bisim` without arguments, which checks every target at small bounds.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -28,7 +28,7 @@ use crate::theorems::{Theorem, theorems};
 const SEED: u64 = 0;
 /// The number of sampled cases.
 const CASES: u32 = 200;
-/// The seeds that are simulated.
+/// The number of seeds for each simulation.
 const SEEDS: u64 = 25;
 
 /// Checks every model at its default bounds and every implementation at a small size, and shows
@@ -70,7 +70,6 @@ enum Check {
 }
 
 impl Check {
-    /// The checks of a target.
     fn of(target: &'static Target, theorems: &'static [Theorem]) -> impl Iterator<Item = Self> {
         let DefaultChecks { presets, searched, walked } = DefaultChecks::of(target);
         let theorem = theorems.iter().find(|theorem| theorem.target() == target.name());
@@ -82,7 +81,7 @@ impl Check {
             .chain(theorem.map(Self::Tie))
     }
 
-    /// The title of its section under `--verbose`.
+    /// Returns the title of the section in which `--verbose` prints this check.
     fn section(self) -> &'static str {
         match self {
             Self::Preset(_) | Self::Scope(_) => {
@@ -110,7 +109,7 @@ impl Check {
 /// The name of a section or a family, with its checks.
 type Group = (&'static str, Vec<(&'static Target, Check)>);
 
-/// All checks: by section if `verbose`, and else by family.
+/// Returns all checks, grouped by section if `verbose`, and otherwise by family.
 fn groups(targets: &'static [Target], verbose: bool) -> Vec<Group> {
     let (mut groups, theorems) = (Vec::<Group>::new(), &*theorems().leak());
     for target in targets {
@@ -160,9 +159,9 @@ fn print(entry: &Entry) {
     entry.lines.iter().for_each(|line| println!("{line}"));
 }
 
-/// The worst result of all checks, or of those before an interrupt.
+/// Runs all checks until an interrupt, prints the summary, and returns the worst result.
 fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
-    // Other threads refer to the targets until the process ends.
+    // Leak the targets, because detached threads borrow them until the process exits.
     let targets: &'static [Target] = targets().leak();
     if !verbose {
         println!("{}", screen::HEADER);
@@ -226,7 +225,7 @@ fn check(target: &Target, preset: Preset, interrupt: &Arc<AtomicBool>) -> Entry 
     Entry::new(target, Kind::of_search(&report), report.outcome.distinct, end, lines)
 }
 
-/// The difference from the baseline. A missing baseline is a difference too.
+/// Returns a message if `report` differs from its baseline, or if no baseline is recorded.
 fn against_baseline(preset: Preset, report: &CheckReport) -> Option<String> {
     let name = report.target;
     match Baseline::read(name).map(Option::unwrap_or_default) {

@@ -1,4 +1,4 @@
-//! The text of the first screen, as a function of the results. For each family of algorithms, it
+//! Formats the summary that `bisim` prints without arguments. For each family of algorithms, it
 //! says whether the models hold, whether the code follows them, and whether progress is checked.
 
 use std::collections::BTreeSet;
@@ -8,10 +8,10 @@ use super::overview::{Entry, Kind, Progress, worst};
 use crate::evidence::Evidence;
 use crate::report::{count, counted};
 
-/// The start of a line of details that is printed even if its check holds.
+/// The prefix that marks a detail line as a caveat, which is printed even if its check passes.
 pub(super) const CAVEAT: &str = "! ";
 
-/// The lines above the rows.
+/// The introduction and the column headings of the summary table.
 pub(super) const HEADER: &str = "\
 Each algorithm has a model, whose states are all checked within small bounds. Its code is compared
 with it in random runs, and by a search of thread schedules or of a small cluster's steps.
@@ -63,7 +63,7 @@ pub(super) fn row(family: &str, entries: &[Entry]) -> String {
     format!("{family:<10} {hold:<28} {follows:<39} {}", progress(entries))
 }
 
-/// Says in how many models of a family the searches have decided progress.
+/// Returns a family's "progress" cell, which counts the models whose liveness was decided.
 fn progress(entries: &[Entry]) -> String {
     let stated = models(entries, Kind::has_progress);
     if stated.is_empty() {
@@ -121,7 +121,7 @@ pub(super) fn confirmations(entries: &[Entry]) -> String {
 mod tests {
     use super::{Entry, Evidence, Exit, Kind, Progress, confirmations, limits, row};
 
-    /// Results that hold. `a` has code and progress, `b` is undecided, and `c` has neither.
+    /// Returns passing results. `a` has code and liveness, `b` undecided liveness, and `c` neither.
     fn results() -> Vec<Entry> {
         let entries = [
             ("a", Kind::Search(Progress::Decided), Some(Evidence::Explored), 1_000),
@@ -162,7 +162,7 @@ mod tests {
 
     #[test]
     fn no_check_mark_stands_for_a_check_that_does_not_hold() {
-        // For each result, the check marks that its failure removes from the row and below it.
+        // How many check marks each entry's failure removes: (in the row, in the confirmations).
         let lost = [(2, 1), (1, 0), (1, 0), (1, 0), (2, 1), (0, 1), (2, 1), (1, 1), (1, 1)];
         for (index, lost) in lost.into_iter().enumerate() {
             for (exit, mark) in [(Exit::Violated, '✗'), (Exit::Truncated, '!')] {

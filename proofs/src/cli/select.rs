@@ -1,4 +1,4 @@
-//! From the words of a command line to targets and values of parameters.
+//! Resolves command-line arguments to targets and parameter values.
 
 use bisim_models::common::{Params, Preset};
 use bisim_models::scope::Scope;
@@ -7,19 +7,19 @@ use super::nearest::did_you_mean;
 use crate::evidence::{Bug, Instance, MutatedModel, Target};
 use crate::targets::targets;
 
-/// The meaning of a folder's name that is also the name of a target.
+/// How to resolve a name that belongs to both a family's folder and a target.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Folders {
-    /// It means the target (`check`).
+    /// The name selects only the target, as in `bisim check`.
     WhereNoTarget,
-    /// It means the whole folder (`bugs`, `conform`).
+    /// The name selects the whole family, as in `bisim bugs` and `bisim conform`.
     Always,
 }
 
-/// The targets that the words name. `all` names every target, and so does an empty list.
+/// Returns the targets that `words` name. `all` selects every target, and so does an empty list.
 ///
 /// # Errors
-/// One line with the names that are valid, when a word names nothing.
+/// Returns a message that suggests valid names if a word is unknown.
 pub(super) fn select(words: &[String], folders: Folders) -> Result<Vec<Target>, String> {
     let all = targets();
     let mut chosen = vec![words.is_empty(); all.len()];
@@ -43,10 +43,10 @@ pub(super) fn select(words: &[String], folders: Folders) -> Result<Vec<Target>, 
         .collect())
 }
 
-/// The targets that the words name, or the bugs that they name, with their targets.
+/// Returns the targets that `words` name. If they name bugs, the targets keep only those bugs.
 ///
 /// # Errors
-/// As [`select`], also when the words name targets and single bugs.
+/// Fails like [`select`], and also if `words` mixes targets and bugs.
 pub(super) fn select_bugs(words: &[String]) -> Result<Vec<Target>, String> {
     let mut named = targets();
     for target in &mut named {
@@ -65,10 +65,10 @@ pub(super) fn select_bugs(words: &[String]) -> Result<Vec<Target>, String> {
     }
 }
 
-/// The one target of a name.
+/// Returns the target called `name`.
 ///
 /// # Errors
-/// One line with the names that are valid: those of the targets that the command `takes`.
+/// If there is none, returns a message that suggests targets for which `takes` is true.
 pub(super) fn one(name: &str, takes: impl Fn(&Target) -> bool) -> Result<Target, String> {
     let all = targets();
     match position(&all, name) {
@@ -81,7 +81,7 @@ pub(super) fn one(name: &str, takes: impl Fn(&Target) -> bool) -> Result<Target,
     }
 }
 
-/// The place of a target. Its name is also understood as it is spelled in Rust.
+/// Returns the index of the target `name`, which may have underscores in place of hyphens.
 fn position(all: &[Target], name: &str) -> Option<usize> {
     all.iter().position(|target| target.name() == name.replace('_', "-"))
 }
@@ -110,34 +110,33 @@ fn unknown_target_or_folder(word: &str, all: &[Target]) -> String {
     unknown("target", word, &names, &valid)
 }
 
-/// A line about a name that is none, with the one that is probably meant, or else with `all`.
+/// Returns the error for an unknown `word`. It suggests a similar name, or else ends with `all`.
 pub(super) fn unknown(what: &str, word: &str, names: &[&str], all: &str) -> String {
     let meant = did_you_mean(word, names.iter().copied());
     format!("unknown {what} {word}: {}", meant.as_deref().unwrap_or(all))
 }
 
-/// A target's model as a command line asks for it.
+/// A target's model, with the bounds and the seeded bug that the command line selects.
 pub(super) struct Subject<'t> {
     pub(super) target: &'t Target,
-    /// The preset that the constants are taken from, unless they are set.
+    /// The preset that supplies the parameters that `--set` does not override.
     pub(super) preset: Preset,
-    /// The scope that they are taken from in place of the preset.
+    /// The scope (named bounds) that supplies the parameters instead of the preset, if any.
     pub(super) scope: Option<&'static Scope>,
     pub(super) params: Params,
     /// True if the command line has a `--set`.
     pub(super) has_settings: bool,
     pub(super) model: Instance,
-    /// The bug, the model that has it, and the smallest preset at which it shows.
+    /// The seeded bug's slug, the mutated model, and the smallest preset that exposes the bug.
     pub(super) bug: Option<(&'static str, &'t MutatedModel, Preset)>,
 }
 
 impl<'t> Subject<'t> {
-    /// The model of a target: with a bug, if there is a slug; at the constants of a preset, which
-    /// `NAME=VALUE` words may change. Without a preset those of a bug are the ones at which it
-    /// shows.
+    /// Builds the model of `target`, with the bug `slug` if given, and the `NAME=VALUE` overrides
+    /// in `set`. It uses the preset `presets.0`, or else the bug's preset, or else `presets.1`.
     ///
     /// # Errors
-    /// One line that names the wrong part, and the valid ones.
+    /// Returns a message that names the invalid argument and the valid choices.
     pub(super) fn new(
         target: &'t Target,
         presets: (Option<Preset>, Preset),
@@ -147,7 +146,7 @@ impl<'t> Subject<'t> {
         Self::within(target, None, presets, set, slug)
     }
 
-    /// The same, from the constants of a scope if there is one.
+    /// Builds the model like `new`, but takes the parameters from `scope` if there is one.
     pub(super) fn within(
         target: &'t Target,
         scope: Option<&'static Scope>,
@@ -174,12 +173,11 @@ impl<'t> Subject<'t> {
         Ok(Self { target, preset, scope, params, has_settings: !set.is_empty(), model, bug })
     }
 
-    /// The slug of the bug.
     pub(super) fn slug(&self) -> Option<&'static str> {
         self.bug.map(|(slug, ..)| slug)
     }
 
-    /// Returns the record of the bug.
+    /// Returns the catalogue entry of the seeded bug, if there is one.
     pub(super) fn record(&self) -> Option<&'t Bug> {
         self.target.bugs.iter().find(|bug| Some(bug.slug) == self.slug())
     }
@@ -196,7 +194,7 @@ impl<'t> Subject<'t> {
         format!("{}{bug} · {} · {kind} {name}{base}", self.target.name(), self.bounds())
     }
 
-    /// The words after `bisim explore` that name the same model.
+    /// Returns the arguments that make `bisim explore` open the same model.
     pub(super) fn words(&self) -> String {
         let (model, from) = self.bug.map(|(_, model, from)| (model, from)).unzip();
         let usual = params_of(self.target, model, from.unwrap_or(Preset::Quick));
@@ -208,19 +206,19 @@ impl<'t> Subject<'t> {
         format!("{}{bug}{}", self.target.name(), set.collect::<String>())
     }
 
-    /// The values as words for `--set`.
+    /// Formats the parameters as `NAME=VALUE` words, as `--set` accepts them.
     pub(super) fn bounds(&self) -> String {
         bounds(self.target, &self.params)
     }
 }
 
-/// The constants of a preset, with those at which a bug shows.
+/// Returns the parameters of `preset`, with the overrides that `bug` needs to cause a violation.
 fn params_of(target: &Target, bug: Option<&MutatedModel>, preset: Preset) -> Params {
     let preset_alone = || Params::preset(target.model.parameters, preset);
     bug.map_or_else(preset_alone, |model| model.params(preset))
 }
 
-/// A bug of a target's model, the model with it, and the smallest preset at which it shows.
+/// Finds the bug `slug`. Returns its slug, its model, and the smallest preset that exposes it.
 fn bug_of<'t>(
     target: &'t Target,
     slug: &str,
@@ -248,7 +246,7 @@ fn bug_of<'t>(
     }
 }
 
-/// The values with those that `NAME=VALUE` words change.
+/// Applies the `NAME=VALUE` overrides in `set` to `params`.
 fn changed(target: &Target, mut params: Params, set: &[String]) -> Result<Params, String> {
     let parameters = target.model.parameters;
     for word in set {
@@ -289,7 +287,7 @@ fn with_fitting_quorums(params: Params, scope: Option<&Scope>, set: &[String]) -
     params.with(name, size.clamp(acceptors + 1 - other, acceptors))
 }
 
-/// The values as words for `--set`.
+/// Formats `params` as `NAME=VALUE` words, as `--set` accepts them.
 pub(super) fn bounds(target: &Target, params: &Params) -> String {
     let parameters = target.model.parameters.iter();
     let words = parameters.map(|p| format!("{}={}", p.name, p.format(params.get(p.name))));

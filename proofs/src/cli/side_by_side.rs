@@ -1,4 +1,4 @@
-//! Tasks that run side by side.
+//! Parallel execution of tasks, with results in task order.
 
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -32,7 +32,7 @@ pub(super) fn side_by_side<T: Send + 'static, R: Send + 'static>(
             while !interrupt.load(Ordering::Relaxed) {
                 let next = tasks.lock().unwrap_or_else(PoisonError::into_inner).next();
                 let Some((task, sender)) = next else { break };
-                // If nobody wants the result any more, the process is about to end.
+                // The send fails only if the receiver is gone, when the process is about to exit.
                 let _ = sender.send(catch_unwind(AssertUnwindSafe(|| run(task))));
             }
         });

@@ -18,14 +18,14 @@ use crate::report::counted;
 use crate::simulation::{Healed, SECOND, Simulation, Summary, Timeline, services};
 use crate::targets::{scoped, targets};
 
-/// The seeds and the nodes of a default run, which must reach every named situation.
+/// The number of seeds in a default run. Together they must reach every named rare state.
 const SEEDS: u64 = 500;
 pub(super) const NODES: u32 = Simulation::NODES;
 
-/// The seeds for each smaller cluster that precede a default run of a consensus algorithm.
+/// The number of seeds for each smaller cluster that a default run of consensus tries first.
 const SMALLER_SEEDS: u64 = 25;
 
-/// Runs the seeds one after the other. A violation is a violation, in whatever seed.
+/// Simulates the seeds in order. The command fails if any seed has a violation.
 pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, String> {
     let simulate = find(&args.protocol)?;
     let seeds = args.seeds.unwrap_or(if args.seed.is_some() { 1 } else { SEEDS });
@@ -44,7 +44,7 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
         let began = Instant::now();
         (simulation, simulate(&simulation, interrupt), began.elapsed().as_secs_f64())
     };
-    // A single node and an even number of nodes take paths that five never take.
+    // Try smaller clusters first: sizes 1, 2 and 4 reach code that five nodes never reach.
     let smaller = (1..NODES).filter(|_| is_default_of_consensus(args));
     let (simulation, summary, took) = smaller
         .map(|nodes| timed(Simulation { nodes, seeds: SMALLER_SEEDS, ..simulation }))
@@ -58,7 +58,7 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
     }
     if let Some(path) = &args.html {
         let seed = summary.failed.as_ref().map_or(first, |failed| failed.seed);
-        // A seed that has ended once ends again, also after an interrupt.
+        // A seed that has finished once will finish again, so its replay can ignore interrupts.
         let interrupt = if summary.runs > 0 { &AtomicBool::new(false) } else { interrupt };
         let (run, timeline) =
             Timeline::record(simulate, &Simulation { first: seed, ..simulation }, interrupt);
@@ -97,13 +97,13 @@ fn is_default_of_consensus(args: &SimulateArgs) -> bool {
         && targets().iter().any(|target| target.name() == name && scoped(target).is_some())
 }
 
-/// Returns whether a run that includes the default one has missed a situation.
+/// Returns whether the run covered all default seeds, and still missed a named rare state.
 fn is_vacuous(simulation: &Simulation, summary: &Summary) -> bool {
     let is_full = (simulation.first, simulation.nodes) == (0, NODES) && summary.runs >= SEEDS;
     is_full && summary.situations().any(|(_, runs)| runs == 0)
 }
 
-/// Virtual seconds for each second.
+/// Returns the simulation's speed, in virtual seconds per real second.
 fn factor(summary: &Summary, took: f64) -> f64 {
     summary.virtual_time as f64 / SECOND as f64 / took.max(f64::MIN_POSITIVE)
 }

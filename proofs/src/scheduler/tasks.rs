@@ -1,4 +1,4 @@
-//! Threads that run tasks: the shipped queue and the shipped executor as one system under test.
+//! A system under test for both thread pools of the library: the task queue and the executor.
 //!
 //! Clients submit tasks and join them, and one more thread shuts the pool down at any time. A task
 //! tells the observer when it begins and when it ends.
@@ -142,7 +142,7 @@ pub(super) fn with_shutdown(mut clients: Vec<Vec<Call>>, is_late: bool) -> Vec<V
     clients
 }
 
-/// The work of a task. It returns false if the task was given up.
+/// The closure of a task. It returns `false` if it skipped its work because a dependency failed.
 pub(super) type Work = Box<dyn FnOnce() -> bool + Send>;
 
 /// A thread pool under test: one of the library's implementations, or a mutant.
@@ -219,19 +219,19 @@ impl Runs for Executor {
 pub struct Tasks<P: Runs> {
     pool: Arc<P>,
     how: Shutdown,
-    /// Each task releases a permit when it begins, except for the one that waits for a permit.
+    /// The semaphore that the task `BLOCKS` waits on. Every other task releases it when it begins.
     begun: Arc<Semaphore>,
     handles: Mutex<BTreeMap<u8, P::Handle>>,
     tell: Arc<dyn Fn(usize, TaskStep) + Send + Sync>,
 }
 
 impl<P: Runs> Tasks<P> {
-    /// No explorer sees this lock, and no thread waits for it.
+    /// Locks the handles. The std mutex is never contended, so shuttle need not model it.
     fn handles(&self) -> MutexGuard<'_, BTreeMap<u8, P::Handle>> {
         self.handles.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The work of a task, which first joins others.
+    /// Returns the closure of `task`, which first waits for the tasks in `joins`.
     fn work(&self, task: u8, joins: SmallSet, panics: bool) -> Work {
         let joined: Vec<_> = {
             let mut handles = self.handles();
@@ -251,7 +251,7 @@ impl<P: Runs> Tasks<P> {
                 _ => begun.release(),
             }
             own_pool.inspect(|pool| pool.shut_down(how));
-            // The other threads have their turn here.
+            // Let other threads run while this task is in progress.
             shuttle::thread::yield_now();
             tell(worker, TaskStep::Ends { panics });
             if panics {

@@ -1,4 +1,4 @@
-//! Shipped pools of threads in which a mutant replaces one call.
+//! Wrappers around the library's thread pools, in which a mutant replaces one call.
 
 use std::marker::PhantomData;
 
@@ -8,7 +8,7 @@ use super::tasks::{Call, Outcome, Pool, Runs, TaskStep, Tasks, Work};
 use crate::evidence::Mutant;
 use crate::threads::{Algorithm, SampledMutant};
 
-/// The calls of a pool. Each is the shipped one by default.
+/// The calls that a mutant may override. By default, each forwards to the pool `P`.
 pub(super) trait Variant<P: Runs>: Send + Sync + 'static {
     fn join(handle: P::Handle) -> Result<bool, JoinError> {
         P::join(handle)
@@ -41,7 +41,7 @@ impl<P: Runs, V: Variant<P>> Runs for Varied<P, V> {
     }
 }
 
-/// A pool with a bug, which must leave the paths of its model in the sampled scenarios.
+/// Returns the mutant `V` of the pool `P`. Random scenarios must find it diverging from the model.
 pub(super) fn diverging<A, P: Runs, V: Variant<P>>() -> Mutant
 where
     A: Algorithm<Setup = Pool, Call = Call, Outcome = Outcome, Step = TaskStep>,
@@ -49,7 +49,7 @@ where
     SampledMutant::<A, Tasks<Varied<P, V>>>::failing("divergence")
 }
 
-/// Gives up the tasks that have not begun, also where the shutdown should run them.
+/// A mutant whose shutdown cancels the queued tasks even when it should run them.
 pub(super) struct AlwaysCancels;
 
 impl<P: Runs> Variant<P> for AlwaysCancels {

@@ -21,7 +21,7 @@ const ONE_WAIT_SET: u8 = 0;
 const IF_NOT_WHILE: u8 = 1;
 const WRONG_CLASS: u8 = 2;
 
-/// The buffer on the shipped mutex and condition variable, with one of these bugs.
+/// A blocking queue on the library's mutex and condition variable, with the seeded bug `BUG`.
 struct Varied<const BUG: u8> {
     buffer: Mutex<VecDeque<ThreadId>>,
     capacity: usize,
@@ -72,7 +72,7 @@ fn in_code<const BUG: u8>(check: &'static str) -> Mutant {
     interleaved::<QueueAlgorithm, Varied<BUG>>(|| script(1, &[2], &[1, 1])).within(2).failing(check)
 }
 
-/// The step of a thread that can proceed and notifies one of `class`; otherwise the model's own.
+/// Takes `action`, but notifies a waiter in `class`. Returns `None` if the thread cannot proceed.
 fn notifies(
     queue: &BlockingQueue,
     state: &State,
@@ -103,7 +103,7 @@ fn one_wait_set() -> Bug {
         ])
 }
 
-/// `if` instead of `while` around the wait. The memory has a bit for each thread that was notified.
+/// In the mutant, a notified thread does not recheck the buffer. `memory` marks those threads.
 fn if_not_while() -> Bug {
     let model = Mutation::remembering(|queue, state, action, memory| {
         let (Action::Put { producer: thread, notified }

@@ -1,4 +1,8 @@
-//! The map from the steps of the shipped bounded buffer to those of the model.
+//! The refinement mapping from the blocking queue to the model `blocking-queue`.
+//!
+//! Each critical section is one `Put` or `Get`. It takes effect when the thread starts to wait on a
+//! condition variable, finds no waiter on the other one, or signals a waiter. The mapping compares
+//! the waiter counts and the result of each `get`, and checks that each `put` had room.
 
 use bisim_models::channel::blocking_queue::{Action, State, ThreadId};
 use serde::{Deserialize, Serialize};
@@ -6,31 +10,28 @@ use serde::{Deserialize, Serialize};
 use crate::threads::Operation::{Load, Look, Swap};
 use crate::threads::{At, Atomic, Mapping, same};
 
-/// A call. A thread makes calls of one kind, and a producer puts its own number.
+/// A call on the queue. A thread only puts or only gets, and a producer puts its thread number.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Call {
     Put,
     Get,
 }
 
-/// The bounded buffer, compared with its model. Each scenario gets as many values as it puts.
+/// The conformance check of the blocking queue. Each scenario gets as many values as it puts.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct QueueAlgorithm;
 
-/// The counts of waiters of the two condition variables, among the words in the order in which the
-/// buffer makes them. The others are locks, and then each wait makes one more.
+/// The indices of the queue's atomics, in order of creation. 1 and 3 count the waiters of the
+/// condition variables, and 0, 2 and 4 are locks. Each wait creates one more, from `FIRST_WAIT` on.
 const NOT_FULL: usize = 1;
 const NOT_EMPTY: usize = 3;
 const FIRST_WAIT: usize = 5;
 
-/// The mapping from `impls/src/channel/blocking_queue.rs` to the model `blocking-queue`.
-///
-/// Each critical section is one action. It joins the queue of a condition variable, finds that the
-/// other one has no waiter, or signals a waiter. The wait set is the union of both queues.
+/// The mapping's state. The model's wait set is the union of both condition variables' queues.
 #[derive(Debug, Default)]
 pub(crate) struct QueueMapping {
-    /// The thread of each wait so far. A waiter makes its word and joins the queue under the mutex,
-    /// so this is also the order of the words.
+    /// The thread of each wait so far. A waiter creates its atomic and enqueues itself under the
+    /// mutex, so entry `i` owns the atomic `FIRST_WAIT + i`.
     waits: Vec<ThreadId>,
 }
 
@@ -68,7 +69,7 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
 
     fn agrees(&mut self, at: &At<'_, QueueAlgorithm>, step: &Atomic) -> Result<(), String> {
         match (step.object, step.operation) {
-            // The model removes the waiter at its signal, which comes next.
+            // Skip a decrement: the model removes the waiter only at the signal that follows.
             (_, Swap { old, new }) if new < old => Ok(()),
             (NOT_FULL | NOT_EMPTY, _) => same_waiters(at, step.object, step.word),
             _ => Ok(()),

@@ -1,4 +1,4 @@
-//! The shipped bounded buffer as a system under test, and the scenarios that are run on it.
+//! The library's blocking queue as a system under test, and the scenarios that are run on it.
 
 use bisim_models::channel::blocking_queue::{BlockingQueue, ThreadId};
 use proptest::collection::vec;
@@ -28,7 +28,7 @@ impl Setup for Capacity {
 
 pub(super) type Script = Scenario<Call, Capacity>;
 
-/// The producers and then the consumers, each with its number of calls.
+/// Returns a scenario in which producer `i` makes `puts[i]` calls, and consumer `i` `gets[i]`.
 pub(super) fn script(capacity: usize, puts: &[usize], gets: &[usize]) -> Script {
     let producers = puts.iter().map(|calls| vec![Call::Put; *calls]);
     let consumers = gets.iter().map(|calls| vec![Call::Get; *calls]);
@@ -59,7 +59,7 @@ impl Algorithm for QueueAlgorithm {
         ]
     }
 
-    /// Each group has one scenario, because the constants of the model differ.
+    /// Puts each scenario in its own group, because each needs different model parameters.
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let bounded = [
             ("two values", script(1, &[2], &[2])),

@@ -1,4 +1,7 @@
-//! The map from the steps of the shipped channel to those of the model.
+//! The refinement mapping from the channel to the models `channel` and `rendezvous`.
+//!
+//! Each `ChannelStep` that the code reports is the action of the same name. The mapping compares
+//! the lengths of the buffer and of both wait queues, the closed flag, and each call's result.
 
 use std::marker::PhantomData;
 
@@ -39,7 +42,7 @@ fn seen(state: &State) -> ChannelSeen {
     }
 }
 
-/// The action that a step of a thread names.
+/// Returns the model's action for `step` on `thread`.
 pub(super) fn action_of(thread: u8, step: ChannelStep) -> Action {
     match step {
         ChannelStep::Put => Action::Put { thread },

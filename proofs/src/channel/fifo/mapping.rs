@@ -1,10 +1,10 @@
-//! The map from the model of the channel to Lamport's FIFO: each value that is sent comes out once,
-//! and in the same order.
+//! The refinement mapping from the model `channel` to Lamport's FIFO. It shows that each sent value
+//! is received once, and in order.
 //!
-//! The model `channel` has no wires. Each value that is accepted passes the wire `in`, and each
-//! value that is received the wire `out`; the last value and the number of values that have passed
-//! are history, which a wrapper adds to the model without changing its steps. A sender that waits
-//! has not sent yet: its value is accepted when it moves up into the buffer or is met.
+//! Accepting a value is `SSend` and `BufRcv`, and delivering one is `BufSend` and `RRcv`. A blocked
+//! sender's value is accepted only when it enters the buffer or a receiver takes it. The channel's
+//! buffer must equal the FIFO's queue. The FIFO also has the wires `in` and `out`, which a wrapper
+//! adds to the channel as history variables, without changing its steps.
 
 use std::convert::Infallible;
 
@@ -27,27 +27,27 @@ pub struct State {
     /// The channel.
     #[serde(flatten)]
     pub channel: ChannelState,
-    /// The value that was accepted last, with a bit that each value turns over.
+    /// The last accepted value, with handshake bits that flip for each value.
     pub input: Wire,
-    /// The value that was received last, with a bit that each value turns over.
+    /// The last received value, with handshake bits that flip for each value.
     pub output: Wire,
 }
 
-/// At first no value has passed; InnerFIFO starts with any.
+/// The initial state of a wire. `InnerFIFO` allows any initial value, so 0 is arbitrary.
 const NEW: Wire = Wire { val: 0, rdy: false, ack: false };
 
-/// A value has passed the wire: it was sent and received.
+/// Records a complete handshake on `wire`: `val` is sent and acknowledged.
 fn pass(wire: &mut Wire, val: u8) {
     *wire = Wire { val, rdy: !wire.rdy, ack: !wire.ack };
 }
 
-/// The values that pass the wires in a step: accepted and received, in order.
+/// The value that the channel accepts in one step, and the value that it delivers.
 struct Passed {
     accepted: Option<u8>,
     received: Option<u8>,
 }
 
-/// The values that pass in a step, by the step and the state before it.
+/// Returns the values that `action` accepts and delivers in the state `before`.
 fn passed(before: &ChannelState, action: &Action) -> Passed {
     let own = || Some(before.value_of(action.thread()));
     let waiting = || before.senders.first().map(|sender| before.value_of(*sender));
@@ -84,7 +84,7 @@ impl Model for Wired {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        // A receive returns the value that passes the wire.
+        // The value that a receive returns must be the one that is recorded on the output wire.
         vec![Property::always(
             "a received value has passed the wire",
             |wired: &Self, state: &State| {
@@ -112,7 +112,7 @@ pub struct ChannelRefinesFifo {
 }
 
 impl BoundedRefinement for ChannelRefinesFifo {
-    /// The wires belong to the steps of the right channel.
+    /// This check has no mutants: the wires are derived from the correct channel's steps.
     type Bug = Infallible;
 
     const TARGET: &'static str = Channel::NAME;
@@ -132,7 +132,7 @@ impl BoundedRefinement for ChannelRefinesFifo {
     fn within(params: &Params, _: Option<Infallible>) -> Option<Self> {
         let channel = Channel::new(params).ok()?;
         let messages = ChannelState::MOST_ROUNDS * channel.threads();
-        // A value may be in the buffer for the moment in which it is handed over.
+        // A direct hand-off passes through the FIFO's queue, which therefore needs an extra slot.
         let fifo = Fifo::of(messages, channel.capacity() + 1);
         Some(Self { wired: Wired { channel }, fifo })
     }
@@ -179,9 +179,8 @@ impl Refinement for ChannelRefinesFifo {
         fifo::State { input: state.input, output: state.output, q: state.channel.buffer.clone() }
     }
 
-    /// A value that is accepted goes over the wire `in` into the queue, and one that is received
-    /// out of it over the wire `out`. Where both happen, a value that was in the queue goes out
-    /// first and makes room.
+    /// Maps an accepted value to `SSend` and `BufRcv`, and a received one to `BufSend` and `RRcv`.
+    /// In `Take`, the receive comes first, because it makes room for a blocked sender's value.
     fn label(&self, before: &State, action: &Action, _: &State) -> Vec<fifo::Action> {
         let Passed { accepted, received } = passed(&before.channel, action);
         let accept = accepted.map(|msg| [fifo::Action::SSend { msg }, fifo::Action::BufRcv]);
@@ -208,7 +207,7 @@ impl Refinement for ChannelRefinesFifo {
                 applies: Self::cannot_be_accepted,
             },
         ];
-        // Without a buffer nothing waits to be received.
+        // An unbuffered channel's queue is always empty, so this exception could never apply.
         if self.wired.channel.capacity() > 0 {
             classes.push(Exception {
                 name: "no thread receives",

@@ -23,7 +23,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     ]
 }
 
-/// A wrong way to make a call on the shipped channels.
+/// A mutant that wraps the calls on the library's channels.
 trait Variant: Send + 'static {
     fn call(handles: &mut ShuttleHandles, call: Call, value: &Token) -> Outcome;
 }
@@ -65,7 +65,7 @@ impl Variant for MetWhileTimingOut {
     }
 }
 
-/// A served thread does not look whether its withdrawal has succeeded.
+/// In the mutant, a thread can time out after it has received a value, which is then lost.
 fn met_while_timing_out() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let Action::GiveUp { thread } = *action else { return None };
@@ -87,7 +87,7 @@ fn met_while_timing_out() -> Bug {
         .killed_by([explored(model, "a call has one outcome"), code::<MetWhileTimingOut>()])
 }
 
-/// Takes another case that is ready, after the first.
+/// A select that completes a send, and then also runs a second case if one is ready.
 struct SecondCase;
 
 impl Variant for SecondCase {
@@ -100,7 +100,7 @@ impl Variant for SecondCase {
     }
 }
 
-/// A receiver that is served still waits to send.
+/// In the mutant, a select that is handed a value stays in the wait queues of its send cases.
 fn second_case() -> Bug {
     let model = Mutation::new(|model, state, action| match *action {
         Action::Take { case, .. } if case.side == Side::Send => {
@@ -121,7 +121,7 @@ fn second_case() -> Bug {
         .harming("a call has one outcome", &[("rounds", 2)])
 }
 
-/// Looks only at the first case of a `select` that does not wait.
+/// A non-blocking select that tries only its first case.
 struct FirstCaseOnly;
 
 impl Variant for FirstCaseOnly {
@@ -138,7 +138,7 @@ fn first_case_only() -> Bug {
         .killed_by([code::<FirstCaseOnly>()])
 }
 
-/// Tries each case of a `select` that does not wait, and gives up without testing them together.
+/// A non-blocking select that tries its cases one by one, never all at the same instant.
 struct OneCaseAtATime;
 
 impl Variant for OneCaseAtATime {
@@ -149,7 +149,7 @@ impl Variant for OneCaseAtATime {
     }
 }
 
-/// A call with several cases gives up once it has found each of them not ready, at any time.
+/// In the mutant, a non-blocking select gives up even if a case that it tried has become ready.
 fn default_beside_ready_case() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let Action::GiveUp { thread } = *action else { return None };

@@ -1,4 +1,9 @@
-//! The map from the steps of the shipped channels to those of the model `select`.
+//! The refinement mapping from the channels' steps to the model `select`.
+//!
+//! A select lasts from `Begin` to `Return`. A critical section that completes a case is `Take`, one
+//! that finds it not ready is `Pass`, and one that enqueues the call is `Join`. A call that ends
+//! its own wait is `Withdraw`, and a close that ends it is `TurnAway`. The mapping compares buffer
+//! lengths, closed flags and results, and checks bounds on the length of each wait queue.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +35,7 @@ pub enum Call {
 }
 
 impl Call {
-    /// The call as far as a thread with these handles can make it.
+    /// Restricts the call to the cases in `handles`. Returns `None` if the thread must skip it.
     pub(super) fn with(self, handles: Cases) -> Option<Self> {
         let held = |cases: Cases, patience| {
             let held: Cases = cases.iter().filter(|case| handles.contains(*case)).collect();
@@ -49,7 +54,7 @@ impl Call {
         }
     }
 
-    /// The cases and the patience of a call that sends or receives.
+    /// Returns the cases and the blocking mode of a call that sends or receives.
     pub(super) fn selection(self) -> Option<(Cases, Patience)> {
         match self {
             Self::Select(cases, patience) | Self::SelectWithOff(cases, patience) => {
@@ -105,7 +110,7 @@ impl Step for SelectStep {
 /// that the wait has ended, and the code's queues when its own thread or a partner removes it.
 #[derive(Clone, Debug, Default)]
 pub struct SelectMapping {
-    /// The threads that are in a call.
+    /// The progress of each thread's current call, by thread index.
     calls: BTreeMap<usize, Progress>,
 }
 
@@ -113,22 +118,22 @@ pub struct SelectMapping {
 #[derive(Clone, Copy, Debug)]
 struct Progress {
     call: Call,
-    /// The channel whose lock it has used last.
+    /// The channel whose lock the call accessed last.
     channel: u8,
-    /// The number of critical sections that it has ended.
+    /// The number of critical sections that the call has completed.
     sections: u32,
 }
 
 type Place<'a> = At<'a, Selecting>;
 
-/// The word of a free lock.
+/// The value of a channel's lock when it is free.
 const UNLOCKED: u32 = 0;
-/// The word of a call that has ended its own wait. Other threads end it with greater values.
+/// The state of a waiter that has ended its own wait. Other threads end a wait with greater values.
 const GIVEN_UP: u32 = 2;
 
 impl Progress {
-    /// The count of handles changes in the first critical section of its call. The last receiver
-    /// closes the channel in its second one, and empties the buffer in its third.
+    /// Maps an operation on the lock of `channel`. A drop or an upgrade takes effect at its first
+    /// unlock. The last receiver's drop then closes the channel, and empties it at its third.
     fn on_lock(&mut self, thread: u8, channel: u8, operation: Operation) -> Option<Action> {
         self.channel = channel;
         let Operation::Swap { new: UNLOCKED, .. } = operation else { return None };
@@ -141,7 +146,7 @@ impl Progress {
         }
     }
 
-    /// A thread that serves a call reports its critical section in the same step.
+    /// Maps an operation on a waiter's state. A completed case is mapped by `in_section` instead.
     fn on_waiter(self, thread: u8, operation: Operation) -> Option<Action> {
         let Operation::CompareExchange { old, expected, new } = operation else { return None };
         match self.call {
@@ -164,7 +169,7 @@ impl Progress {
             Take | Meet | Drained => Some(Action::Take { thread, case: receive }),
             Full => Some(Action::Pass { thread, case: send }),
             Empty => Some(Action::Pass { thread, case: receive }),
-            // A call that was served in one queue may not know it yet when it joins the next.
+            // A select may join another queue before it notices that a partner has completed it.
             WaitToSend { .. } | WaitToReceive { .. } if is_served => None,
             WaitToSend { .. } => Some(Action::Join { thread, case: send }),
             WaitToReceive { .. } => Some(Action::Join { thread, case: receive }),
@@ -214,7 +219,7 @@ impl Mapping<Selecting> for SelectMapping {
         same("the channel is closed:", code.closed, model.closed)?;
         [Case::send(channel), Case::receive(channel)].into_iter().try_for_each(|case| {
             let queued = if case.side == Side::Send { code.senders } else { code.receivers };
-            // A close empties the code's queues first, and the model's wait by wait.
+            // A close empties the code's queues at once, but the model's one waiter at a time.
             let least = if code.closed { 0 } else { at.state.queue(case).len() };
             let calls = self.calls.values().filter_map(|progress| progress.call.selection());
             let most = calls.filter(|(cases, _)| cases.contains(case)).count();
@@ -231,7 +236,7 @@ impl Mapping<Selecting> for SelectMapping {
             return Vec::new();
         };
         let last = match call {
-            // No lock is taken when the channel itself is gone.
+            // An upgrade takes no lock if the channel is already freed, so map it here.
             Call::Upgrade(channel) if sections == 0 => Some(Action::Upgrade { thread, channel }),
             _ if at.state.outcome(thread) == outcome => None,
             // A call without cases gives up without a critical section.

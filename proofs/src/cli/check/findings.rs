@@ -18,13 +18,13 @@ use crate::evidence::{CheckReport, Instance};
 use crate::report::{count, line};
 use crate::theorems::theorems;
 
-/// Up to this many states Stateright's search counts them as well.
+/// The largest state count that is cross-checked with Stateright's own search.
 const SECOND_OPINION: u64 = 100_000;
 
-/// The comparisons of a report with other counts, and its trace files.
+/// The results that accompany a search's report: its exit code, cross-checks and trace files.
 pub(super) struct Findings {
     pub(super) exit: Exit,
-    /// The count of Stateright's search, if it ran.
+    /// The number of distinct states that Stateright's search found, if it ran.
     stateright: Option<u64>,
     /// The result of the comparison with the baseline, if there is one for these bounds.
     pub(super) baseline: Option<String>,
@@ -32,13 +32,13 @@ pub(super) struct Findings {
     files: Vec<(&'static str, PathBuf)>,
     /// True if `--seconds` has ended the search.
     pub(super) timed_out: bool,
-    /// True if there is a seeded bug and it shows.
+    /// Whether the search exposed the seeded bug, or `None` if no bug is seeded.
     shows: Option<bool>,
     pub(super) situations: Situations,
 }
 
 impl Findings {
-    /// Searches, and compares the report.
+    /// Runs the search, and compares its report with Stateright's count and with the baseline.
     pub(super) fn of_search(
         plan: &Plan<'_>,
         options: &Options,
@@ -48,20 +48,20 @@ impl Findings {
         let mut report = subject.model.run(&subject.params, subject.slug(), options);
         let situations = Situations::of_search(plan, &mut report);
         let shows = subject.bug.map(|(_, mutated, _)| mutated.shows_in(&report));
-        // The check was to find a bug or a situation, and has not.
+        // A search that misses its seeded bug or a required rare state is vacuous.
         let misses = shows == Some(false) || situations.missed().is_some();
         if shows == Some(true) {
-            // A state that is not reached any more is what the bug breaks.
+            // A bug that only makes a required state unreachable also counts as a violation.
             report.verdict = Verdict::Violated;
         } else if misses && report.holds_within_boundary() {
             report.verdict = Verdict::Vacuous;
         }
         let mut exit = Exit::from(report.verdict);
-        // The signal may have gone to another process of the search.
+        // In a distributed search, another process may have got the signal. Stop this one too.
         if report.outcome.cut == Some(Cut::Interrupt) {
             interrupt.store(true, Ordering::Relaxed);
         }
-        // Stateright's search explores all states.
+        // Stateright counts without symmetry reduction, so it cannot confirm a reduced search.
         let other = || second_opinion(&subject.model, &report, interrupt);
         let stateright = (!options.symmetry).then(other).flatten();
         if stateright.is_some_and(|distinct| distinct != report.outcome.distinct) {
@@ -77,7 +77,7 @@ impl Findings {
         Ok((report, Self { exit, stateright, baseline, files, timed_out, shows, situations }))
     }
 
-    /// Enters a violation that only the second search has found, if that had the same bounds.
+    /// Adds to `report` the violation that the follow-up search `harm` found at the same bounds.
     pub(super) fn include(&mut self, report: &mut CheckReport, harm: &Harm<'_>) {
         let name = harm.property().info.name;
         if let Some(known) = report.properties.iter_mut().find(|it| it.info.name == name)
@@ -106,7 +106,7 @@ fn save_traces(report: &CheckReport) -> Vec<(&'static str, PathBuf)> {
     violated.iter().filter_map(|it| Some((it.info.name, write(it.file.as_ref()?)?))).collect()
 }
 
-/// Counts the states with Stateright's search as well, if that takes no time.
+/// Returns Stateright's count of the states, if the search was small, complete and without a bug.
 pub(in crate::cli) fn second_opinion(
     model: &Instance,
     report: &CheckReport,
@@ -161,7 +161,7 @@ pub(super) fn print(
     if !compared.is_empty() {
         println!("  {}", compared.join(" · "));
     }
-    // Only a search that goes on after a violation has more to show than the harm.
+    // `harm` has printed its counterexample above. Only `--keep-going` has more traces to print.
     if let Some(harm) = harm.filter(|_| report.violated().is_some() && !plan.keeps_going) {
         return println!("\n{}", line(&harm.report.conclusion()));
     }
@@ -197,7 +197,7 @@ fn ways_to_finish(plan: &Plan<'_>, engine: Engine) -> String {
     advice
 }
 
-/// The behaviours without end that were to be reached, and the shortest counterexample.
+/// Formats the infinite runs that the model had to exhibit, and then the counterexamples.
 fn traces(subject: &Subject<'_>, report: &CheckReport, findings: &Findings) -> Vec<String> {
     let counterexample = report.counterexample().map(|mut text| {
         for (name, path) in &findings.files {

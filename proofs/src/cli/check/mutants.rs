@@ -1,4 +1,4 @@
-//! `bisim check --mutants`: the walks that the correct model has passed must show its known bugs.
+//! `bisim check --mutants`: checks that the same random walks also detect the model's seeded bugs.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -11,7 +11,7 @@ use crate::cli::{say, write};
 use crate::evidence::MutatedModel;
 use crate::report::{Trace, count, line};
 
-/// Most mutants are killed early, so each plan first takes no more than its first walks.
+/// The number of walks per plan in a quick first pass, which kills most mutants.
 const FIRST_WALKS: u64 = 500;
 /// This mutant is safe if any two quorums of phase 2 intersect, so no walk could then kill it.
 const NEEDS_DISJOINT_QUORUMS: &str = "paxos/quorum-of-phase-2";
@@ -87,7 +87,7 @@ fn walks_with_disjoint_quorums(plan: &Plan<'_>) -> bool {
     plan.walks.is_some() && quorum > 0 && 2 * quorum <= acceptors
 }
 
-/// The first walk that violates the invariant that is meant for a mutant.
+/// Returns the first random walk in which `mutant` violates the invariant `check`.
 fn kill(
     plans: &[Plan<'_>],
     mutant: (&'static str, &MutatedModel),

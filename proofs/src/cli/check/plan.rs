@@ -1,4 +1,4 @@
-//! From the arguments of `bisim check` to the searches and walks that it runs.
+//! Turns the arguments of `bisim check` into the searches and random walks to run.
 
 use std::sync::Arc;
 
@@ -14,15 +14,15 @@ use crate::evidence::{Instance, MutatedModel, Target};
 use crate::report::line;
 use crate::targets::{assumptions, scoped};
 
-/// The most states on one walk, which are all kept in memory.
+/// The maximum depth of a random walk. A walk keeps all of its states in memory.
 const DEEPEST_WALK: u32 = 100_000;
 
-/// One search, or one run of walks.
+/// The configuration of one exhaustive search, or of one batch of random walks.
 pub(super) struct Plan<'t> {
-    /// The model, in its wrapper if it has scopes.
+    /// The model to check. A model with scopes is wrapped, so that it reports its rare states.
     pub(super) subject: Subject<'t>,
     pub(super) scoped: Option<ScopedModel>,
-    /// None for a search.
+    /// The options of the random walks, or `None` for an exhaustive search.
     pub(super) walks: Option<WalkOptions>,
     /// True if the search uses symmetry.
     pub(super) reduced: bool,
@@ -30,14 +30,14 @@ pub(super) struct Plan<'t> {
     pub(super) keeps_going: bool,
     /// The name of the baseline for these bounds.
     pub(super) baseline: Option<&'static str>,
-    /// The situations that must be reached.
+    /// The names of the rare states that the check must reach, or else it is vacuous.
     pub(super) required: &'static [&'static str],
 }
 
-/// The plans of a command line.
+/// Returns a plan for each target and scope that the arguments select.
 ///
 /// # Errors
-/// One line, when the arguments do not fit the targets or each other.
+/// Returns a one-line message if the arguments conflict with the targets or with each other.
 pub(super) fn all<'t>(
     args: &CheckArgs,
     targets: &'t [Target],
@@ -81,7 +81,7 @@ fn first_given<const N: usize>(flags: [(&'static str, bool); N]) -> Option<&'sta
     flags.into_iter().find_map(|(flag, is_given)| is_given.then_some(flag))
 }
 
-/// An argument that only a search can obey.
+/// Returns the first given flag that applies only to a search, not to random walks.
 fn needs_search(args: &CheckArgs) -> Option<&'static str> {
     first_given([
         ("--engine", args.engine != EngineArg::Bisim),
@@ -109,20 +109,20 @@ fn scopes(args: &CheckArgs, target: &Target) -> Result<Vec<Option<&'static Scope
         return Err(unknown("scope", word, &names, &format!("{name} has {}", names.join(", "))));
     }
     let is_named = |name: &str| args.scope.iter().any(|word| word == name);
-    // Walks have no baseline to bless.
+    // With `--bless`, `all` skips the scopes of random walks, which have no baseline.
     let in_all = |scope: &Scope| is_named("all") && (!args.bless || scope.method == Method::Search);
     Ok(scopes.iter().filter(|scope| is_named(scope.name) || in_all(scope)).map(Some).collect())
 }
 
 impl<'t> Plan<'t> {
-    /// The check that the subject's scope or preset describes.
+    /// Creates the default plan for the scope or preset of `subject`.
     pub(super) fn new(subject: Subject<'t>) -> Self {
         let Subject { target, scope, preset, bug, .. } = subject;
         let mut plan = Self {
             subject,
             scoped: scoped(target),
             walks: scope.and_then(WalkOptions::of_scope),
-            // A bug may tell servers apart, or read what the view forgets.
+            // A seeded bug may break the symmetry, or read state that the reduction discards.
             reduced: scope.is_some() && bug.is_none(),
             keeps_going: false,
             baseline: Some(scope.map_or(preset.name(), |scope| scope.name)),
@@ -169,7 +169,7 @@ impl<'t> Plan<'t> {
         Ok(self)
     }
 
-    /// The target, with its scope.
+    /// Returns the target's name, followed by `--scope NAME` if the plan has a scope.
     pub(super) fn name(&self) -> String {
         let scope = self.subject.scope.map(|scope| format!(" --scope {}", scope.name));
         format!("{}{}", self.subject.target.name(), scope.unwrap_or_default())
@@ -189,13 +189,13 @@ impl<'t> Plan<'t> {
         }
     }
 
-    /// The model in its wrapper; none if it has no scopes.
+    /// Builds the model with its rare states and `bug`. Returns `None` if it has no scopes.
     fn wrapped(&self, bug: Option<&MutatedModel>) -> Option<Instance> {
         let model = self.scoped?.at(&self.subject.params, bug.map(MutatedModel::mutation));
         Some(model.expect("the subject has a model at these constants"))
     }
 
-    /// Takes walks through the model, or through one of its mutants.
+    /// Runs random walks through the model, or through `mutant` if one is given.
     pub(super) fn walk(
         &self,
         mutant: Option<(&'static str, &MutatedModel)>,

@@ -17,10 +17,10 @@ use crate::cli::select::Subject;
 use crate::evidence::Target;
 use crate::report::count;
 
-/// The main job takes one in so many of the walks of a scope.
+/// `bisim` without arguments divides each scope's number of random walks by this.
 const SHARE: u64 = 10;
 
-/// Searches a scope of a target, or takes a share of its walks.
+/// Searches `scope`, or runs a fraction of its random walks, and returns the summary's entry.
 pub(in crate::cli) fn quick_scope(
     target: &Target,
     scope: &'static Scope,
@@ -33,7 +33,7 @@ pub(in crate::cli) fn quick_scope(
     Entry::new(target, kind, states, exit, vec![heading, format!("      {result}")])
 }
 
-/// The kind of check, the explored states, the exit, and the result in words.
+/// Checks `scope`. Returns the kind of check, the state count, the exit code and a result line.
 fn check(
     target: &Target,
     scope: &'static Scope,

@@ -1,4 +1,4 @@
-//! The named situations that a check has reached, and those that it has not.
+//! Reports which situations (named rare states of a model) a check has reached.
 
 use bisim_models::scope::Scope;
 use serde::Serialize;
@@ -13,7 +13,7 @@ use crate::report::{Picture, Trace, counted, line};
 #[serde(rename_all = "kebab-case")]
 enum Reach {
     Reached,
-    /// A complete search has not reached it.
+    /// An exhaustive search did not reach the state.
     Unreachable,
     Undecided,
 }
@@ -23,19 +23,19 @@ struct Situation {
     name: &'static str,
     source: &'static str,
     verdict: Reach,
-    /// True if the scope must reach it.
+    /// Whether the check is vacuous if it does not reach this state.
     required: bool,
-    /// The number of walks that have reached it; none in a search.
+    /// The number of random walks that reached this state, or `None` for a search.
     walks: Option<u64>,
     trace: Option<Trace>,
 }
 
-/// All situations of a model; none if it has no scopes.
+/// The result for each named rare state of a model. It is empty for a model without scopes.
 #[derive(Serialize)]
 pub(super) struct Situations(Vec<Situation>);
 
 impl Situations {
-    /// Takes the situations out of the properties of a search.
+    /// Removes the rare states from the properties in a search's `report`, and returns them.
     pub(super) fn of_search(plan: &Plan<'_>, report: &mut CheckReport) -> Self {
         let found = plan.scoped.map(|scoped| scoped.take_situations(report)).unwrap_or_default();
         let missed = if report.outcome.complete() { Reach::Unreachable } else { Reach::Undecided };
@@ -54,7 +54,7 @@ impl Situations {
         Self(all.collect())
     }
 
-    /// Takes the situations out of the properties of walks.
+    /// Removes the rare states from the properties in a `report` of random walks, and returns them.
     pub(super) fn of_walks(plan: &Plan<'_>, report: &mut WalkReport) -> Self {
         let names = plan.scoped.map(|scoped| scoped.situations()).unwrap_or_default();
         let found = report.properties.extract_if(.., |found| names.contains(&found.info.name));
@@ -73,19 +73,19 @@ impl Situations {
         Self(all.collect())
     }
 
-    /// A required situation that was not reached.
+    /// Returns the name of the first required rare state that the check did not reach.
     pub(super) fn missed(&self) -> Option<&'static str> {
         self.0.iter().find(|s| s.required && s.verdict != Reach::Reached).map(|s| s.name)
     }
 
-    /// The number of those that were reached, in words.
+    /// Returns a phrase such as "3 of 5 rare states reached".
     pub(super) fn summary(&self) -> String {
         let reached = self.0.iter().filter(|s| s.verdict == Reach::Reached).count();
         format!("{reached} of {} rare states reached", self.0.len())
     }
 
-    /// Returns a clause for the last line: the number of unreached situations, and the command for
-    /// the first of the scopes that must reach most of them. It is empty if all were reached.
+    /// Returns a suffix for the verdict line that counts the unreached rare states, and suggests
+    /// the scope that reaches most of them. It is empty if all were reached.
     pub(super) fn advice(&self, plan: &Plan<'_>) -> String {
         let missed: Vec<_> = self.0.iter().filter(|s| s.verdict != Reach::Reached).collect();
         let gain =
@@ -127,7 +127,7 @@ impl Situations {
     }
 }
 
-/// The trace to a state that has reached or violated something.
+/// Returns a picture of `trace` for the property `name`. `result` is "Reached" or "Violated".
 pub(super) fn picture(target: &str, result: &str, name: &str, trace: &Trace) -> Picture {
     Picture::new(format!("{target}: {name}"), Vec::new(), trace, Some(format!("{result}: {name}")))
 }

@@ -13,7 +13,7 @@ use crate::cli::select::Subject;
 use crate::cli::{shown, write};
 use crate::report::{Picture, line};
 
-/// Takes the walks, and prints the result unless it is wanted as JSON.
+/// Runs the random walks of `plan`, and prints the result unless `--json` is given.
 pub(super) fn run(
     args: &CheckArgs,
     plan: &Plan<'_>,
@@ -78,7 +78,7 @@ pub(super) fn run(
     Checked { exit: exit_of(&report), verdict: report.verdict.to_string(), document, pictures }
 }
 
-/// Returns the report on the subject's bug, if the walks have found it.
+/// Returns the explanation of the seeded bug, if a random walk has found it.
 fn lesson<'a>(subject: &'a Subject<'_>, report: &'a WalkReport) -> Option<Lesson<'a>> {
     let (bug, found) = (subject.record()?, report.violated()?);
     let missed = Some(bug.harm()?.check).filter(|&declared| declared != found.info.name);

@@ -14,7 +14,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![before_its_dependency(), shutdown_drops(), panic_ends_worker(), begins_after_cancel()]
 }
 
-/// In a worker, takes a task that is not over for done.
+/// A mutant in which a worker that joins an unfinished task reports success without waiting.
 struct DoesNotWait;
 
 impl Variant<Shipped> for DoesNotWait {

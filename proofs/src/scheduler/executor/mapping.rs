@@ -1,4 +1,7 @@
-//! The map from the steps of the shipped executor to those of the model.
+//! The refinement mapping from the executor to the model `executor`.
+//!
+//! A submission is `Spawn`, and a task's work is `Begin`, then `Finish` or `Panic`. A shutdown is
+//! `Drain` or `Cancel`, then `GiveUp` and `End`. Each join's result must match the model's task.
 
 use bisim_models::scheduler::executor::{Action, Shutdown, State, Status, Worker};
 
@@ -24,7 +27,7 @@ pub struct ExecutorAlgorithm;
 /// cancel, but in the model it has not begun.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ExecutorMapping {
-    /// The calls that have ended.
+    /// The number of calls that have returned.
     ended: usize,
     /// The progress of the shutdown. It never decreases.
     phase: Phase,
@@ -65,7 +68,7 @@ fn status(state: &State, task: u8) -> Status {
     state.tasks[usize::from(task)]
 }
 
-/// The step in which a task is spawned, if it is not spawned yet.
+/// Returns `Action::Spawn` if the model has not spawned `task` yet.
 fn spawned(state: &State, task: u8) -> Option<Action> {
     (status(state, task) == Status::Unknown).then_some(Action::Spawn)
 }

@@ -14,7 +14,7 @@ use crate::scheduler::tasks::{
 };
 use crate::threads::{Absent, Algorithm, Loom, Samples, Scenario};
 
-/// The tasks that each task joins.
+/// Returns the dependency graph: for each task, the set of tasks that it joins.
 fn graph(scenario: &Scenario<Call, Pool>) -> Vec<SmallSet> {
     let calls = scenario.calls.iter().flatten();
     let joins = calls.filter_map(|call| match call {
@@ -58,7 +58,7 @@ impl Algorithm for ExecutorAlgorithm {
         vec![("tasks", tasks.unwrap_or(1)), ("workers", workers.unwrap_or(1))]
     }
 
-    /// The model begins with every graph.
+    /// Returns the initial state that has the scenario's dependency graph.
     fn initial(model: &Executor, scenario: &Scenario<Call, Pool>) -> Option<State> {
         let graph = graph(scenario);
         model.initial().into_iter().find(|state| state.joins == graph)
@@ -68,7 +68,7 @@ impl Algorithm for ExecutorAlgorithm {
         lanes(scenario)
     }
 
-    /// One client submits one to four tasks, each of which one later task joins, or the client.
+    /// One client submits one to four tasks. Each is joined by a later task or by the client.
     fn sampled() -> Vec<Samples<Self>> {
         let tasks = vec((0..8_usize, prop_oneof![4 => Just(false), 1 => Just(true)]), 1..=4);
         let scenarios = (1..=2_u8, tasks, any::<bool>(), weighted(0.25));
@@ -76,7 +76,7 @@ impl Algorithm for ExecutorAlgorithm {
             let mut joins = vec![Vec::new(); tasks.len()];
             let mut left = Vec::new();
             for (task, (after, _)) in tasks.iter().enumerate() {
-                // Most numbers name a later task, if there is one.
+                // `after` picks the later task that joins this one. Out of range, the client does.
                 match joins.get_mut(task + 1 + after / 2) {
                     Some(joining) => joining.push(task),
                     None => left.push(Call::Join { task: task as u8 }),

@@ -21,7 +21,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![unwinds_early(), swallowed_panic(), sleeps_on_set_latch(), relaxed_scope()]
 }
 
-/// A join with a bug, on the shipped executor.
+/// A faulty implementation of `join` on top of the library's executor.
 trait Variant: Send + Sync + 'static {
     fn join(executor: &Executor, first: Task, second: Task, scope: InScope<'_, Executor>);
 }
@@ -49,7 +49,7 @@ fn code<V: Variant>(case: fn() -> Case) -> CodeMutant<ForkJoinAlgorithm> {
     interleaved::<ForkJoinAlgorithm, Varied<V>>(case).within(2)
 }
 
-/// `Return` without a guard, if the statuses of the call's tasks satisfy `applies`.
+/// Ends the current call of `thread` without the guard of `Return`, if its tasks satisfy `applies`.
 fn returning(state: &State, thread: u8, applies: fn(&[Status]) -> bool) -> Option<State> {
     let Frame::Call(call) = state.top(thread)? else { return None };
     let statuses: Vec<_> = state.tasks_of(call).map(|(_, status)| status).collect();
@@ -109,7 +109,7 @@ fn swallowed_panic() -> Bug {
         ])
 }
 
-/// Waits on a latch like the shipped one, but sleeps although it has failed to mark the latch.
+/// A join that goes to sleep even if its compare-and-swap finds the latch already set.
 struct SleepsOnSetLatch;
 
 impl Variant for SleepsOnSetLatch {

@@ -1,4 +1,8 @@
-//! The map from the steps of a program on the shipped executor to those of the model.
+//! The refinement mapping from a program that runs on the executor to the model `fork-join`.
+//!
+//! A call is `Fork` and later `Return`. A task's steps are `Spawn`, `Begin`, and `Finish` or
+//! `Panic`, or `Discard` if it never runs. A shutdown is `Close`. No state is compared: the model
+//! must allow each action, including the panic that a call propagates.
 
 use bisim_models::scheduler::fork_join::{Action, Kind};
 use serde::{Deserialize, Serialize};
@@ -6,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::threads::{At, Mapping, Observed, Step};
 
-/// The executor's joins and scopes, compared with their model.
+/// The conformance check of the executor's joins and scopes against their model.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ForkJoinAlgorithm;
 
@@ -43,9 +47,8 @@ impl Step for ForkStep {
     }
 }
 
-/// The mapping from `impls/src/scheduler` to `models/src/scheduler/fork_join.rs`. Each step is one
-/// action. The atomic operations between the steps stutter: the explorers report a wait that never
-/// ends, and loom reports a result that is read too early.
+/// Maps each reported step to one action, and ignores atomic operations. Loom and shuttle detect a
+/// wait that never ends, and loom detects a result that is read too early.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ForkJoinMapping;
 

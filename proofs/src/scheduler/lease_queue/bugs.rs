@@ -81,7 +81,7 @@ fn claimed_for_ever() -> Bug {
     let model = Mutation::new(|_, _, action| {
         matches!(action, Action::Expire(_)).then_some(Err(Disabled("the claim has no lease")))
     });
-    // A lease without a timer is as good as none.
+    // Drop the store's timers, so that no lease ever expires.
     let code = Code::on_effects(|_, _, effects, _| {
         effects.retain(|effect| !matches!(effect, Effect::Arm(Role::Server(_))));
     });
@@ -138,7 +138,7 @@ fn attempts_without_limit() -> Bug {
         let unlimited = || LeaseQueue { max_attempts: u8::MAX, ..model.clone() };
         matches!(action, Action::Claim { .. }).then(|| unlimited().step(state, action))
     });
-    // To a worker that reads a task, it has an attempt left.
+    // Cap the version of each task that a worker reads, so that an attempt always seems left.
     let code = Code::on_arrival(|_, _, message| {
         if let Message::Response { result: Ok(Response { answer, .. }), .. } = message
             && let Answer::Txn { answers, .. } = answer
@@ -200,7 +200,7 @@ fn purpose_in(message: &mut Message) -> Option<(&mut Txn, Asked)> {
     Some((txn, purpose))
 }
 
-/// Compares a key that does not exist, so that the comparison always holds.
+/// Disables the first comparison of `txn`, by replacing it with one that always holds.
 fn ignore(txn: &mut Txn) {
     txn.compare[0].keys = Keys::One("nothing".into());
     txn.compare[0].relation = Relation::NotEqual;

@@ -1,5 +1,8 @@
-//! The map from clients and their store to the model `lease-queue`.
+//! The refinement mapping from the clients and their store to the model `lease-queue`.
 //!
+//! Clients report `Begin`, `Finish`, `GiveUp` and `Stop`. A transaction that changes a task is
+//! `Submit`, `Claim`, `Complete`, `Fail` or `Bury`, and a released or expired claim is `Expire`.
+//! The stored tasks, the running attempts, the sent messages and the replies must match the model.
 //! Client `i` uses lease `i + 1`, and the name of a task is its number.
 
 use bisim::protocol::NodeId;
@@ -39,7 +42,7 @@ impl NodeMapping for LeaseQueueNodes {
     type Scope = Bounds;
 
     const CLAIM: &'static str = "the implementation refines lease-queue";
-    /// A second attempt needs more requests, and so does a batch of two tasks.
+    /// The larger bounds allow enough requests for a second attempt, and for a batch of two tasks.
     const EXPLORED: &'static [Bounds] =
         &[SMALL, Bounds { calls: 8, ..SMALL }, Bounds { nodes: 1, max: 2, calls: 14, ..SMALL }];
     const SAMPLED: &'static str = "2 or 3 clients and a store";
@@ -105,14 +108,14 @@ impl NodeMapping for LeaseQueueNodes {
             {
                 true
             }
-            // A status does not name its task.
+            // The reply does not name its task, so any task with this status justifies it.
             Role::Client(Reply::Status(status)) => tasks().any(|task| match status {
                 Status::Waiting => task != model::Task::Unknown,
                 Status::Done(_) => task == model::Task::Done,
                 Status::Dead(_) => task == model::Task::Dead,
             }),
             Role::Client(Reply::Lost | Reply::Stopped) => run().is_none(),
-            // The store of the model refuses nothing.
+            // The model's store never refuses a request, so a refusal is a mismatch.
             Role::Client(Reply::Refused(_)) | Role::Server(()) => false,
         })
     }
@@ -184,12 +187,12 @@ fn is_running(client: &Client) -> bool {
     matches!(client.phase(), Phase::Running(_))
 }
 
-/// The client whose request leads to a step.
+/// Returns the client that would have to send the request for a `Claim` or a `Bury`.
 fn client_of<'s>(state: &'s StateOf<LeaseQueueNodes>, action: &Action) -> Option<&'s Client> {
     let mut clients = state.clients().flatten();
     match *action {
         Action::Claim { worker, .. } => clients.nth(worker.into()),
-        // Any client will do.
+        // Any client can dead-letter a task, so prefer one that is not running a task.
         Action::Bury(_) => clients.min_by_key(|client| is_running(client)),
         _ => None,
     }
@@ -242,7 +245,7 @@ impl Sent {
     }
 }
 
-/// The attempt that a revision names.
+/// Returns the attempt at `task` that was claimed at the store revision `revision`.
 fn run(state: &QueueState, task: TaskId, revision: Revision) -> Run {
     let sent: &SortedSet<Sent> = state.network.sent();
     let named = sent.iter().find_map(|sent| match *sent {
@@ -264,7 +267,7 @@ fn run_of(task: &Task) -> Run {
     Run { task: number(&task.id).expect("the name of a task is a number"), attempt }
 }
 
-/// A task with the number of results that it has had.
+/// Returns the model's state of `task` in `store`, and the number of times that it took effect.
 fn task(store: &Store, task: TaskId) -> (model::Task, u8) {
     let find =
         |part| store.keys().find(|kv| *kv.key == *format!("{NAME}/{part}/{task}").as_bytes());
@@ -282,7 +285,7 @@ fn attempts(task: &KeyValue) -> model::Attempt {
     small(task.version - 1)
 }
 
-/// The model's actions that the store takes when it carries out a request.
+/// Returns the model's actions for a request that the store has applied.
 fn executes(before: &QueueState, Executed { client, request, result }: &Executed) -> Vec<Action> {
     let store = &before.server().disk.1;
     let Ok(Response { answer, .. }) = result else { return Vec::new() };
@@ -324,7 +327,7 @@ pub(super) enum Asked {
     Fail(TaskId, Revision),
     Bury(TaskId),
     Release(TaskId),
-    /// Only simulated workers ask for this: the model has no such action.
+    /// Undoes a claim. Only simulated workers send this, and the model has no such action.
     TakeBack,
 }
 
@@ -365,7 +368,7 @@ pub(super) fn asked(txn: &Txn) -> Asked {
     }
 }
 
-/// The task that a key is about.
+/// Parses the task id at the end of a key of the queue.
 fn id(key: &[u8]) -> Option<TaskId> {
     key.starts_with(NAME.as_bytes()).then(|| number(key.rsplit(|byte| *byte == b'/').next()?))?
 }

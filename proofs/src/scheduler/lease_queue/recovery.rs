@@ -1,4 +1,4 @@
-//! No dead state of the queue: a worker that reaches the store ends all tasks, even alone.
+//! Checks that the queue recovers from faults: even one worker alone can finish all tasks.
 
 use bisim::protocol::{Effect, NodeId};
 use bisim::scheduler::lease_queue::{Client, Phase, Queue, Request, Timer};
@@ -13,12 +13,11 @@ use crate::evidence::{Bug, known};
 use crate::shared::store_clients::recovery::{Clients, round};
 use crate::simulation::Rng;
 
-/// The check.
 pub(super) type Check = Recoveries<Workers>;
 
 pub(super) struct Workers;
 
-/// The task of the calm rounds.
+/// The id of the task that is submitted after the faults have stopped.
 const NEW: &str = "new";
 
 impl Recovers for Workers {
@@ -65,18 +64,19 @@ fn complete() -> Request {
     Request::Complete { result: "".into(), effect: Vec::new() }
 }
 
-/// Returns whether the queue has a key that begins so.
+/// Returns whether the store has a key with the prefix `start` under the queue's name.
 fn has(store: &Store, start: &str) -> bool {
     let start = format!("{NAME}/{start}");
     store.keys().any(|it| it.key.starts_with(start.as_bytes()))
 }
 
-/// Returns whether the store of the calm has such a key.
+/// Returns whether the recovering cluster's store has a queue key with the prefix `start`.
 fn stores(calm: &Calm<'_, QueueNode>, start: &str) -> bool {
     calm.nodes().any(|node| matches!(node, Role::Server(server) if has(server.store(), start)))
 }
 
-/// The users work on the tasks. When those have ended, they submit the new one, and work on it.
+/// Runs one fault-free round, in which clients finish the old tasks, and then submit and run `NEW`.
+/// Returns whether `NEW` has succeeded and no task is left.
 fn ends_all_tasks(calm: &mut Calm<'_, QueueNode>) -> bool {
     let result = format!("result/{NEW}");
     round(calm, |calm, _, client, lease| match (client.phase(), stores(calm, "task/")) {

@@ -18,7 +18,7 @@ impl Tie for LeaseQueue {
     const WALKED: &'static [Settings] = &[&[("tasks", 4), ("workers", 4), ("max_attempts", 5)]];
 
     fn start<'a>(&self, spec: &'a Specification, _: &State) -> Result<Shadow<'a>, String> {
-        // The sort has room for one attempt too many, which a guard must refuse.
+        // Include one attempt number above the limit, so that only a guard can rule it out.
         let most = usize::from(self.max_attempts);
         let sizes =
             [("worker", self.workers.into()), ("task", self.tasks.into()), ("attempt", most + 2)];

@@ -10,7 +10,7 @@ pub(super) fn bugs() -> Vec<Bug> {
     vec![allocator_without_schedule(), allocated_in_any_order()]
 }
 
-/// `Allocate` of `SimpleAllocator.tla`.
+/// In the mutant, `Allocate` ignores the schedule, as in `SimpleAllocator.tla`.
 fn allocator_without_schedule() -> Bug {
     let model = Mutation::new(|model, state, action| {
         let &Action::Allocate { client, set } = action else { return None };
@@ -26,7 +26,7 @@ fn allocator_without_schedule() -> Bug {
         .note("Under strong fairness (--set fairness=strong), every client obtains its resources.")
 }
 
-/// `Allocate` without looking at the clients that come earlier.
+/// In the mutant, `Allocate` ignores the requests of clients that are earlier in the schedule.
 fn allocated_in_any_order() -> Bug {
     let model = Mutation::new(|model, state, action| {
         let &Action::Allocate { client, set } = action else { return None };

@@ -41,7 +41,7 @@ impl Variant for TrustedSearcher {
     }
 }
 
-/// `Look` that is content with a worker which has not yet gone to sleep.
+/// In the mutant, a producer skips the wake-up if some worker is about to sleep but still awake.
 fn trusted_searcher() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Look(caller) = action else { return None };
@@ -62,7 +62,7 @@ fn trusted_searcher() -> Bug {
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<TrustedSearcher>()])
 }
 
-/// Sleeps on the latest event, not on the one of its announcement.
+/// A worker that rereads the epoch just before it sleeps, and so misses a notification.
 struct UncheckedSleep;
 
 impl Variant for UncheckedSleep {
@@ -77,7 +77,7 @@ impl Variant for UncheckedSleep {
     }
 }
 
-/// `Sleep` without comparing.
+/// In the mutant, `Sleep` does not check whether the epoch has changed.
 fn unchecked_sleep() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Sleep(worker) = action else { return None };
@@ -93,9 +93,9 @@ fn unchecked_sleep() -> Bug {
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<UncheckedSleep>()])
 }
 
-/// A push beside a busy worker, which no other worker sees until that worker has taken the task.
-/// The memory is one more than that worker's number. After the push the caller is `after`: it goes
-/// on to wake a worker, or not.
+/// Returns a mutation in which `Push` gives its task to a busy worker, hidden from the others.
+/// `memory` is that worker's index plus 1, or 0 if no task is hidden. `after` is the producer's
+/// next state, which decides whether it wakes a worker.
 fn hidden(after: Caller) -> Mutation {
     Mutation::remembering(move |_, state, action, memory| {
         if let &Action::Push(caller) = action {
@@ -152,7 +152,7 @@ fn private_inbox() -> Bug {
         .killed_by([explored(hidden(Caller::Looking), NO_TASK_WAITS)])
 }
 
-/// Is not counted between its announcement and its sleep.
+/// A worker that is not counted as idle during its last check for tasks.
 struct UncountedSleeper;
 
 impl Variant for UncountedSleeper {
@@ -167,8 +167,8 @@ impl Variant for UncountedSleeper {
     }
 }
 
-/// `Announce` that does not count, `Sleep` that does. The memory has a bit for each worker that is
-/// counted.
+/// In the mutant, `Sleep` increments the idle count instead of `Announce`. `memory` has a bit for
+/// each worker that is counted.
 fn uncounted_sleeper() -> Bug {
     let model = Mutation::remembering(|_, state, action, memory| match *action {
         Action::Announce(worker) if at(state, worker) == Some(Worker::Announcing) => {
@@ -202,7 +202,7 @@ fn lifo_slot() -> Bug {
         .killed_by([explored(hidden(Caller::Idle), NO_TASK_WAITS)])
 }
 
-/// Sleeps right after its announcement.
+/// A worker that announces that it is idle, and sleeps without checking for tasks again.
 struct NoSecondLook;
 
 impl Variant for NoSecondLook {
@@ -212,7 +212,7 @@ impl Variant for NoSecondLook {
     }
 }
 
-/// `Recheck` that does not look.
+/// In the mutant, `Recheck` proceeds towards sleep even if there is a task.
 fn no_second_look() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Recheck(worker) = action else { return None };
@@ -225,7 +225,7 @@ fn no_second_look() -> Bug {
         .killed_by([explored(model, NO_LOST_WAKE_UP), code::<NoSecondLook>()])
 }
 
-/// `Recheck` that finds nothing, and lets the worker search again.
+/// In the mutant, `Recheck` always sends the worker back to searching.
 fn endless_search() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Recheck(worker) = action else { return None };

@@ -1,14 +1,18 @@
-//! The map from the steps of the shipped `Sleep` to those of the model.
+//! The refinement mapping from the atomic operations of `Sleep` to the model `sleep-protocol`.
+//!
+//! Each operation is at most one action: incrementing the idle count is `Announce`, for example,
+//! and advancing the epoch is `Raise`. `of_worker` and `of_caller` list them all. The idle count,
+//! the epoch, the task count and the set of sleeping workers must match the model.
 
 use bisim_models::scheduler::sleep_protocol::{Action, Caller, State, Worker};
 use serde::{Deserialize, Serialize};
 
 use crate::threads::{At, Atomic, Mapping, Operation, same, same_sleepers};
 
-/// The bit in the word of the tasks that says that no more will come.
+/// The bit of the task counter that says that no more tasks will come.
 pub(super) const STOP: u32 = 1 << 16;
 
-/// The threads that come before the workers.
+/// The number of threads before the first worker: the producer, and the caller of `Stop`.
 pub(super) const CALLERS: usize = 2;
 
 /// A call that a thread makes in a scenario.
@@ -32,26 +36,26 @@ pub struct SleepAlgorithm;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SleepMapping;
 
-/// The words in the order in which they are made.
+/// The indices of the atomics, in order of creation.
 const IDLE: usize = 0;
 const EPOCH: usize = 1;
 const WORK: usize = 2;
 const DONE: usize = 3;
 
-/// The worker whose thread this is.
+/// Returns the model's index of the worker that runs on `thread`.
 fn worker_of(thread: usize) -> Result<u8, String> {
     let worker = thread.checked_sub(CALLERS).and_then(|worker| u8::try_from(worker).ok());
     worker.ok_or_else(|| format!("thread {thread} is no worker"))
 }
 
-/// The action of a worker.
+/// Returns the model's action for a worker's atomic operation, if it is one.
 fn of_worker(worker: u8, step: &Atomic) -> Result<Option<Action>, String> {
     use Operation::{CompareExchange, Load, Look, Refuse, Sleep, Swap};
     Ok(match (step.object, step.operation) {
         (WORK, Look { .. } | Load { .. }) => Some(Action::Recheck(worker)),
         (WORK, Swap { old: 0, .. }) => Some(Action::Miss(worker)),
         (WORK, Swap { old: STOP, .. }) => Some(Action::End(worker)),
-        // There are tasks; the exchange that follows takes one.
+        // The worker sees tasks. Only the compare-and-swap that takes one is an action.
         (WORK, Swap { .. }) => None,
         (WORK, CompareExchange { old, expected, .. }) => {
             (old == expected).then_some(Action::Find(worker))
@@ -66,7 +70,7 @@ fn of_worker(worker: u8, step: &Atomic) -> Result<Option<Action>, String> {
     })
 }
 
-/// The action of a caller.
+/// Returns the model's action for an atomic operation of a `Push` or `Stop` call, if it is one.
 fn of_caller(caller: u8, step: &Atomic) -> Result<Option<Action>, String> {
     use Operation::{CompareExchange, Load, Look, Swap, Wake, WakeAll};
     Ok(match (step.object, step.operation) {
@@ -126,7 +130,7 @@ impl Mapping<SleepAlgorithm> for SleepMapping {
     ) -> Result<(), String> {
         let last = last.map(|(_, action)| action);
         let over = match worker_of(at.thread) {
-            // A worker that has run one task has not ended.
+            // `RunOne` returns right after `Finish`, when the model's worker is searching again.
             Ok(worker) => match last {
                 Some(Action::Finish(_)) => {
                     at.state.workers[usize::from(worker)] == Worker::Searching
@@ -142,7 +146,7 @@ impl Mapping<SleepAlgorithm> for SleepMapping {
     }
 }
 
-/// Compares a word with the state of the model.
+/// Checks that `word`, the value of the atomic `object`, matches the model.
 fn word_is(state: &State, object: usize, word: u32) -> Result<(), String> {
     let (name, model) = match object {
         IDLE => ("the idle workers are", state.idle.into()),

@@ -1,8 +1,8 @@
-//! The shipped `Sleep` as a system under test, and the scenarios that are run on it.
+//! The library's `Sleep` as a system under test, and the scenarios that are run on it.
 //!
-//! The first thread is a producer, the second one announces that there will be no more tasks, the
-//! others are workers. One word stands for the deques: the workers search it by an exchange, and
-//! look at it once more with a plain load before they sleep.
+//! The first thread is a producer, the second announces that no more tasks will come, and the
+//! others are workers. An atomic task counter stands for the deques. A worker searches it with a
+//! read-modify-write, and checks it once more with a plain load before it sleeps.
 
 use bisim_models::scheduler::sleep_protocol::SleepProtocol;
 use proptest::prelude::Strategy;
@@ -18,7 +18,7 @@ impl Algorithm for SleepAlgorithm {
     type Model = SleepProtocol;
     type Setup = ();
     type Call = Call;
-    /// The tasks that the call has pushed or run.
+    /// The number of tasks that the call has pushed or run.
     type Outcome = u32;
     type Step = Atomic;
     type Mapping = SleepMapping;
@@ -61,7 +61,7 @@ impl Algorithm for SleepAlgorithm {
 
 fn one_worker() -> Group<SleepAlgorithm> {
     let scenarios = vec![
-        // Here nothing but the push wakes the worker.
+        // No thread calls `Stop`, so only the push can wake the worker.
         Scenario::new([&[Push], &[], &[RunOne]]),
         Scenario::new([&[Push], &[Stop], &[Serve]]),
     ];
@@ -79,18 +79,18 @@ macro_rules! shipped {
         }
 
         impl $name {
-            /// Changes the word unless another thread has changed it.
+            /// Changes `work` from `old` to `new`, and returns whether that succeeded.
             fn exchange(&self, old: u64, new: u64) -> bool {
                 use $copy::sync::Ordering::Relaxed;
                 self.work.compare_exchange(old, new, Relaxed, Relaxed).is_ok()
             }
 
-            /// The latest value of the word.
+            /// Reads `work` with a read-modify-write, which never returns a stale value.
             fn look(&self) -> u64 {
                 self.work.fetch_add(0, $copy::sync::Ordering::Relaxed)
             }
 
-            /// Pushes a task, unless there are to be no more.
+            /// Pushes a task and returns 1, or returns 0 if a thread has called `Stop`.
             fn push(&self) -> u32 {
                 loop {
                     let work = self.look();
@@ -104,7 +104,7 @@ macro_rules! shipped {
                 }
             }
 
-            /// Runs so many tasks, or fewer if there will be no more. Returns their number.
+            /// Runs `most` tasks, or fewer if they run out after `Stop`. Returns how many ran.
             fn serve(&self, most: u32) -> u32 {
                 use $copy::sync::Ordering::Relaxed;
                 let mut run = 0;

@@ -83,7 +83,7 @@ fn closed_before_empty() -> Bug {
 fn one_task_too_many() -> Bug {
     let model = Mutation::new(|model, state, action| {
         let Action::Submit = action else { return None };
-        // The test of the capacity does not see the oldest task.
+        // Hide the oldest task from the capacity check, and put it back afterwards.
         let (&oldest, rest) = state.queue.split_first()?;
         let shorter = State { queue: rest.to_vec(), ..state.clone() };
         let mut next = model.step(&shorter, action).ok()?;
@@ -110,7 +110,7 @@ fn runs_under_the_lock() -> Bug {
 fn cancels_one_at_a_time() -> Bug {
     let model = Mutation::new(|model, state, action| {
         let Action::Take(_) = action else { return None };
-        // The executor does not see that a task has been cancelled.
+        // Hide the cancellations from the guard of `Take`, and restore them afterwards.
         let outcomes = vec![Outcome::Pending; state.outcomes.len()];
         let next = model.step(&State { outcomes, ..state.clone() }, action);
         Some(next.map(|next| State { outcomes: state.outcomes.clone(), ..next }))

@@ -1,4 +1,8 @@
-//! The map from the steps of the shipped queue of tasks to those of the model.
+//! The refinement mapping from the task queue's channel operations to the model `task-queue`.
+//!
+//! A send is `Submit`, an executor's receive is `Take` or `End`, and a task ends with `Finish` or
+//! `Panic`. A shutdown is `Close`, and one `Cancel` for each task that it removes. The mapping
+//! compares the queue's length, waiters and closed flag, each started task, and each call's result.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -18,11 +22,11 @@ pub struct QueueAlgorithm;
 /// task to a waiting executor, or makes room for a waiting client.
 #[derive(Debug, Default)]
 pub struct QueueMapping {
-    /// The model's numbers of the tasks: it counts them as they come into the queue.
+    /// The model's number for each task. The model numbers tasks in the order of their enqueuing.
     numbers: BTreeMap<u8, u8>,
-    /// The tasks whose clients wait for room, the longest first.
+    /// The tasks whose clients are blocked on a full queue, oldest first.
     senders: VecDeque<u8>,
-    /// The executors that wait for a task, the longest first.
+    /// The executors that are blocked on an empty queue, oldest first.
     receivers: VecDeque<u8>,
     /// The executors that waited when the queue was closed.
     released: Vec<u8>,
@@ -30,7 +34,7 @@ pub struct QueueMapping {
     closer: Option<u8>,
     /// The threads whose cancelling shutdown has found the queue empty.
     emptied: Vec<usize>,
-    /// True if the last step was one of the queue, and not of a channel for an outcome.
+    /// Whether the last step was on the queue's channel, whose state `agrees` must then compare.
     queue: bool,
 }
 
@@ -39,7 +43,7 @@ type Place<'a> = At<'a, QueueAlgorithm>;
 const NO_STEP: &str = "the model has no such step";
 
 impl QueueMapping {
-    /// A task comes into the queue, as the model's next or the one after it.
+    /// Assigns the model's next task number to `task`, and returns the action that enqueues it.
     fn submit(&mut self, at: &Place<'_>, task: u8) -> Action {
         self.numbers.insert(task, at.state.submitted);
         Action::Submit
@@ -62,7 +66,7 @@ impl QueueMapping {
             {
                 Vec::new()
             }
-            // The task has moved up, or comes back; then the channel of its outcome goes.
+            // A blocked send returns, or the task is rejected and its result channel closes.
             ChannelStep::Return | ChannelStep::Reject | ChannelStep::Close => {
                 self.queue = false;
                 Vec::new()
@@ -73,7 +77,7 @@ impl QueueMapping {
 
     fn shutdown(&mut self, at: &Place<'_>, noted: Noted) -> Result<Vec<Action>, String> {
         let cancels = at.scenario.setup.cancels;
-        // Later the channels for the outcomes of tasks that were given up are closed.
+        // Only the first `Close` closes the queue. Cancelled tasks close their result channels too.
         self.queue = noted.step != ChannelStep::Close || !at.state.closed;
         Ok(match noted.step {
             ChannelStep::Close if self.queue => {
@@ -144,7 +148,7 @@ impl QueueMapping {
                 self.queue = false;
                 vec![Action::End(executor)]
             }
-            // It was handed a task when the client submitted that, or it sends an outcome.
+            // The executor wakes with a task whose `Take` is already mapped, or sends a result.
             ChannelStep::Return
             | ChannelStep::Put
             | ChannelStep::Hand
@@ -166,7 +170,7 @@ impl Mapping<QueueAlgorithm> for QueueMapping {
         match (at.call()?, *step) {
             (Call::Submit { task, .. }, TaskStep::Channel(noted)) => self.client(at, task, noted),
             (Call::ShutDown, TaskStep::Channel(noted)) => self.shutdown(at, noted),
-            // The channel for the outcome.
+            // A join uses only the task's result channel, which the model does not have.
             (Call::Join { .. }, TaskStep::Channel(_)) => {
                 self.queue = false;
                 Ok(Vec::new())

@@ -1,4 +1,4 @@
-//! The scenarios that are run on the shipped queue of tasks.
+//! The scenarios that are run on the library's task queue.
 
 use bisim_models::common::SmallSet;
 use bisim_models::scheduler::task_queue::TaskQueue;
@@ -55,8 +55,8 @@ impl Algorithm for QueueAlgorithm {
     }
 }
 
-/// The number of executors, whether the shutdown is late, and a special task with its position
-/// among the tasks of the first client.
+/// A scenario's number of executors, whether the first client shuts down after its other calls, and
+/// an optional special task (`SHUTS_DOWN` or `BLOCKS`) with its position among that client's tasks.
 type Shape = (u8, bool, Option<(u8, usize)>);
 
 /// Returns scenarios in which each client submits its tasks and then joins them.

@@ -1,4 +1,9 @@
-//! The map from the steps of the executor's timers to those of the model.
+//! The refinement mapping from the executor's timers to the model `timers`.
+//!
+//! Each critical section (`Expire`, `Begin`, ...) and each futex operation (`Ring`, `Sleep`, ...)
+//! is one action. A time-out first advances the model's time. A failed cancel, and a worker that
+//! finds its timer cancelled, take no action. The mapping compares expiry ticks, the timer thread's
+//! wake-up time, the futex's value and each call's result.
 
 use bisim_models::scheduler::timers::{Action, NEVER, Phase, State, TICK, Thread, Timer};
 use serde::{Deserialize, Serialize};
@@ -6,13 +11,13 @@ use serde_json::{Value, json};
 
 use crate::threads::{At, Mapping, Observed, Operation, Step, same};
 
-/// The word on which the timer thread sleeps is the first that an executor makes.
+/// The index of the timer thread's futex, which is the first atomic that an executor creates.
 const RUNG: usize = 0;
 
-/// The end of time, in half ticks.
+/// The time at which the virtual clock stops, in half ticks.
 pub(super) const HORIZON: u8 = 8;
 
-/// A task. Each has its own number.
+/// A delayed or periodic task. Its `number` is unique within a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) struct Task {
     pub(super) number: u8,
@@ -25,19 +30,18 @@ pub(super) struct Task {
     pub(super) stops: Option<u8>,
 }
 
-/// A call of a thread. One that names a task does nothing if the task has no handle yet.
+/// A call in a scenario. `Cancel` and `Join` do nothing if their task has no handle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Call {
     Schedule(Task),
     Cancel(u8),
-    /// Waits for a task, if that is sure to end before the horizon.
+    /// Waits for a task, but only if it is certain to end before the virtual clock stops.
     Join(u8),
     /// Lets one unit of time pass.
     Elapse,
     ShutDown,
 }
 
-/// The result of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Outcome {
     Scheduled(bool),
@@ -54,29 +58,29 @@ pub(super) enum Ended {
     Cancelled,
 }
 
-/// The timers, compared with their model.
+/// The conformance check of the timers against their model.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct TimersAlgorithm;
 
-/// A step of the timers. Critical sections name a timer by its number in the model.
+/// An observed step of the timers. Timers are identified by their index in the model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum TimerStep {
     /// A timer is armed for a tick.
     Schedule(u8, u64),
-    /// A cancel succeeds or fails.
+    /// A thread tries to cancel a timer. The flag says whether it succeeded.
     Cancel(u8, bool),
     Expire(u8),
     /// The timer thread will sleep until a tick.
     Rest(Option<u64>),
     Stop,
-    /// A thread finds the task of an expired timer, or does not.
+    /// A thread tries to start an expired timer's task. The flag says whether it was still there.
     Begin(u8, bool),
     /// A run has ended, and the timer may be armed for another tick.
     Finish(u8, Option<u64>),
     Close,
-    /// An operation on the word, and the word after it.
+    /// An operation on the timer thread's futex, and the futex's value afterwards.
     Futex(Operation, u32),
-    /// The closure of a task is called. This is the task's own number.
+    /// The closure of a task is called. The field is `Task::number`, not a timer's index.
     Runs(u8),
     Elapse,
 }
@@ -103,14 +107,11 @@ impl Step for TimerStep {
 }
 
 /// The mapping from `impls/src/scheduler/timers` to `models/src/scheduler/timers.rs`.
-///
-/// Each critical section and each operation on the futex is one action. A time-out also lets the
-/// time pass. A cancel that fails, and a worker that finds its timer cancelled, change nothing.
 #[derive(Clone, Debug, Default)]
 pub(super) struct TimersMapping {
     /// The task of each timer of the model.
     tasks: Vec<Task>,
-    /// The threads that must ring before they do anything else.
+    /// The threads whose next step must set the futex to wake the timer thread.
     ringing: Vec<usize>,
     /// The tasks whose closures were called.
     ran: Vec<u8>,
@@ -122,7 +123,7 @@ fn timer(state: &State, timer: u8) -> Result<&Timer, String> {
     state.timers.get(usize::from(timer)).ok_or_else(|| format!("the model has no timer {timer}"))
 }
 
-/// The tick of a time of the model.
+/// Converts a time of the model to a tick. Returns `None` for `NEVER`.
 fn tick(time: u8) -> Option<u64> {
     (time != NEVER).then_some((time / TICK).into())
 }
@@ -251,7 +252,7 @@ impl Mapping<TimersAlgorithm> for TimersMapping {
             }
             (Call::Join(task), Outcome::Joined(ended)) => self.joined(at.state, task, ended),
             (Call::ShutDown, _) => {
-                // The workers have ended.
+                // The executor's threads have exited, so none may still owe a wake-up.
                 (at.scenario.threads()..=at.scenario.threads() + usize::from(at.scenario.setup.0))
                     .try_for_each(|thread| self.has_rung(thread))?;
                 same("the shutdown has ended:", true, at.state.has_ended())

@@ -1,4 +1,8 @@
-//! The wheel in lockstep with the sorted timers. Each call names its action by its result.
+//! Runs the timing wheel in lockstep with its model, a sorted list of timers.
+//!
+//! `insert` is `Start`. By their results, `cancel` is `Stop` or `Miss`, and `pop` is `Expire` or
+//! `Advance`. After each call, the current tick and the number of timers must match the model, and
+//! the next event must lie between the current tick and the first deadline.
 
 use bisim::scheduler::TimerKey;
 use bisim_models::common::{Params, Preset, Spec};
@@ -11,13 +15,13 @@ use crate::sequences::{Bounds, Failed, Sequential, bounds, values};
 pub(super) const RESULT: &str = "the result is the model's";
 pub(super) const NEXT_EVENT: &str = "the next events lead to the first deadline";
 
-/// The calls of a wheel whose values are the numbers of its timers.
+/// A timing wheel under test: the library's, or a mutant. Timers are identified by number.
 pub(super) trait Wheel {
     fn insert(&mut self, deadline: u64, timer: u8);
     fn cancel(&mut self, timer: u8) -> Option<u8>;
     fn pop(&mut self, now: u64) -> Option<u8>;
     fn next_event(&self) -> Option<u64>;
-    /// The current tick, and the number of pending timers.
+    /// Returns the current tick and the number of pending timers.
     fn seen(&self) -> (u64, usize);
 }
 
@@ -55,9 +59,9 @@ pub(super) struct Lockstep {
     wheel: Box<dyn Wheel>,
     model: TimingWheel,
     state: State,
-    /// False if only the results are compared.
+    /// Whether each step also checks the wheel's `next_event` against the model.
     checks_events: bool,
-    /// The classes of the actions in the current operation.
+    /// The kinds of the model actions that the current operation took, as `class_of` indices.
     taken: Vec<usize>,
 }
 
@@ -84,7 +88,7 @@ impl Lockstep {
         Ok(())
     }
 
-    /// Returns whether a timer has expired.
+    /// Pops the wheel at `now`, and steps the model. Returns whether a timer expired.
     fn pop(&mut self, now: u64) -> Result<bool, Failed> {
         let timer = self.wheel.pop(now);
         self.step(timer.map_or(Action::Advance(now), |timer| Action::Expire { now, timer }))?;

@@ -1,4 +1,4 @@
-//! The sampled operations. Their ticks lie near the places at which a wheel can go wrong.
+//! Random operations on the wheel. Their ticks cluster at slot boundaries and at deadlines.
 
 use std::ops::RangeInclusive;
 
@@ -6,22 +6,22 @@ use bisim_models::scheduler::timing_wheel::State;
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
 use serde::{Deserialize, Serialize};
 
-/// The ticks at which a case may begin: the ends of `u64`, and just before carries of many digits.
+/// The initial ticks of test cases: near the limits of `u64`, or just before several levels wrap.
 pub(super) const STARTS: [u64; 6] =
     [0, 4_090, (1 << 36) - 70, (1 << 60) - 3, u64::MAX - (1 << 20), u64::MAX - 70];
 
-/// A tick, relative to the state.
+/// A description of a tick, which `Tick::at` resolves in the model's current state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Tick {
-    /// So long after the current tick.
+    /// This many ticks after the current tick.
     After(u64),
-    /// So long before it.
+    /// This many ticks before the current tick.
     Before(u64),
-    /// Near the next tick at which this level moves to another slot.
+    /// `offset` ticks after the next slot boundary of `level`.
     Carry { level: u8, offset: i8 },
-    /// Near the deadline of a pending timer.
+    /// `offset` ticks after the deadline of the pending timer at position `rank`.
     Deadline { rank: u8, offset: i8 },
-    /// So long before the last tick.
+    /// This many ticks before `u64::MAX`.
     End(u8),
 }
 
@@ -48,7 +48,7 @@ impl Tick {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(super) enum Operation {
     Insert(Tick),
-    /// Cancels the timer that lies so many insertions back, pending or not.
+    /// Cancels the n-th most recently inserted timer, even if it is no longer pending.
     Cancel(u8),
     Pop(Tick),
     /// Pops until no timer is due.
@@ -57,7 +57,7 @@ pub(super) enum Operation {
     Follow,
 }
 
-/// Ticks at any distance. `near` is the weight of those that leave most of the time ahead.
+/// Generates ticks at any distance. `near` is the weight of the ticks in the near future.
 fn ticks(near: u32) -> impl Strategy<Value = Tick> {
     let distance = || (any::<u64>(), 0..64_u32).prop_map(|(bits, shift)| bits >> shift);
     let carry = |levels: RangeInclusive<u8>| {

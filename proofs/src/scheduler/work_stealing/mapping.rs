@@ -1,4 +1,9 @@
-//! The map from the steps of the shipped deque to those of the model.
+//! The refinement mapping from the deque's atomic operations to the model `work-stealing`.
+//!
+//! Each access to `top`, `bottom`, the buffer pointer or a slot is one action: a thief's load of
+//! `top` is `StealLoadTop`, for example. The owner's loads are no actions, except those of `top`.
+//! Both indices and the buffer's number must match the model at each access. When a call returns,
+//! the model's thread must be idle, and a returned task must have run exactly once in the model.
 
 use bisim_models::scheduler::work_stealing::{Action, Owner, State, Thief};
 use serde::{Deserialize, Serialize};
@@ -26,29 +31,28 @@ pub struct DequeAlgorithm;
 #[derive(Clone, Copy, Debug, Default)]
 pub struct DequeMapping;
 
-/// The first word that a deque makes is the one slot of its first buffer; the next three are these.
-/// All others are slots of larger buffers.
+/// The indices of the deque's atomics, in order of creation. All other atomics are buffer slots.
 const TOP: usize = 1;
 const BOTTOM: usize = 2;
 const BUFFER: usize = 3;
 
-/// The thief whose thread this is.
+/// Returns the model's index of the thief on `thread`. Fails for thread 0, the owner.
 fn thief_of(thread: usize) -> Result<u8, String> {
     let thief = thread.checked_sub(1).and_then(|thief| u8::try_from(thief).ok());
     thief.ok_or_else(|| "the owner does not steal".to_owned())
 }
 
-/// A number of the code as the model has it, where it may be below 0.
+/// Converts a wrapping index of the code to the model's index, which may be negative.
 fn signed(number: u32) -> i64 {
     (number as i32).into()
 }
 
-/// Compares a word with the state of the model.
+/// Checks that `word`, the value of the atomic `object`, matches the model. Ignores slots.
 fn word_is(state: &State, object: usize, word: u32) -> Result<(), String> {
     let (name, model) = match object {
         TOP => ("top is", state.top.into()),
         BOTTOM => ("bottom is", state.bottom.into()),
-        // A pointer shows the change that has stored it: the buffer in use is the latest one.
+        // A pointer is observed as the number of its store, which is the newest buffer's index.
         BUFFER => ("the number of the buffer is", state.buffers.len() as i64 - 1),
         _ => return Ok(()),
     };
@@ -68,7 +72,7 @@ fn action(thread: usize, call: Call, step: &Atomic) -> Result<Option<Action>, St
         (Take, BOTTOM, Operation::Swap { .. }) => Some(Action::RestoreBottom),
         (Take, TOP, Operation::CompareExchange { .. }) => Some(Action::TakeRaiseTop),
         (Take, TOP, _) if loads => Some(Action::TakeLoadTop),
-        // The owner reads its own words as often as it likes.
+        // Only the owner writes these atomics, so its own loads of them are no actions.
         (Push | Take, object, _) if loads && object != TOP => None,
         (Steal, TOP, Operation::CompareExchange { .. }) => Some(Action::StealRaiseTop(thief()?)),
         (Steal, TOP, _) if loads => Some(Action::StealLoadTop(thief()?)),

@@ -21,7 +21,7 @@ impl Algorithm for DequeAlgorithm {
     type Model = WorkStealing;
     type Setup = ();
     type Call = Call;
-    /// The task, by its number from 1 on; 0 for none.
+    /// The number of the task that the call took, counted from 1, or 0 if it took none.
     type Outcome = u32;
     type Step = Atomic;
     type Mapping = DequeMapping;
@@ -97,19 +97,19 @@ impl Algorithm for DequeAlgorithm {
     }
 }
 
-/// The tasks. They exist for ever, so that a task that is taken twice harms nothing.
+/// The tasks. They are static, so taking one twice cannot cause a double free.
 static TASKS: [u32; 8] = [1, 2, 3, 4, 5, 6, 7, 8];
 
-/// A slot: a task, or nothing.
+/// The content of a slot of the deque. `None` means that the slot is empty.
 type Task = Option<&'static u32>;
 
-/// The outcome of a call that has taken an empty slot for a task.
+/// The outcome of a call that wrongly returned an empty slot as a task.
 pub(super) const NOTHING: u32 = 99;
 
-/// Compares the tasks that were pushed with those that were taken: each once.
+/// Checks that `taken` holds each of the tasks `1..=pushed` exactly once.
 ///
 /// # Errors
-/// When one was lost, taken twice, or was none.
+/// Fails if a task was lost, was taken twice, or was never pushed.
 pub(super) fn each_once(pushed: u32, mut taken: Vec<u32>) -> Result<(), String> {
     taken.sort_unstable();
     if taken.iter().copied().eq(1..=pushed) {
@@ -118,12 +118,12 @@ pub(super) fn each_once(pushed: u32, mut taken: Vec<u32>) -> Result<(), String> 
     Err(format!("tasks: {pushed} were pushed, and {taken:?} were taken"))
 }
 
-/// The tasks of the calls that have taken one.
+/// Returns the numbers of the tasks that the calls took.
 pub(super) fn taken(results: &[(Call, u32)]) -> Vec<u32> {
     results.iter().map(|(_, task)| *task).filter(|task| *task > 0).collect()
 }
 
-/// No thread waits for this lock, and no explorer sees it.
+/// Locks a std mutex. It is never contended, so loom and shuttle need not model it.
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -132,7 +132,7 @@ macro_rules! shipped {
     ($($(#[$doc:meta])* $name:ident $copy:ident $runtime:ident)*) => {$(
         $(#[$doc])*
         pub struct $name {
-            /// The owner's end, which no other thread locks while there are threads.
+            /// The owner's end of the deque. Only the owner locks it during a run.
             owner: Mutex<$copy::scheduler::Deque<Task>>,
             thief: $copy::scheduler::Stealer<Task>,
             pushed: AtomicU32,
@@ -141,7 +141,7 @@ macro_rules! shipped {
         impl System<DequeAlgorithm> for $name {
             type Runtime = $runtime;
 
-            /// The buffer has one slot at first.
+            /// Creates a deque with one slot, so that a second task makes its buffer grow.
             fn new(_: &Scenario<Call>, _: &Tell<DequeAlgorithm>) -> Self {
                 let deque = $copy::scheduler::Deque::new(1);
                 let thief = deque.stealer();

@@ -2,7 +2,7 @@
 
 use crate::evidence::{Deferred, deferred};
 
-/// The rows of the catalogue.
+/// The known bugs of other channels that cannot be injected into this one.
 pub(in crate::channel::channel) const DEFERRED: &[Deferred] = &[
     deferred("H3", "a permit that is returned when the channel closes wakes no waiting thread")
         .source("tokio PR 8260, 8075")

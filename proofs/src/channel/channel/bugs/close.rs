@@ -63,7 +63,7 @@ pub(super) fn close_forgets_receivers() -> Bug {
         ])
 }
 
-/// Closes by dropping the last handle, which is leaked.
+/// A mutant whose `Close` leaks a sender and leaves the channel open.
 struct ForgottenClose;
 
 impl Variant for ForgottenClose {
@@ -100,7 +100,7 @@ pub(super) fn leaked_buffer() -> Bug {
         .note("The model does not represent allocations, so only the implementation can leak.")
 }
 
-/// Takes out the values in the buffer after a close.
+/// A mutant that discards the buffered values when it closes the channel.
 struct CloseDiscards;
 
 impl Variant for CloseDiscards {

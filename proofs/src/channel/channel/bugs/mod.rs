@@ -49,14 +49,14 @@ pub fn bugs() -> Vec<Bug> {
 
 const NO_LOST_WAKE_UP: &str = "no lost wake-up";
 
-/// The shipped channel, used in the way of a variant.
+/// Returns a code mutant that runs `scenario` under loom, with its calls routed through `V`.
 fn code<V: Variant>(
     scenario: fn() -> Scenario<Call, Capacity>,
 ) -> CodeMutant<ChannelAlgorithm<Channel>> {
     interleaved::<_, Values<Varied<V>>>(scenario)
 }
 
-/// The state in which an idle thread has made its next call and returned from it.
+/// Returns `state` with one call of `thread` used up, or `None` if the thread cannot make a call.
 fn after_call(state: &State, thread: u8) -> Option<State> {
     let me = state.thread(thread);
     let mut next = state.clone();
@@ -64,8 +64,8 @@ fn after_call(state: &State, thread: u8) -> Option<State> {
     (me.pc == Pc::Idle).then_some(next)
 }
 
-/// Receives by a look, and then waits for the next send by a word of its own: a poll that stores
-/// its waker after it has checked the state.
+/// A mutant whose receiver polls first and reads the send counter afterwards, so it can miss a send
+/// in between. It resembles a future that stores its waker after it has checked the state.
 struct LateWaiter;
 
 impl Variant for LateWaiter {
@@ -89,7 +89,8 @@ impl Variant for LateWaiter {
     }
 }
 
-/// The memory has a bit for each thread that has looked.
+/// The mutant splits `WaitToReceive` into a check and an enqueue. `memory` has a bit for each
+/// thread that is between the two.
 fn late_waiter() -> Bug {
     let model = Mutation::remembering(|channel, state, action, memory| {
         let thread = action.thread();
@@ -130,7 +131,7 @@ impl Variant for CapacityOffByOne {
     }
 }
 
-/// The room is checked with `<=`.
+/// In the mutant, `Put` compares the buffer's length with the capacity using `<=` instead of `<`.
 fn capacity_off_by_one() -> Bug {
     let model = Mutation::new(|channel, state, action| {
         let Action::Put { thread } = *action else { return None };

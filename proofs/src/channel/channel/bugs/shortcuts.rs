@@ -1,5 +1,5 @@
-//! The seeded bugs of the channel's tempting shortcuts: a hint that saves the lock, early reuse of
-//! a seat, and fast paths to and through the buffer.
+//! Seeded bugs that look like optimizations: a flag that avoids the lock, early reuse of a wait
+//! queue entry, and fast paths for sending.
 
 use std::sync::atomic::Ordering::{Acquire, Release};
 
@@ -14,8 +14,7 @@ use crate::threads::Word as _;
 
 use Call::{Recv, Send};
 
-/// After each call the word says whether the buffer was seen empty. A receive waits for as long as
-/// it says so.
+/// A mutant that caches "the buffer is empty" after each call. A receive waits while that is set.
 struct TrustedHint;
 
 impl Variant for TrustedHint {
@@ -41,7 +40,7 @@ pub(super) fn trusted_hint() -> Bug {
         .killed_by([code.within(2).failing("lost wake-up")])
 }
 
-/// Ends the receiver's wait on the word, and only then leaves the value where it will look.
+/// A mutant whose sender wakes the receiver before it has stored the value.
 struct LateValue;
 
 impl Variant for LateValue {

@@ -1,4 +1,4 @@
-//! The seeded bugs of the lock that is a channel.
+//! The seeded bugs of `TokenLock`, the lock that is built on a channel.
 
 use bisim_loom::channel::{Receiver, Sender, bounded};
 use bisim_models::lock::mutex::Call::{self, Lock, TryLock};
@@ -7,8 +7,8 @@ use super::super::scenarios::token_lock::{Guarded, TokenLockAlgorithm, Tokens};
 use crate::evidence::{Bug, Mutant, known};
 use crate::threads::{Loom, Scenario, interleaved};
 
-/// A token lock on the shipped channel, with room for `ROOM` tokens. If it is `EAGER`, it makes the
-/// token before it knows whether it has the lock.
+/// A lock on a channel of capacity `ROOM`. If `EAGER`, even a failed attempt creates a guard, whose
+/// drop releases the lock.
 struct Varied<const ROOM: usize, const EAGER: bool>(Sender<()>, Receiver<()>);
 
 impl<const ROOM: usize, const EAGER: bool> Default for Varied<ROOM, EAGER> {

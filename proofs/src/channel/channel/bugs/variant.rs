@@ -1,5 +1,4 @@
-//! The shipped channel with one of its calls made in a wrong way, as a user of its parts would make
-//! it. The shipped code has no switch for bugs.
+//! Wrappers that seed bugs by misusing the library's channel, which has no switches for bugs.
 
 use std::marker::PhantomData;
 use std::sync::atomic::Ordering::{Acquire, Release};
@@ -10,7 +9,7 @@ use bisim_models::channel::channel::Outcome;
 use crate::channel::channel::{Adapter, Call, LoomChannel, Tracked};
 use crate::threads::{Loom, Runtime, Word};
 
-/// A word of loom's memory.
+/// An atomic integer under loom, with futex operations.
 pub(super) type LoomWord = <Loom as Runtime>::Word;
 
 /// A wrapper around the library's channel. A mutant overrides one function to seed a bug.
@@ -37,8 +36,8 @@ pub struct Unchanged;
 
 impl Variant for Unchanged {}
 
-/// A way to use the channel in which threads poll it, and sleep on an eventcount in between. Each
-/// call advances the eventcount and wakes them, except the calls of one kind.
+/// A mutant in which threads poll the channel, and sleep on an eventcount in between. Every call
+/// except `SILENT` advances the eventcount and wakes them.
 pub(super) trait Unannounced: Send + Sync + 'static {
     /// The calls that wake no thread.
     const SILENT: Call;

@@ -1,4 +1,4 @@
-//! The shipped channels as systems under test, and the scenarios that are run on them.
+//! The library's channels as systems under test, and the scenarios that are run on them.
 
 mod selects;
 pub(super) mod token_lock;
@@ -106,7 +106,7 @@ impl<M: Buffered> Algorithm for ChannelAlgorithm<M> {
     const SCRIPTED: bool = true;
     const STALLED_CASES: u32 = 3;
 
-    /// A buffer without a bound is one that all values fit into.
+    /// Models an unbounded channel as one with room for every value that the scenario can send.
     fn constants(scenarios: &[Scenario<Call, Capacity>]) -> Vec<(&'static str, usize)> {
         let threads = scenarios.iter().map(Scenario::threads).max().unwrap_or(1);
         let rounds = scenarios.iter().map(Scenario::rounds).max().unwrap_or(1);
@@ -116,7 +116,7 @@ impl<M: Buffered> Algorithm for ChannelAlgorithm<M> {
         constants.chain(M::capacity(capacity.unwrap_or(1))).collect()
     }
 
-    /// Three preemptions are enough to see every step of the model, in a twentieth of the time.
+    /// The quick run allows three preemptions, which reach every model step in 5% of the time.
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let capacity = M::CAPACITY;
         if quick {
@@ -135,9 +135,9 @@ impl<M: Buffered> Algorithm for ChannelAlgorithm<M> {
         [0, 1].into_iter().flat_map(groups).collect()
     }
 
-    /// One more thread closes the channel, so that no thread waits for ever.
+    /// In each random scenario, an extra thread closes the channel, so that every wait ends.
     fn sampled() -> Vec<Samples<Self>> {
-        // A close ends most runs, so that it comes less often.
+        // `Close` gets a low weight, because little can happen after it.
         let call = prop_oneof![19 => select(Self::CALLS[..6].to_vec()), 1 => Just(Close)];
         let scenarios = (M::sampled(), vec(vec(call, 1..=4), 2..=3));
         let scenarios = scenarios.prop_map(|(capacity, mut calls)| {
@@ -190,13 +190,13 @@ fn queues<M: Buffered>() -> impl Strategy<Value = Scenario<Call, Capacity>> {
     })
 }
 
-/// A group of the scenarios in which no thread waits for ever.
+/// Returns a group of those `scenarios` in which the model says that no thread blocks forever.
 fn ending<M: Buffered>(
     name: &'static str,
     mut scenarios: Vec<Scenario<Call, Capacity>>,
 ) -> Group<ChannelAlgorithm<M>> {
     scenarios.retain(|scenario| {
-        // Both models have the same steps, and only one of them has all capacities.
+        // Use `Channel` even for `Rendezvous`: it has the same steps, and accepts any capacity.
         let model = model_of::<ChannelAlgorithm<Channel>>(std::slice::from_ref(scenario));
         let model = model.expect("every scenario has a model");
         let ends = possible::<ChannelAlgorithm<Channel>>(&model, scenario).ends;
@@ -205,7 +205,7 @@ fn ending<M: Buffered>(
     Group::new(name, scenarios)
 }
 
-/// Two threads that make one call each, with or without a deadline among them.
+/// Returns all two-thread pairs of calls: those with a timed call if `timed`, or else the others.
 fn pairs_of(capacity: u8, timed: bool) -> Vec<ScenarioOf<ChannelAlgorithm<Channel>>> {
     let calls = ChannelAlgorithm::<Channel>::CALLS;
     let pairs = (0..calls.len()).flat_map(|at| calls[at..].iter().map(move |b| (calls[at], *b)));
@@ -217,13 +217,13 @@ fn pairs<M: Buffered>(capacity: u8) -> Group<ChannelAlgorithm<M>> {
     ending("pairs", pairs_of(capacity, false))
 }
 
-/// A deadline may pass at any step, which makes all interleavings millions.
+/// Returns the pairs with a timed call. They have millions of interleavings unless bounded.
 fn timed_pairs<M: Buffered>(capacity: u8) -> Group<ChannelAlgorithm<M>> {
     ending("pairs with deadlines", pairs_of(capacity, true))
 }
 
-/// Two threads that come back: the second call finds the traces of the first. All interleavings
-/// would be millions here as well.
+/// Returns scenarios in which two threads make two calls each, so that the second call meets state
+/// that the first left behind. They have millions of interleavings unless bounded.
 fn rounds<M: Buffered>(capacity: u8) -> Group<ChannelAlgorithm<M>> {
     let scenarios = vec![
         on(capacity, [&[Send, Send], &[Recv, Recv]]),
@@ -236,7 +236,7 @@ fn rounds<M: Buffered>(capacity: u8) -> Group<ChannelAlgorithm<M>> {
     ending("rounds", scenarios)
 }
 
-/// Three threads: the one that waits longest is served, and none is forgotten.
+/// Returns three-thread scenarios, which test that waiters are served in order and none is missed.
 fn trios<M: Buffered>(capacity: u8) -> Group<ChannelAlgorithm<M>> {
     let scenarios = vec![
         on(capacity, [&[Send], &[Send], &[Recv, Recv]]),

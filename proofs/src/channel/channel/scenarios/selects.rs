@@ -15,10 +15,10 @@ use crate::threads::{
 
 use Act::{Close, Select as Selects, Send as Sends};
 
-/// The channels of a scenario.
+/// A fixed scenario, which determines the channels and what each thread does with them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Case {
-    /// Two threads would each send on one channel and receive from the other.
+    /// Two threads each select between sending to the other and receiving from it.
     #[default]
     TwoMeet,
     /// A thread selects among two channels; two threads send, one into each.
@@ -33,7 +33,7 @@ impl Setup for Case {
     }
 }
 
-/// The act of a thread.
+/// The single operation that a thread performs in a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Act {
     /// Select among two channels.
@@ -83,12 +83,12 @@ impl Algorithm for SelectAlgorithm {
     }
 }
 
-/// A value. The number of its clones shows whether it was dropped.
+/// A value to send. Its reference count reveals leaked values.
 type Token = Arc<()>;
 
 type Body = Box<dyn FnOnce() -> Passed + Send>;
 
-/// The bodies of the threads, which own the channels.
+/// A system under test with one closure for each thread. The closures own the channels.
 pub struct Threads {
     case: Case,
     token: Token,
@@ -133,8 +133,7 @@ impl System<SelectAlgorithm> for Threads {
     }
 }
 
-/// Sends a token on one channel or receives one from another, on the first that is ready. A value
-/// that is not sent is still in its slot.
+/// Selects between sending `token` and receiving. Asserts that an unsent token stays in its slot.
 fn either(token: &Token, sender: &Sender<Token>, receiver: &Receiver<Token>) -> Passed {
     let mut slot = Some(Arc::clone(token));
     let passed = Select::new()
@@ -157,7 +156,7 @@ fn two_meet(token: &Token) -> Vec<Body> {
 fn first_of_two(token: &Token) -> Vec<Body> {
     let ((one, from_one), (other, from_other)) = (bounded::<Token>(1), rendezvous::<Token>());
     let (first, second) = (Arc::clone(token), Arc::clone(token));
-    // The channels stay open until the select is over.
+    // Keep extra senders, so that the channels stay open until the select returns.
     let open = (one.clone(), other.clone());
     let select = move || {
         let _open = open;

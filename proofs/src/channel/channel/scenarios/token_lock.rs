@@ -1,4 +1,4 @@
-//! The lock that is a channel with room for one token, compared with the model of that channel.
+//! Checks `TokenLock`, a lock built on a channel of capacity 1, against that channel's model.
 
 use bisim_models::channel::channel::{Action, Channel, Outcome, Pc, State, outcome};
 use bisim_models::lock::mutex::Call;
@@ -15,8 +15,7 @@ use crate::threads::{
 
 use Call::{Lock, TimedLock, TryLock};
 
-/// `TokenLock`, compared with the channel of capacity 1. A call sends a token, and receives one if
-/// it has the lock.
+/// The conformance check of `TokenLock`. Locking sends a token, and unlocking receives it.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::channel) struct TokenLockAlgorithm;
 
@@ -24,7 +23,7 @@ impl Algorithm for TokenLockAlgorithm {
     type Model = Channel;
     type Setup = ();
     type Call = Call;
-    /// True if the lock was taken (and is free again).
+    /// Whether the call acquired the lock, which it releases before it returns.
     type Outcome = bool;
     type Step = Noted;
     type Mapping = TokenLockMapping;
@@ -53,7 +52,7 @@ impl Algorithm for TokenLockAlgorithm {
     }
 }
 
-/// The mapping of the channel, in which the holder of the lock is the sender of the token.
+/// Maps the lock's steps to the channel's actions. The sender of the buffered token holds the lock.
 #[derive(Clone, Copy, Debug, Default)]
 pub(in crate::channel) struct TokenLockMapping;
 
@@ -96,12 +95,12 @@ impl Mapping<TokenLockAlgorithm> for TokenLockMapping {
     }
 }
 
-/// A lock whose holder has a token.
+/// A token lock under test: the library's, or a mutant.
 pub(in crate::channel) trait Tokens: Default + Send + Sync + 'static {
     /// The runtime that provides the threads and the memory: std, loom or shuttle.
     type Runtime: Runtime;
 
-    /// Takes the lock in the way of a call. Returns the token, which frees it.
+    /// Tries to lock as `call` specifies. Returns a guard that unlocks when it is dropped.
     fn take(&self, call: Call) -> Option<impl Sized>;
 }
 
@@ -123,7 +122,7 @@ macro_rules! shipped {
 
 shipped!(bisim_loom Loom bisim_shuttle Shuttle);
 
-/// A count in plain memory, which each holder of the lock raises by one.
+/// A lock and the unsynchronized counter that it protects. Each holder increments the counter.
 pub(in crate::channel) struct Guarded<L: Tokens> {
     lock: L,
     count: <L::Runtime as Runtime>::Plain,

@@ -1,5 +1,5 @@
-//! The channel of each copy, and the values that pass it: each of them must be received, given back
-//! or dropped, once.
+//! Adapters for each build of the channel, and the check that every value is received, returned to
+//! its sender or dropped exactly once.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
@@ -48,7 +48,7 @@ pub trait Adapter: Send + Sync + 'static {
     }
 }
 
-/// Writes the adapter of the shipped channel of one copy.
+/// Defines an `Adapter` for the channel of `$copy`, one build of the library.
 macro_rules! shipped {
     ($(#[$doc:meta])* $adapter:ident, $copy:ident, $runtime:ident) => {
         $(#[$doc])*
@@ -146,22 +146,21 @@ pub struct Values<C: Adapter> {
     drops: Arc<Vec<AtomicUsize>>,
     rounds: usize,
     capacity: Option<u8>,
-    /// The calls that each thread has begun, and the sends that it has completed.
+    /// For each thread, the number of calls that it has begun and of sends that it has completed.
     begun: Vec<[AtomicUsize; 2]>,
-    /// For each thread, the number of its last call that sends, and the number of receives that it
-    /// has begun. Nothing but the channel orders this memory.
+    /// For each thread, the number of its last sending call. `receives` counts its other calls.
+    /// Only the channel synchronizes access to these cells.
     sends: Vec<<C::Runtime as Runtime>::Plain>,
     receives: Vec<<C::Runtime as Runtime>::Plain>,
 }
 
 impl<C: Adapter> Values<C> {
-    /// The value of a call, as the model has it.
+    /// Returns the value that `thread` sends in its call `round`, numbered as in the model.
     fn value(&self, thread: usize, round: usize) -> usize {
         thread * usize::from(State::MOST_ROUNDS) + self.rounds - round - 1
     }
 
-    /// The k-th receive happens before the (k + capacity)-th send completes, so that the sender
-    /// sees it.
+    /// Asserts that the k-th receive happens before the (k + capacity)-th send completes.
     fn judge_send(&self, thread: usize) {
         let completed = self.begun[thread][1].fetch_add(1, Relaxed) + 1;
         let Some(capacity) = self.capacity else { return };
@@ -172,7 +171,7 @@ impl<C: Adapter> Values<C> {
         );
     }
 
-    /// The send of a value happens before its receive completes, so that the receiver sees it.
+    /// Asserts that the send of `value` happens before its receive completes.
     fn judge_receive(&self, value: u8) {
         let (sender, left) = (value / State::MOST_ROUNDS, value % State::MOST_ROUNDS);
         let turn = self.rounds - usize::from(left);

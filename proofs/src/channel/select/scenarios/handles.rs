@@ -1,4 +1,4 @@
-//! The handles that each thread owns, on each copy of the shipped channels.
+//! The senders and receivers that each thread owns, for the std, loom and shuttle builds.
 
 use std::sync::{Arc, Mutex};
 
@@ -10,7 +10,7 @@ use crate::threads::{Loom, Runtime, Shuttle, Std, System, TIMEOUT, Tell};
 
 use Patience::{Forever, Never, Timed};
 
-/// A value. The count of its references shows whether all values were dropped.
+/// A value to send, with an `Arc` whose reference count reveals leaked values.
 pub(in crate::channel::select) type Token = (u8, Arc<()>);
 
 /// The senders and receivers of one thread.
@@ -38,7 +38,7 @@ fn sent<E>(channel: u8, result: Result<(), E>) -> Outcome {
     result.map_or(Outcome::Rejected { channel }, |()| Outcome::Sent { channel })
 }
 
-/// Writes the handles of one copy.
+/// Defines a type that implements `Handles` for `$copy`, one build of the library.
 macro_rules! shipped {
     ($(#[$doc:meta])* $handles:ident, $copy:ident, $runtime:ident) => {
         $(#[$doc])*
@@ -192,9 +192,9 @@ shipped! {
 
 /// A system under test that holds each thread's senders and receivers, and detects leaked values.
 pub struct Users<H> {
-    /// The handles of each thread, and the calls that it has made. Only that thread locks them.
+    /// Each thread's handles and its number of calls so far. Only that thread locks its entry.
     threads: Vec<Mutex<(H, u8)>>,
-    /// Each value holds a reference.
+    /// A leak detector: every value holds a clone of this `Arc` until it is dropped.
     values: Arc<()>,
 }
 

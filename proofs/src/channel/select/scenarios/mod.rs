@@ -64,7 +64,7 @@ impl Algorithm for Selecting {
         model.initial().into_iter().find(fits)
     }
 
-    /// A deadline passes while the other thread serves the call, or closes its channel.
+    /// Races the time-out of a select against a thread that completes a case or closes a channel.
     fn groups(quick: bool) -> Vec<Group<Self>> {
         let timed = Call::Select([Case::receive(0), Case::send(1)].into_iter().collect(), Timed);
         let opposite = [Case::send(0), Case::receive(1)];
@@ -109,13 +109,13 @@ fn all_cases() -> Vec<Case> {
     Cases::all(CHANNELS).iter().collect()
 }
 
-/// Half of the channels have no buffer.
+/// Generates the capacities of both channels. Each is 0 half of the time.
 fn capacities() -> impl Strategy<Value = Capacities> {
     let capacity = || prop_oneof![Just(0), 1..=2_u8];
     [capacity(), capacity()].prop_map(Capacities)
 }
 
-/// One to three calls that wait in one of these ways.
+/// Generates one to three calls of a thread, whose blocking modes are drawn from `patiences`.
 fn calls(patiences: &'static [Patience]) -> impl Strategy<Value = Vec<Call>> {
     let selection =
         || (subsequence(all_cases(), 0..=4).prop_map(Cases::from_iter), select(patiences));
@@ -129,7 +129,7 @@ fn calls(patiences: &'static [Patience]) -> impl Strategy<Value = Vec<Call>> {
     vec(call, 1..=3)
 }
 
-/// One more thread closes both channels, so that no thread waits for ever.
+/// Generates scenarios in which an extra thread closes both channels, so that every wait ends.
 fn ended_by_closing() -> impl Strategy<Value = Script> {
     let threads = vec(calls(&[Never, Timed, Timed, Forever]), 2..=3);
     (capacities(), threads).prop_map(|(setup, mut calls)| {

@@ -1,4 +1,4 @@
-//! The three copies of the shipped executor behind one trait.
+//! A common trait for the three builds of the executor: for std, loom and shuttle.
 
 use std::any::Any;
 use std::panic::resume_unwind;
@@ -9,19 +9,19 @@ use crate::threads::{Loom, Runtime, Shuttle, Std};
 /// The innermost scope around a task, with the number of its call.
 pub(in super::super) type InScope<'s, E> = Option<(u8, &'s dyn Spawns<'s, E>)>;
 
-/// A scope.
+/// The `Scope` of any build of the executor.
 pub(in super::super) trait Spawns<'s, E: Forks>: Sync {
     /// `Scope::spawn`. `call` is the number of the scope's call.
     fn spawn(&'s self, call: u8, job: Job<E>);
 }
 
-/// An executor.
+/// The `Executor` of any build: for std, loom or shuttle.
 pub(in super::super) trait Forks: Sized + Send + Sync + 'static {
     type Runtime: Runtime;
 
     fn start(workers: usize) -> Self;
 
-    /// Lets other threads run, where they need that hint.
+    /// Yields to other threads. Does nothing under loom.
     fn yield_now();
 
     /// Fails the execution with the panic of a check inside a task.

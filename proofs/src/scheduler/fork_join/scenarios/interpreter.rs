@@ -14,7 +14,7 @@ use crate::threads::{Plain as _, Runtime, System, Tell, Word as _};
 /// The payload of a panic that a script asks for: the number of its task.
 struct Panicked(u8);
 
-/// The payload of a panic in a drop, which no caller may hear of. Its own drop panics too.
+/// The payload of a panic in a destructor, which must never reach a caller. Dropping it panics too.
 struct Unwanted;
 
 impl Drop for Unwanted {
@@ -28,11 +28,11 @@ impl Drop for Unwanted {
 /// A function that runs the two tasks of a join.
 type Join<E> = for<'s> fn(&E, Job<E>, Job<E>, InScope<'s, E>);
 
-/// The calls and tasks so far.
+/// A record of the calls, tasks and shutdowns that the program has made so far.
 #[derive(Default)]
 struct Ledger {
     calls: u8,
-    /// The call of each task.
+    /// For each task, the number of the call that it belongs to.
     tasks: Vec<u8>,
     /// The calls whose tasks have handles.
     with_handles: Vec<u8>,
@@ -45,15 +45,15 @@ struct Ledger {
 /// The state that all threads of a program share.
 struct Shared<E: Forks> {
     executor: E,
-    /// True if a shutdown cancels.
+    /// Whether a shutdown cancels the queued tasks instead of running them.
     cancels: bool,
     join: Join<E>,
     tell: Tell<ForkJoinAlgorithm>,
-    /// Locked while a new call or task is reported, so that the model gives it the same number. No
-    /// explorer sees this lock.
+    /// Stays locked while a new call or task is reported, so that the model gives it the same
+    /// number. Loom and shuttle do not model this lock.
     ledger: Mutex<Ledger>,
     flags: [<E::Runtime as Runtime>::Word; FLAGS],
-    /// For each task, 1 when it is over. Only the executor orders these accesses.
+    /// For each task, 1 once it has ended. Only the executor synchronizes access to these cells.
     over: Vec<<E::Runtime as Runtime>::Plain>,
 }
 
@@ -61,12 +61,11 @@ struct Shared<E: Forks> {
 pub(in super::super) struct Job<E: Forks> {
     shared: Arc<Shared<E>>,
     task: u8,
-    /// There until the task begins.
+    /// The task's script, or `None` once the task has started.
     script: Option<Script>,
 }
 
 impl<E: Forks> Job<E> {
-    /// Runs the task.
     pub(in super::super) fn run(mut self, scope: InScope<'_, E>) {
         let script = self.script.take().expect("a job runs once");
         self.shared.report(ForkStep::Begins { task: self.task });
@@ -97,7 +96,7 @@ impl<E: Forks> Job<E> {
 
 impl<E: Forks> Drop for Job<E> {
     fn drop(&mut self) {
-        // No explorer may switch threads while a failed execution unwinds.
+        // Loom and shuttle must not switch threads while a failed execution unwinds.
         if let Some(script) = self.script.as_ref().filter(|_| !std::thread::panicking()) {
             self.end(ForkStep::Drops { task: self.task });
             if script.contains(&Op::PanicIfDropped) {
@@ -113,7 +112,7 @@ impl<E: Forks> Shared<E> {
     }
 
     fn report(&self, step: ForkStep) {
-        // On real threads no explorer numbers them; there the receiver knows each by its name.
+        // Real threads have no number. There, `tell` identifies the thread by its name instead.
         (self.tell)(E::Runtime::thread().unwrap_or_default(), step);
     }
 
@@ -123,14 +122,14 @@ impl<E: Forks> Shared<E> {
         Job { shared: Arc::clone(self), task, script: Some(script) }
     }
 
-    /// A further task of a call.
+    /// Reports that `call` spawns another task, and returns that task.
     fn spawned(self: &Arc<Self>, call: u8, script: Script) -> Job<E> {
         let mut ledger = self.ledger();
         self.report(ForkStep::Spawns { call });
         self.job(&mut ledger, call, script)
     }
 
-    /// Makes a call with these first tasks, and catches the panic of a script.
+    /// Calls `make` with a job for each script, and then checks that all its tasks have ended.
     fn call<const N: usize>(
         self: &Arc<Self>,
         kind: Kind,
@@ -145,7 +144,7 @@ impl<E: Forks> Shared<E> {
         let jobs = scripts.map(|script| self.job(&mut ledger, call, script));
         drop(ledger);
         let payload = catch_unwind(AssertUnwindSafe(|| make(call, jobs))).err();
-        // Any other panic is a failure of the execution.
+        // Only a panic from `Op::Panic` is expected. Any other fails the execution.
         let panic = payload.map(|payload| match payload.downcast::<Panicked>() {
             Ok(panicked) => panicked.0,
             Err(failure) if failure.is::<Unwanted>() => {
@@ -161,7 +160,7 @@ impl<E: Forks> Shared<E> {
         }
     }
 
-    /// Shuts the executor down. Only the first such call is a step.
+    /// Shuts the executor down. Only the first shutdown is reported to the model.
     fn shut_down(&self) {
         let mut ledger = self.ledger();
         if !std::mem::replace(&mut ledger.closed, true) {

@@ -1,4 +1,4 @@
-//! The programs that are run on the shipped executor: under loom, shuttle and the operating system.
+//! The programs that are run on the library's executor: under loom, shuttle and real threads.
 
 mod executors;
 mod interpreter;
@@ -49,7 +49,7 @@ impl Algorithm for ForkJoinAlgorithm {
         clients.chain((0..case.setup.workers).map(|worker| format!("worker {worker}"))).collect()
     }
 
-    /// With two workers one preemption is already too many executions; flags force the thefts.
+    /// Two workers get no preemptions, which would cost too many runs. Flags force their steals.
     fn groups(_quick: bool) -> Vec<Group<Self>> {
         let panics = single(1, Op::Join(vec![Op::Panic], Vec::new()));
         let one = Group::new("one worker", vec![blocked_client(2), panics]);

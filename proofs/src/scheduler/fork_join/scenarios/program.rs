@@ -15,7 +15,7 @@ use Op::{
 /// The body of a task, or the calls of a client.
 pub(in super::super) type Script = Vec<Op>;
 
-/// The number of flags of a program.
+/// The number of flags that `Signal` and `Await` can use.
 pub(super) const FLAGS: usize = 4;
 
 /// An operation of a script. The script catches the panics that its calls pass on.
@@ -41,7 +41,7 @@ pub(in super::super) enum Op {
     Scope(Script),
     /// `Scope::spawn`, in the innermost scope.
     Spawn(Script),
-    /// So many tasks of the scope, each spawned by the one before. The last awaits flag 0.
+    /// Spawns a chain of this many tasks, each from the one before. The last awaits flag 0.
     Chain(u8),
     /// `Executor::spawn` for each script, and then `Handle::join` for each.
     Handles(Vec<Script>),
@@ -64,7 +64,7 @@ fn tasks(script: &Script) -> usize {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) struct Program {
     pub(super) workers: u8,
-    /// True if the shutdown gives up the independent tasks that have not begun.
+    /// Whether the shutdown cancels the independent tasks that have not started.
     pub(super) cancels: bool,
     pub(super) scripts: Vec<Script>,
 }
@@ -90,7 +90,6 @@ impl Setup for Program {
     }
 }
 
-/// A call of a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(in super::super) enum Call {
     /// Run the client's script.
@@ -102,7 +101,7 @@ pub(in super::super) enum Call {
 /// A program with the calls of its clients.
 pub(in super::super) type Case = Scenario<Call, Program>;
 
-/// The case of one client that makes one call.
+/// Returns a scenario in which a single client performs `call` and then shuts down.
 pub(in super::super) fn single(workers: u8, call: Op) -> Case {
     Program { workers, cancels: false, scripts: vec![vec![call]] }.scenario()
 }
@@ -113,8 +112,8 @@ pub(super) fn stolen_task() -> Case {
     single(2, Run(vec![Scope(body)]))
 }
 
-/// A join whose second task is stolen, and ends while its owner begins to wait. The join's own hint
-/// may miss the thief, so the first task wakes it with a scope.
+/// Returns a join whose second task is stolen, and ends while its owner begins to wait. A join may
+/// fail to wake a sleeping thief, so the first task spawns a scoped task to wake it.
 pub(super) fn stolen_half() -> Case {
     let first = vec![Scope(vec![Spawn(Vec::new())]), Await(0), Signal(1)];
     single(2, Join(first, vec![Signal(0), Await(1)]))
@@ -164,12 +163,12 @@ fn turning_victim(leftovers: usize) -> Case {
     Program { workers: 2, cancels: false, scripts: vec![scope, join] }.scenario()
 }
 
-/// A scope whose client blocks on the latch, with this many tasks.
+/// Returns a scenario in which a client spawns `tasks` scoped tasks, and blocks until they end.
 pub(in super::super) fn blocked_client(tasks: usize) -> Case {
     single(1, Scope(vec![Spawn(Vec::new()); tasks]))
 }
 
-/// A task with these operations, which may end with a panic.
+/// Generates a task's script from `ops`, and sometimes appends a panic.
 fn task(ops: impl Strategy<Value = Script> + 'static) -> BoxedStrategy<Script> {
     let script = |(ops, panics): (Script, bool)| -> Script {
         ops.into_iter().chain(panics.then_some(Panic)).collect()
@@ -177,7 +176,7 @@ fn task(ops: impl Strategy<Value = Script> + 'static) -> BoxedStrategy<Script> {
     (ops, weighted(0.15)).prop_map(script).boxed()
 }
 
-/// An operation outside of any scope and one inside a scope, whose tasks nest to this depth.
+/// Returns generators of operations nested up to `depth`: for use outside a scope, and inside one.
 fn ops(depth: u32) -> [BoxedStrategy<Op>; 2] {
     if depth == 0 {
         return [Just(Yield).boxed(), Just(Yield).boxed()];
@@ -198,7 +197,7 @@ fn ops(depth: u32) -> [BoxedStrategy<Op>; 2] {
     [call(outside.clone()).boxed(), prop_oneof![2 => call(inside), 1 => spawn].boxed()]
 }
 
-/// Nested calls of one or two clients. The second one races with the shutdown.
+/// Generates nested calls by one or two clients. The second client races with the shutdown.
 fn nested() -> impl Strategy<Value = Case> {
     let [op, _] = ops(3);
     let scripts = prop_oneof![
@@ -209,7 +208,8 @@ fn nested() -> impl Strategy<Value = Case> {
         .prop_map(|(workers, cancels, scripts)| Program { workers, cancels, scripts }.scenario())
 }
 
-/// One call with more tasks than a batch, or than the looks between two that are out of turn.
+/// Generates one call with 33 to 140 tasks. That can exceed both a batch and the interval at which
+/// a worker takes its oldest task instead of its newest.
 fn wide() -> impl Strategy<Value = Case> {
     (0..=2_u8, 33..=140_usize, 0..3, any::<bool>()).prop_map(|(workers, tasks, shape, inside)| {
         let spawns = vec![Spawn(Vec::new()); tasks];
@@ -223,8 +223,8 @@ fn wide() -> impl Strategy<Value = Case> {
     })
 }
 
-/// The only worker must take its oldest task within 128 looks, although there is always a newer
-/// one. It may have looked often before.
+/// Generates starvation tests: the only worker must take its oldest task within 128 polls, although
+/// there is always a newer one. In some cases it first runs 70 other tasks.
 fn starving() -> impl Strategy<Value = Case> {
     select(vec![0, 70]).prop_map(|earlier| {
         let earlier = Scope(vec![Spawn(Vec::new()); earlier]);
@@ -245,12 +245,12 @@ fn unruly() -> impl Strategy<Value = Case> {
     })
 }
 
-/// The programs that get a sample of their own, because a fault shows only in few of their runs.
+/// Generates the programs that are sampled separately, because few of their runs expose a bug.
 pub(super) fn rare_cases() -> impl Strategy<Value = Case> {
     prop_oneof![3 => (1..=3_usize).prop_map(turning_victim), 1 => unruly()]
 }
 
-/// The programs of the main sample.
+/// Generates a weighted mix of fixed race scenarios and random programs.
 pub(super) fn cases() -> impl Strategy<Value = Case> {
     let races = select(vec![stolen_task(), stolen_half(), helping_owner()]);
     let strangers = select(vec![stranger_from_outside(), stranger_in_own_deque()]);

@@ -21,9 +21,9 @@ use crate::simulation::Rng;
 
 /// The most requests to the store that one call of a user may take.
 const MOST_REQUESTS: usize = 24;
-/// The most times that workers with batches may sort a queue whose tasks are all free.
+/// The maximum number of listings that batching workers may need for a queue of free tasks.
 const MOST_LISTINGS: usize = 4;
-/// The number of cases that one round through [`SIZES`] counts as.
+/// The check makes one pass over [`SIZES`] for this many requested test cases.
 const CASES_PER_ROUND: u32 = 300;
 
 /// The numbers of claimed and of free tasks, and whether the workers share batches. A listing holds
@@ -42,7 +42,7 @@ const SIZES: [(u64, u64, bool); 10] = [
     (0, 1_600, true),
 ];
 
-/// The check of long queues.
+/// The check that workers claim the tasks of long queues in FIFO order.
 pub(in crate::scheduler::lease_queue) struct Backlogs;
 
 impl Conformance for Backlogs {
@@ -84,17 +84,17 @@ impl Conformance for Backlogs {
     }
 }
 
-/// One queue and its workers.
+/// The parameters of one test case: a long queue, its workers and its store.
 #[derive(Clone, Copy, Debug)]
 struct Backlog {
     /// The number of old tasks that other workers hold for ever.
     claimed: u64,
-    /// The number of free tasks behind them.
+    /// The number of unclaimed tasks, which are newer than the claimed ones.
     free: u64,
     has_batches: bool,
     /// The store refuses a transaction with more operations than this.
     most_operations: Option<usize>,
-    /// The number that scrambles the names of the tasks, so that their order is not their age.
+    /// A salt for the task names, which are scrambled so that name order differs from age order.
     salt: u64,
 }
 
@@ -145,8 +145,8 @@ impl Backlog {
         server.finish(&mut workers[0], Event::Fired(Timer::Look), &late)
     }
 
-    /// Returns the name of a free task, which is also its data. Some names are too long for a
-    /// length of one byte.
+    /// Returns the name of a free task, which is also its payload. Some names are padded, so that
+    /// encoding their length takes two bytes.
     fn name(self, task: u64) -> Bytes {
         let padding = if task % 50 == 7 { 130 } else { 0 };
         format!("{:<padding$}", (task * 40_503 + self.salt) % (1 << 16)).into()

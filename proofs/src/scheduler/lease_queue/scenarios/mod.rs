@@ -23,16 +23,15 @@ use crate::simulation::{Answers, Local, Micros, Observer, Rng, Turn, lease_timer
 /// A node of the task queue's cluster: a client or the store.
 pub type QueueNode = Role<Client, Server>;
 
-/// The name of the queue.
 pub(super) const NAME: &str = "queue";
 
-/// The attempts at each task.
+/// The maximum number of attempts at each task.
 pub(super) const ATTEMPTS: u8 = 2;
 
-/// The cluster that is explored first: each client can end one attempt.
+/// The bounds of the first search, with enough requests for each client to finish one attempt.
 pub(super) const SMALL: Bounds = Bounds { calls: 5, ..Bounds::SMALL };
 
-/// The text of the failure when a claim that a user has seen does not count.
+/// The error message for two different claims of a task that have the same attempt number.
 pub(super) const SAME_ATTEMPT: &str = "two attempts have one number";
 
 impl Leaseholder for Client {
@@ -45,7 +44,7 @@ pub(super) fn cluster<N: Network<Message> + Sync + 'static>(
     scope: Bounds,
 ) -> Cluster<QueueNode, N> {
     let (store, queue) = (NodeId(scope.nodes), Queue::new(NAME, ATTEMPTS.into()));
-    // Somebody has submitted each task twice.
+    // Start with two submissions of each task in flight, to test deduplication.
     let mut network = N::default();
     for task in (0..scope.max).chain(0..scope.max) {
         let request = queue.submit(&name(task), "".into()).into();
@@ -58,18 +57,18 @@ pub(super) fn cluster<N: Network<Message> + Sync + 'static>(
             Request::Complete { result: "".into(), effect: Vec::new() },
             Request::Fail { reason: "".into() },
         ];
-        // The end of a lease does to the others what a client does that stops.
+        // Only client 0 needs `Stop`: to other clients, a stop looks like an expired lease.
         if scope.faulty && client == 0 {
             requests.push(Request::Submit { id: name(0), payload: "".into() });
             requests.push(Request::Stop);
         }
         requests
     };
-    // Two tasks make a batch.
+    // Enable batching only if there are at least two tasks to put into a batch.
     let client = Client::new(store, queue, 10);
     let client = if scope.max > 1 { client.with_batches(1) } else { client };
     let cluster = scope.with_leases(&client, requests, network, u64::MAX);
-    // Without faults, each client has one lease.
+    // Without faults, prune the states in which a client asks for a second lease.
     cluster.bounded_by(move |node| match node {
         Role::Client(client) => scope.faulty || client.calls().count() < 2 || !begins(client),
         Role::Server(_) => true,
@@ -91,25 +90,25 @@ fn begins(client: &Client) -> bool {
 pub struct SimulatedQueue {
     clients: u32,
     max_attempts: u64,
-    /// True if many tasks stay claimed for ever.
+    /// Whether the queue gets 16 extra tasks whose claims never expire.
     is_crowded: bool,
-    /// True if the clients are set up as on etcd, except that two tasks make a batch.
+    /// Whether the clients use `with_batches` and `taking_back`, as on etcd but with tiny batches.
     has_batches: bool,
 }
 
 impl SimulatedQueue {
-    /// The effect of a task. Now and then it has an empty key, which the store refuses.
+    /// Returns the writes that complete task `id`. Some use an empty key, which the store refuses.
     fn effect(self, id: &Bytes, turn: Turn) -> Vec<Operation> {
         let key = [b"effect/", &id[..]].concat().into();
         let key = if turn.number.is_multiple_of(16) { Bytes::default() } else { key };
         let crowd = self.is_crowded.then(|| crowd().into());
-        // A transaction may not both delete and put a key.
+        // Tasks from `burst()` must omit it: a transaction cannot both delete and put their key.
         let burst = (self.has_batches && !id.starts_with(b"burst")).then(|| burst().into());
         [Put::new(&key, "").into()].into_iter().chain(crowd).chain(burst).collect()
     }
 }
 
-/// Adds, once, as many tasks as a worker looks at first, each with a claim that never ends.
+/// Returns an idempotent transaction that fills a worker's first listing with claimed tasks.
 fn crowd() -> Txn {
     let key = |part, task| Bytes::from(format!("{NAME}/{part}/crowd {task}").as_str());
     let keys = (0..16).flat_map(|task| [key("task", task), key("claim", task)]);
@@ -120,7 +119,8 @@ fn crowd() -> Txn {
     }
 }
 
-/// Adds, once, more tasks than a page of a batch has. The length of one id takes two bytes there.
+/// Returns an idempotent transaction that adds more tasks than one page of a batch holds. One id is
+/// so long that the page needs two bytes to encode its length.
 fn burst() -> Txn {
     let ids = (0..20).map(|task| format!("burst {task}")).chain(["burst".repeat(26)]);
     let keys = ids.map(|id| format!("{NAME}/task/{id}").into()).chain(["burst".into()]);
@@ -131,7 +131,7 @@ fn burst() -> Txn {
     }
 }
 
-/// Each attempt that a user sees has its own number, and that is within the limit.
+/// Checks that different claims of a task have different attempt numbers, all within `1..=most`.
 fn attempts_count(answers: &Answers<SimulatedQueue>, most: u64) -> Result<(), String> {
     let mut tokens = BTreeMap::new();
     for (_, reply) in answers {
@@ -151,7 +151,7 @@ impl Local for SimulatedQueue {
 
     fn draw(rng: &mut Rng, clients: u32) -> Self {
         let max_attempts = rng.within(1..=5);
-        // These draw from a copy, so that they do not change the faults of a seed.
+        // Draw the flags from a copy of the generator, so that they do not change a seed's faults.
         let mut rng = rng.clone();
         Self {
             clients,
@@ -182,7 +182,7 @@ impl Local for SimulatedQueue {
     fn request(&self, node: &QueueNode, turn: Turn, rng: &mut Rng) -> Option<Role<Request, ()>> {
         let Role::Client(client) = node else { return None };
         let request = match client.phase() {
-            // An old task is submitted again, as if the answer had been lost.
+            // Submit a recent id, which may be a duplicate, as after a lost response.
             Phase::Idle if rng.permille(500) => {
                 let id = name(turn.number - rng.below(turn.number.min(20)));
                 Request::Submit { id: id.clone(), payload: id }
@@ -210,7 +210,7 @@ impl Local for SimulatedQueue {
         Some(Box::new(observer::Workers))
     }
 
-    /// No task is lost, each has one result, and each that is done has had its effect once.
+    /// Checks that no task is lost or has two results, and that each done task took effect once.
     fn judge(&self, answers: &Answers<Self>, nodes: &[&QueueNode]) -> Result<(), String> {
         let is_wrong = |reply: &_| matches!(reply, Reply::Refused(why) if *why != Error::EmptyKey);
         if answers.iter().any(|(_, reply)| matches!(reply, Role::Client(it) if is_wrong(it))) {

@@ -1,4 +1,4 @@
-//! The checks of how a simulated worker takes a listing, a refusal and the end of its lease.
+//! Checks how a simulated worker handles a task listing, a refused request and an expired lease.
 
 use bisim::protocol::{Effect, Event};
 use bisim::scheduler::lease_queue::{Ignored, Phase, Reply, Timer};
@@ -8,8 +8,8 @@ use super::QueueNode;
 use crate::cluster::{Role, Scene};
 use crate::simulation::Observer;
 
-/// A worker waits only when it has seen every task, keeps a task whose effect is refused, and stops
-/// when either of its lease timers fires.
+/// An observer that checks that a worker waits only after it has listed every task, keeps a task
+/// whose effect the store refuses, and stops when either of its lease timers fires.
 pub(super) struct Workers;
 
 impl Observer<QueueNode> for Workers {

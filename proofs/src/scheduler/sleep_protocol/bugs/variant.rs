@@ -1,4 +1,4 @@
-//! A producer and a worker on the shipped `Sleep`, which a mutant can make call it wrongly.
+//! A producer and a worker that use the library's `Sleep`. A mutant makes one of them misuse it.
 
 use std::marker::PhantomData;
 
@@ -10,11 +10,11 @@ use super::super::{Call, SleepAlgorithm};
 use crate::evidence::Mutant;
 use crate::threads::{Loom, Scenario, System, Tell, interleaved};
 
-/// The words that the two threads share. Each is only accessed by exchanges, which are never stale.
+/// The state that both threads share. They use only read-modify-writes, so no read is stale.
 pub(super) struct Words {
     pub(super) sleep: Sleep,
     tasks: AtomicU64,
-    /// 1 from the worker's announcement until it goes to sleep.
+    /// Holds 1 while the worker makes its last check for tasks before it sleeps, and otherwise 0.
     pub(super) searching: AtomicU64,
 }
 
@@ -24,14 +24,14 @@ impl Words {
     }
 }
 
-/// The calls of `Sleep`. By default they are right.
+/// The two uses of `Sleep` that a mutant may override. The defaults are correct.
 pub(super) trait Variant: Send + Sync + 'static {
-    /// The producer has pushed a task.
+    /// Wakes a worker after the producer has pushed a task.
     fn notify(words: &Words) {
         words.sleep.notify_one();
     }
 
-    /// The worker has found no task.
+    /// Puts an idle worker to sleep, unless its last check finds a task.
     fn rest(words: &Words) {
         let epoch = words.sleep.announce();
         words.searching.fetch_add(1, Relaxed);
@@ -71,7 +71,7 @@ impl<V: Variant> System<SleepAlgorithm> for Varied<V> {
     }
 }
 
-/// Code with a bug, whose worker must sleep beside the only task.
+/// Returns the code mutant `V`. Loom must find a run in which the worker sleeps and misses a task.
 pub(super) fn code<V: Variant>() -> Mutant {
     let scenario = || Scenario::new([&[Call::Push], &[], &[Call::RunOne]]);
     interleaved::<SleepAlgorithm, Varied<V>>(scenario).failing("lost wake-up")

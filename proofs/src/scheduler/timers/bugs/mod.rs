@@ -36,7 +36,7 @@ fn code<const FAULT: u8>(scenario: fn() -> Script, check: &'static str) -> Mutan
     interleaved::<TimersAlgorithm, Client<Varied<FAULT>>>(scenario).within(3).failing(check)
 }
 
-/// The model, with a change after each step. The change sees the state before the step.
+/// Returns a mutation that calls `change(before, action, after)` to edit the result of each step.
 fn changed(change: fn(&State, Action, &mut State)) -> Mutation {
     Mutation::new(move |model, state, action| {
         let mut next = model.step(state, action).ok()?;
@@ -45,7 +45,7 @@ fn changed(change: fn(&State, Action, &mut State)) -> Mutation {
     })
 }
 
-/// `Expire` in the tick that contains the deadline.
+/// In the mutant, a timer can expire at the start of the tick that contains its deadline.
 fn rounded_down() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Expire(timer) = action else { return None };
@@ -65,7 +65,7 @@ fn rounded_down() -> Bug {
         ])
 }
 
-/// A new timer rings only if the timer thread sleeps without a time-out.
+/// In the mutant, a delayed task wakes the timer thread only if that sleeps without a time-out.
 fn earlier_timer_unseen() -> Bug {
     let model = || {
         changed(|state, action, next| {
@@ -88,7 +88,7 @@ fn earlier_timer_unseen() -> Bug {
         ])
 }
 
-/// The word is cleared on the way into the sleep.
+/// In the mutant, the timer thread clears a pending wake-up and goes to sleep anyway.
 fn ring_cleared() -> Bug {
     let model = changed(|state, action, next| {
         if let (Action::Refuse, Thread::Waiting(until)) = (action, state.thread) {
@@ -106,7 +106,7 @@ fn ring_cleared() -> Bug {
         .harming("a due task runs or is cancelled", &[])
 }
 
-/// `Cancel` succeeds, but leaves a timer in this phase as it is.
+/// Returns a mutation in which `Cancel` succeeds, but does not stop a timer that is in `phase`.
 fn ineffective_cancel(phase: Phase) -> Mutation {
     Mutation::new(move |_, state, action| {
         let &Action::Cancel(timer) = action else { return None };
@@ -158,7 +158,7 @@ fn shutdown_waits_for_timer() -> Bug {
         ])
 }
 
-/// `Finish` adds one period, however late it is.
+/// In the mutant, `Finish` adds one period to the deadline, even if the result is in the past.
 fn burst_of_periods() -> Bug {
     let model = changed(|state, action, next| {
         let Action::Finish(timer) = action else { return };

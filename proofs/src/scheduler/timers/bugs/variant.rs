@@ -1,4 +1,4 @@
-//! A plain timer thread on the shipped wheel, with one fault. It runs the tasks itself.
+//! A simple timer thread on the library's wheel, with one seeded bug. It runs the tasks itself.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,21 +14,21 @@ use crate::threads::{Loom, Runtime as _};
 
 /// A deadline is rounded down to its tick.
 pub(super) const ROUNDS_DOWN: u8 = 0;
-/// Only a timer in an empty wheel rings.
+/// A new timer wakes the timer thread only if the wheel was empty.
 pub(super) const RINGS_ONLY_IF_EMPTY: u8 = 1;
-/// The timer thread clears its word after its poll.
+/// The timer thread clears its wake-up flag after it has polled the wheel.
 pub(super) const CLEARS_LATE: u8 = 2;
 /// An expired timer runs, although a cancel has succeeded since.
 pub(super) const IGNORES_LATE_CANCEL: u8 = 3;
 /// A periodic timer is armed again, although a cancel has succeeded during its run.
 pub(super) const REARMS_CANCELLED: u8 = 4;
-/// The shutdown does not ring.
+/// The shutdown does not wake the timer thread.
 pub(super) const SILENT_SHUTDOWN: u8 = 5;
 /// A periodic timer is armed one period after its last tick, even if that has passed.
 pub(super) const BURSTS: u8 = 6;
 
 struct Task {
-    /// `None` during a run, and after the end.
+    /// The task's closure, or `None` while it runs and after the task has ended.
     body: Option<Body>,
     period: Option<Duration>,
     is_cancellable: bool,
@@ -194,7 +194,7 @@ impl Handle for Timer {
         was_cancellable
     }
 
-    /// No check of a mutant reads the result.
+    /// Waits for the task. Always reports `Returned`, because no mutant's check reads the result.
     fn join(self: Box<Self>) -> Ended {
         self.ended.acquire();
         Ended::Returned

@@ -1,5 +1,5 @@
-//! A user of timers, which makes the calls and judges what its tasks see. It needs no model, so it
-//! also judges the mutants.
+//! A client that makes a scenario's calls, and checks when and how often its tasks run. It needs no
+//! model, so it also checks the mutants.
 
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
@@ -17,7 +17,7 @@ use crate::threads::{Runtime, System, Tell, Word};
 /// The closure of a task. It is given the time of its run.
 pub(in super::super) type Body = Box<dyn FnMut(Duration) + Send>;
 
-/// Timers on a virtual clock.
+/// A scheduler under test, whose timers run on a virtual clock.
 pub(in super::super) trait Scheduler: Send + Sync {
     fn schedule(&self, time: Duration, is_periodic: bool, body: Body) -> Option<Box<dyn Handle>>;
     fn now(&self) -> Duration;
@@ -25,13 +25,12 @@ pub(in super::super) trait Scheduler: Send + Sync {
     fn shut_down(&self);
 }
 
-/// The handle of a task.
 pub(in super::super) trait Handle: Send + Sync {
     fn cancel(&self) -> bool;
     fn join(self: Box<Self>) -> Ended;
 }
 
-/// A kind of scheduler.
+/// A factory for a scheduler under test, which reports its steps to `tell`.
 pub(in super::super) trait Start: 'static {
     type Runtime: Runtime;
 
@@ -41,20 +40,20 @@ pub(in super::super) trait Start: 'static {
 /// The history of a task.
 struct Record {
     task: Task,
-    /// The time before the call that scheduled it.
+    /// The virtual time just before the task was scheduled.
     since: Duration,
     /// The time of each run. The closure shares it until it is dropped.
     runs: Arc<Mutex<Vec<Duration>>>,
-    /// The number of runs at the return of a successful cancel.
+    /// The number of runs when a successful `cancel` returned, or `None` if none has.
     cancelled: Option<usize>,
-    /// True if it ends before the horizon even without a cancel.
+    /// Whether the task ends without a cancel before the virtual clock stops.
     ends: bool,
-    /// True if a destructor has waited for this task in vain.
+    /// Whether a destructor panicked or deadlocked while it cancelled and joined this task.
     blocks_destructor: bool,
     handle: Option<Arc<Box<dyn Handle>>>,
 }
 
-/// No explorer sees these locks, and none switches threads while one is held.
+/// Locks a std mutex. Loom and shuttle do not model it, and never switch threads while it is held.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -62,7 +61,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Record {
     fn judge(&self) -> Result<(), String> {
         let (runs, Task { time, is_periodic, .. }) = (lock(&self.runs), self.task);
-        // A periodic run may have been claimed before the cancel.
+        // A periodic task may run once more, if a thread claimed that run before the cancel.
         let allowed = self.cancelled.map(|before| if is_periodic { before + 1 } else { 0 });
         let wrong = if (1..).zip(&*runs).any(|(n, at)| *at < self.since + UNIT * time.into() * n) {
             "runs early"
@@ -99,7 +98,7 @@ impl Records {
         Some(Outcome::Cancelled(cancelled))
     }
 
-    /// Joins a task if `ends` says that it ends.
+    /// Joins `task` if it has a handle and its record satisfies `ends`.
     fn join(&self, task: u8, ends: fn(&Record) -> bool) -> Option<Outcome> {
         let handle = lock(&self.0).get_mut(&task).filter(|record| ends(record))?.handle.take()?;
         Some(Outcome::Joined(Arc::into_inner(handle)?.join()))
@@ -111,7 +110,7 @@ struct Stopper(Records, u8);
 
 impl Drop for Stopper {
     fn drop(&mut self) {
-        // No explorer may switch threads while a failed execution unwinds.
+        // Loom and shuttle must not switch threads while a failed execution unwinds.
         if std::thread::panicking() {
             return;
         }
@@ -124,11 +123,11 @@ impl Drop for Stopper {
     }
 }
 
-/// The part of a client that is compiled once.
+/// The non-generic part of `Client`, split off so that it is compiled only once.
 struct Calls {
     scheduler: Box<dyn Scheduler>,
     records: Records,
-    /// Lets the explorer switch threads, and then reports a step.
+    /// Lets loom or shuttle switch threads, and then reports the given step, if any.
     step: Arc<dyn Fn(Option<TimerStep>) + Send + Sync>,
 }
 
@@ -184,7 +183,7 @@ impl<S: Start> System<TimersAlgorithm> for Client<S> {
 
     fn new(scenario: &Script, tell: &Tell<TimersAlgorithm>) -> Self {
         let told = Arc::clone(tell);
-        // The drop of the scheduler, after the last call, is in no numbered thread.
+        // Skip the steps of the scheduler's final drop, whose thread has no number.
         let report = move |step| S::Runtime::thread().into_iter().for_each(|it| told(it, step));
         let scheduler = S::start(scenario.setup.0, report.clone());
         let turn = <S::Runtime as Runtime>::Word::new(0);

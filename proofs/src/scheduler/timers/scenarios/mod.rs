@@ -21,7 +21,7 @@ use Call::{Cancel, Elapse, Join, ShutDown};
 
 /// The model's unit of time: half a tick.
 pub(super) const UNIT: Duration = Duration::from_micros(1_000 / TICK as u64);
-/// A delay that never ends.
+/// A delay so long that the virtual clock stops before the timer expires.
 pub(super) const FAR: u8 = HORIZON + 3;
 
 /// The number of workers.
@@ -71,7 +71,7 @@ impl Algorithm for TimersAlgorithm {
         let races = |workers| {
             let alone = |calls: &[Call]| Scenario::with(Workers(workers), [calls]);
             vec![
-                // Nothing but a ring ends the sleep for the first timer.
+                // Timer 0 never expires, so scheduling timer 1 must wake the timer thread.
                 alone(&[after(0, FAR), after(1, 1), Join(1), ShutDown]),
                 alone(&[after(0, 1), Cancel(0), Join(0), ShutDown]),
                 alone(&[every(0, 3), Cancel(0), Join(0), ShutDown]),
@@ -91,7 +91,7 @@ impl Algorithm for TimersAlgorithm {
         Self::groups(true).into_iter().take(1).collect()
     }
 
-    /// Each task is followed by some calls on it. The first thread shuts down in the end.
+    /// Schedules random tasks, each followed by cancels, joins or delays. Thread 0 then shuts down.
     fn sampled() -> Vec<Samples<Self>> {
         let panics = prop_oneof![4 => Just(false), 1 => Just(true)];
         let task = (select(vec![0, 1, 2, 3, 5, FAR]), any::<bool>(), panics, weighted(0.3));

@@ -1,4 +1,4 @@
-//! The shipped executor, on loom's types and on shuttle's.
+//! Adapters for the library's executor, compiled for loom and for shuttle.
 
 use std::time::Duration;
 

@@ -32,7 +32,7 @@ fn wrapped_deadline() -> Bug {
         .killed_by([Code::mutant(|| wheel(Fault::WrapsAround), RESULT)])
 }
 
-/// `Expire` as soon as the time reaches a slot of two ticks.
+/// In the mutant, a slot spans two ticks, and its timers can expire in the first of them.
 fn no_cascade() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Expire { now, timer } = action else { return None };
@@ -51,7 +51,7 @@ fn no_cascade() -> Bug {
         ])
 }
 
-/// `Expire` of any timer with the first deadline.
+/// In the mutant, timers that share the earliest deadline expire in any order.
 fn reversed_cascade() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Expire { now, timer } = action else { return None };
@@ -68,7 +68,7 @@ fn reversed_cascade() -> Bug {
         ])
 }
 
-/// `Advance` that looks only at the current tick.
+/// In the mutant, `Advance` skips over pending timers unless one is already due.
 fn slow_hand() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let &Action::Advance(now) = action else { return None };

@@ -6,15 +6,15 @@ use super::super::mapping::Wheel;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {
-    /// It has six levels, and a longer delay wraps around.
+    /// The wheel spans only six levels, so a longer delay wraps around.
     WrapsAround,
     /// A slot of any level expires as soon as the time enters it.
     NoCascade,
     /// A cascade takes the newest timer first.
     ReversedCascade,
-    /// A call cascades once at most.
+    /// `pop` cascades at most one slot.
     OneCascade,
-    /// A key is the index of an entry, and nothing else.
+    /// A key has no generation, so a stale key cancels the timer that reuses its entry.
     BareIndex,
     /// The next event leaves out the timers that are due already.
     HidesOverdue,
@@ -28,9 +28,9 @@ struct Varied {
     now: u64,
     /// The deadline and the number of each timer, in the slots that are not empty.
     slots: BTreeMap<Place, Vec<(u64, u8)>>,
-    /// The timer in each entry.
+    /// The slab of pending timers. `None` is a vacant entry.
     entries: Vec<Option<u8>>,
-    /// The entry that each timer was given.
+    /// The index in `entries` that each timer was given.
     keys: Vec<usize>,
 }
 

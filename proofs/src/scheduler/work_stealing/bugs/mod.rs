@@ -42,15 +42,14 @@ pub fn three_tasks() -> Scenario<Call> {
     Scenario::new([&[Push, Push, Push], &[Steal]])
 }
 
-/// Has no fence in `take`.
 struct TakeWithoutFence;
 
 impl Variant for TakeWithoutFence {
     const FENCE: bool = false;
 }
 
-/// `LowerBottom` that reads `top` and leaves its write in the store buffer, and `TakeLoadTop` at
-/// which the others see it. The memory is the `top` that was read.
+/// The mutant reorders `take`: `LowerBottom` only reads `top` into `memory`, and other threads see
+/// the decrement of `bottom` only at `TakeLoadTop`.
 fn take_without_fence() -> Bug {
     let model = Mutation::remembering(|_, state, action, memory| match action {
         Action::LowerBottom if state.owner == Owner::Idle => {
@@ -72,12 +71,12 @@ fn take_without_fence() -> Bug {
         .killed_by([explored(model, ONCE), code::<TakeWithoutFence>(two_tasks)])
 }
 
-/// A thief's own digit in the memory of a bug.
+/// Returns the byte that belongs to `thief` in a mutant's extra state, `memory`.
 fn digit(memory: u64, thief: u8) -> u64 {
     memory >> (8 * thief) & 0xff
 }
 
-/// The memory with another digit for the thief.
+/// Returns `memory` with the byte of `thief` set to `digit`.
 fn with_digit(memory: u64, thief: u8, digit: u64) -> u64 {
     memory & !(0xff << (8 * thief)) | digit << (8 * thief)
 }
@@ -86,7 +85,7 @@ fn at(state: &State, thief: u8) -> Option<Thief> {
     state.thieves.get(usize::from(thief)).copied()
 }
 
-/// `StealLoadBuffer` once in the life of a thief.
+/// In the mutant, a thief keeps using the buffer that its first `StealLoadBuffer` found.
 fn stale_buffer() -> Bug {
     let model = Mutation::remembering(|_, state, action, memory| {
         let &Action::StealLoadBuffer(thief) = action else { return None };
@@ -108,14 +107,14 @@ fn stale_buffer() -> Bug {
         .killed_by([explored(model, ONCE).from(Preset::Standard)])
 }
 
-/// Takes the last task as it takes the others.
+/// A deque whose owner takes the last task without a compare-and-swap on `top`.
 struct LastWithoutRace;
 
 impl Variant for LastWithoutRace {
     const RACES_FOR_LAST: bool = false;
 }
 
-/// `TakeLoadTop` that takes the last task as it takes the others.
+/// In the mutant, `TakeLoadTop` takes the last task without a compare-and-swap.
 fn last_without_race() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let last = state.owner == Owner::Taking && state.top == state.bottom;
@@ -137,14 +136,14 @@ fn last_without_race() -> Bug {
         ])
 }
 
-/// Steals two tasks if it sees two.
+/// A deque whose thieves steal two tasks at once if they see more than one.
 struct StealHalf;
 
 impl Variant for StealHalf {
     const STEALS_ONE: bool = false;
 }
 
-/// `StealRaiseTop` by two, if the thief has seen two tasks or more.
+/// In the mutant, `StealRaiseTop` takes two tasks if the thief saw at least two.
 fn steal_half() -> Bug {
     let model = Mutation::remembering(|_, state, action, memory| {
         match (*action, at(state, action.thief()?)?) {
@@ -178,14 +177,14 @@ fn steal_half() -> Bug {
         ])
 }
 
-/// Reads the slot after it has raised `top`.
+/// A deque whose thieves read the slot only after they have incremented `top`.
 struct ReadAfterRace;
 
 impl Variant for ReadAfterRace {
     const READS_FIRST: bool = false;
 }
 
-/// `StealRaiseTop` first and `StealReadSlot` second.
+/// In the mutant, a thief increments `top` first and reads the slot afterwards.
 fn read_after_race() -> Bug {
     let model = Mutation::remembering(|_, state, action, memory| {
         match (*action, at(state, action.thief()?)?) {
@@ -214,14 +213,14 @@ fn read_after_race() -> Bug {
         .killed_by([explored(model, ONCE), code::<ReadAfterRace>(three_tasks)])
 }
 
-/// Begins again at place 0 when it is empty.
+/// A deque that resets `top` and `bottom` to 0 when it becomes empty.
 struct ResetOnEmpty;
 
 impl Variant for ResetOnEmpty {
     const KEEPS_PLACES: bool = false;
 }
 
-/// `RestoreBottom` to the beginning.
+/// In the mutant, `RestoreBottom` resets `top` and `bottom` to 0.
 fn reset_on_empty() -> Bug {
     let model = Mutation::new(|_, state, action| {
         let empty = *action == Action::RestoreBottom && state.owner == Owner::Restoring;

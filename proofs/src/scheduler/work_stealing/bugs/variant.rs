@@ -33,9 +33,9 @@ pub struct SmallDeque<V> {
     top: <Loom as Runtime>::Word,
     bottom: <Loom as Runtime>::Word,
     slots: [<Loom as Runtime>::Word; 2],
-    /// The number of tasks that were pushed, which no explorer sees.
+    /// The number of pushed tasks. It is a std atomic, which loom does not track.
     pushed: AtomicU32,
-    /// The second task of a thief that has stolen two, or 0. No explorer sees it.
+    /// The second task of a thief that has stolen two, or 0. Loom does not track it.
     kept: AtomicU32,
     variant: PhantomData<V>,
 }
@@ -94,7 +94,7 @@ impl<V: Variant> SmallDeque<V> {
         self.raise(top).then_some(task)
     }
 
-    /// Takes two tasks with one exchange. Returns the first, and keeps the second.
+    /// Steals two tasks with one compare-and-swap. Returns one, and stores the second in `kept`.
     fn steal_two(&self, top: u32) -> Option<u32> {
         let [first, second] = [top, top + 1].map(|place| self.slot(place).load(Relaxed));
         self.top.compare_exchange(top, top + 2, SeqCst, Relaxed).ok()?;
