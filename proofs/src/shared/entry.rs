@@ -9,7 +9,7 @@ use crate::report::Trace;
 use crate::shared::consensus::words::Words;
 use crate::shared::ties::Theorem;
 
-/// All that the suite knows of one algorithm. Its folder defines it as the constant `ENTRY`.
+/// The catalogue entry of one algorithm. Each algorithm's module defines one as `ENTRY`.
 #[derive(Clone, Copy)]
 pub(crate) struct Entry {
     /// Builds the model with its implementations and bugs.

@@ -1,7 +1,7 @@
 //! The check of mutual exclusion that locks and counters share.
 
-/// The failure of an attempt after all threads have ended. An attempt may give up without a step of
-/// the model, so only there is it known that it must succeed.
+/// The error for a non-blocking lock attempt that fails after all threads have ended. The model
+/// lets any attempt fail as a stuttering step, so only this final attempt is required to succeed.
 pub(crate) const REFUSED: &str = "a lock that is free refuses an attempt";
 
 /// Checks mutual exclusion: `count` is the final value of a counter that each successful call

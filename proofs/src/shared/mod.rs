@@ -4,16 +4,16 @@
 pub mod evidence;
 // The check of mutual exclusion, for locks and counters.
 pub(crate) mod exclusion;
-// Two more modules of `bisim-conformance`, with the traits that the orphan rule keeps here.
+// Re-exports of `bisim-conformance`, plus traits that the orphan rule requires in this crate.
 pub mod cluster;
 pub mod simulation;
-// Cases on the operating system's threads, and timed calls on the real clock.
+// Test cases on the operating system's threads, and timed calls on the real clock.
 pub(crate) mod real_threads;
-// The check that a proved specification follows its model and its code.
+// The check that a proved specification can simulate its model and its implementation.
 pub(crate) mod ties;
 // The checks of the distributed lock, counter and queue.
 pub(crate) mod store_clients;
-// Counterexamples as sentences.
+// The printing of counterexamples as English sentences.
 pub(crate) mod sentences;
 // The checks of Raft, Zab and Multi-Paxos, and the wording of their counterexamples.
 pub(crate) mod consensus;

@@ -7,8 +7,8 @@ use serde_json::Value;
 
 use crate::report::{Change, Trace, TraceStep, fold};
 
-/// Returns a trace that prints as sentences, or `None` if `trace` has other states than `S` or
-/// other actions than `A`. `describe` words any state, and `sentence` a step between two states.
+/// Returns a trace that prints as sentences, or `None` if its states are not `S` or its actions not
+/// `A`. `describe` formats the initial state, and `sentence` a step between two states.
 ///
 /// A seeded bug changes what an action does, so a sentence takes its facts from the two states.
 pub(crate) fn reword<S: DeserializeOwned, A: DeserializeOwned>(
@@ -50,7 +50,7 @@ pub(crate) fn joined(clauses: &[String]) -> String {
 /// Returns a step that prints as `sentence`. The part that exceeds a line takes the place of the
 /// step's changes, which are printed below its title.
 pub(crate) fn printable(sentence: &str) -> TraceStep {
-    // The number of the step takes six columns.
+    // Indent by six columns before wrapping, to leave room for the printed step number.
     let folded = fold(&format!("      {sentence}"), 0);
     let (title, rest) = folded.trim_start().split_once('\n').unwrap_or((sentence, ""));
     let rest = Change { path: rest.replace('\n', " "), before: None, after: None };

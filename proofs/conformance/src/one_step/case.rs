@@ -1,4 +1,4 @@
-//! One case: the node handles the input, and a driver sorts its output by the writes.
+//! Runs one test case: gives a node an input, and groups its output by the write it waits for.
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol, Taken, WriteId};
 
@@ -9,7 +9,7 @@ use crate::heartbeat;
 use crate::panics::caught;
 use crate::report::{Trace, to_value};
 
-/// The cases of a protocol, for its shipped node or for one with a bug.
+/// The single-step test cases of the protocol `S`, with an optional seeded bug in its node.
 pub(super) struct Typed<S: OneStep>(pub(super) Option<NodeMutation<S::Node>>);
 
 impl<S: OneStep> Typed<S> {
@@ -38,7 +38,7 @@ impl<S: OneStep> Cases for Typed<S> {
         Labels { name: S::NAME, sampled: S::SAMPLED, enumerated: S::ENUMERATED, transitions }
     }
 
-    /// A bug counts only where the shipped node behaves differently, and passes.
+    /// Runs one case. With a seeded bug, the case fails only if the correct node passes it.
     fn attempt(&self, choices: &mut Choices) -> Option<Tried> {
         heartbeat::beat();
         let (context, state, input) = Self::draw(choices)?;
@@ -62,7 +62,7 @@ impl<S: OneStep> Cases for Typed<S> {
     }
 }
 
-/// Gives a node an input. Fails if it panics, or if its output overtakes a write.
+/// Gives a node an input. Fails if it panics, or releases output before a needed write is durable.
 fn run<S: OneStep>(
     state: &State<S::Node>,
     input: &Input<S::Node>,
@@ -88,9 +88,9 @@ struct Driver<'b, S: OneStep> {
     state: State<S::Node>,
     bug: Option<&'b NodeMutation<S::Node>>,
     stages: Vec<Stage<S::Node>>,
-    /// The output that waits for none of `state.behind`.
+    /// The output that does not wait for any write in `state.behind`.
     at_once: Released<S::Node>,
-    /// The id of the last write that the node waits for, if it waits.
+    /// The id of the node's last foreground write. It is meaningful only if `state.waits` is set.
     held: usize,
     disconnected: Vec<NodeId>,
 }
@@ -132,7 +132,7 @@ impl<S: OneStep> Driver<'_, S> {
         Effects::naming_from(WriteId(self.state.behind.len() as u64 + 1), self.latest())
     }
 
-    /// Returns the output that waits for a write.
+    /// Returns the output that waits for the write `id`, or `at_once` if that is not pending.
     fn after(&mut self, id: Option<WriteId>) -> &mut Released<S::Node> {
         let write = id.and_then(|id| self.state.behind.get_mut((id.0 as usize).checked_sub(1)?));
         write.map_or(&mut self.at_once, |write| &mut write.released)

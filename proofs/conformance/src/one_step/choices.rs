@@ -1,4 +1,4 @@
-//! The choices that decide a case. One function of them serves to sample, enumerate and shrink.
+//! The choices from which a test case is built. One generator thus samples, enumerates and shrinks.
 
 use std::ops::RangeInclusive;
 use std::panic::Location;
@@ -23,10 +23,10 @@ pub(super) struct Choice {
 
 enum Source {
     Random(Box<Rng>),
-    /// These values in order, and then 0.
+    /// Replays these values in order, and then yields 0.
     Listed(Vec<u64>),
-    /// Each line of the draw gets its own values in order, and then 0. So a shorter log does not
-    /// shift the choices that follow it.
+    /// Replays each call site's own values in order, and then yields 0. Removing a choice while
+    /// shrinking thus does not shift the values of other call sites.
     Edited(Vec<Choice>),
 }
 

@@ -1,4 +1,4 @@
-//! Single steps as the evidence of a target, and as the check that kills its mutants.
+//! Runs the one-step check as one of a target's conformance checks, and on its mutants.
 
 use std::sync::atomic::Ordering::Relaxed;
 
@@ -67,13 +67,13 @@ pub fn mutant<S: OneStep>(bug: NodeMutation<S::Node>) -> Mutant {
 struct Shipped {
     shipped: Box<dyn Cases>,
     reach: Reach,
-    /// The bugs that one step cannot show: slug, reason and cases.
+    /// The seeded bugs that a single step cannot detect, each with its slug, reason and test cases.
     listed: Vec<(&'static str, &'static str, Box<dyn Cases>)>,
-    /// The faults of that list.
+    /// The setup errors: unknown slugs in `cannot_show`, and bugs without a mutant for this check.
     gaps: Vec<String>,
 }
 
-/// Runs one schedule of at most so many choices. Returns the number of its states.
+/// Checks the local invariant on one schedule, given its seed and length. Returns the state count.
 type Reach = fn(u64, usize) -> Result<u64, String>;
 
 impl Shipped {
@@ -126,7 +126,7 @@ impl Conformance for Shipped {
         if options.exhaustive {
             return vec![search::enumerate(&*self.shipped, &options.interrupt)];
         }
-        // A step costs far less than a schedule.
+        // Multiply the number of cases, because one step costs far less than a whole schedule.
         let cases = u64::from(options.cases) * if options.quick { 5 } else { 40 };
         let mut report = search::sample(&*self.shipped, options.seed, cases, &options.interrupt);
         if report.verdict == Verdict::Holds {

@@ -1,4 +1,4 @@
-//! Samples, enumerates, shrinks and replays cases without their types, so it is compiled once.
+//! Samples, enumerates, shrinks and replays test cases. The code is type-erased to compile once.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -14,11 +14,11 @@ use crate::testing::cause::origin_of;
 
 /// The name of the system in trace files.
 pub(super) const SYSTEM: &str = "one-step";
-/// The name of the check.
+/// The name of the checked property in reports and trace files.
 pub(super) const CHECK: &str = "one step";
 /// The number of cases within which a sample must fire every transition, or show a bug.
 pub(super) const PATIENCE: u64 = 100_000;
-/// A sample ends after so many rejected draws in a row.
+/// The number of consecutive rejected cases after which a random search gives up.
 const REJECTIONS: u64 = 100_000;
 
 /// The transitions that a case has fired, or its failure.
@@ -31,7 +31,7 @@ pub(super) struct Labels {
     pub(super) transitions: Vec<&'static str>,
 }
 
-/// The cases of a protocol. A method returns `None` if the choices are rejected.
+/// The type-erased test cases of a protocol. `None` means that the choices build no valid case.
 pub(super) trait Cases: Send + Sync {
     fn labels(&self) -> Labels;
 
@@ -40,17 +40,16 @@ pub(super) trait Cases: Send + Sync {
     fn trace(&self, choices: &mut Choices) -> Option<Trace>;
 }
 
-/// The result of a search.
 pub(super) struct Searched {
     pub(super) cases: u64,
     unfired: BTreeSet<&'static str>,
-    /// True if the search has ended for its rejected draws.
+    /// Whether the search gave up because `REJECTIONS` generated cases in a row were invalid.
     is_starved: bool,
     /// The shrunk choices of the first case that fails, and its failure.
     pub(super) failed: Option<(Choices, String)>,
 }
 
-/// Tries `least` cases, and up to [`PATIENCE`] while one of `wanted` has not fired.
+/// Runs `least` cases, and continues up to [`PATIENCE`] until all `wanted` transitions have fired.
 pub(super) fn search(
     cases: &dyn Cases,
     mut choices: Choices,
@@ -81,7 +80,7 @@ pub(super) fn search(
     searched
 }
 
-/// Edits the choices, as long as the case keeps its failure and becomes smaller.
+/// Shrinks a failing case by lowering or removing choices while it still fails for the same cause.
 fn shrink(cases: &dyn Cases, mut best: Choices, mut why: String) -> (Choices, String) {
     let size = |choices: &Choices| {
         let sum: u128 = choices.made.iter().map(|choice| u128::from(choice.value)).sum();
@@ -106,8 +105,8 @@ fn shrink(cases: &dyn Cases, mut best: Choices, mut why: String) -> (Choices, St
     (best, why)
 }
 
-/// Lowers one choice, or removes it. An invariant often needs two numbers to be equal, so an edit
-/// may also lower the next choice with the same value, or all of them.
+/// Returns shrinking candidates that lower or remove the choice at index `place`. Invariants often
+/// need equal numbers, so some also lower the next choice with the same value, or all of them.
 fn edits(made: &[Choice], place: usize) -> impl Iterator<Item = Vec<Choice>> {
     let value = made[place].value;
     let lower = [0, value / 2, value.saturating_sub(2), value.saturating_sub(1)];

@@ -159,7 +159,6 @@ impl<P: Checked> Input<P> {
         }
     }
 
-    /// Returns whether the input can happen in a state.
     pub(super) fn is_enabled(&self, state: &State<P>) -> bool {
         match self {
             Self::Event(Event::Durable(_)) | Self::Written(_) => state.waits,

@@ -1,5 +1,5 @@
-//! The calm after the faults: some nodes, whose writes are durable at once, and whose messages
-//! arrive once and in order. The nodes change in place, because no state is visited twice.
+//! The fault-free rounds of a recovery check: writes are durable at once, and messages arrive once
+//! and in order. The nodes are mutated in place, because no state is visited twice.
 
 use std::collections::VecDeque;
 
@@ -23,13 +23,13 @@ pub struct Calm<'a, P: Checked> {
     /// The armed timers of each node, each with the round in which it was last armed.
     armed: Vec<Vec<(P::Timer, u32)>>,
     group: Vec<NodeId>,
-    /// The messages and the ends of links within the group, oldest first.
+    /// The messages and broken-link notices in flight within the group, oldest first.
     in_flight: VecDeque<Envelope<OnLink<P::Message>>>,
     has_links: bool,
     replies: Vec<(NodeId, P::Reply)>,
-    /// Counts from 1, and is 0 before the first round.
+    /// The number of the current round, counted from 1. It is 0 before the first round.
     round: u32,
-    /// The events that the nodes may still handle. Once it is 0, it stays 0.
+    /// The number of events that the current timer or request may still cause. 0 marks a livelock.
     fuel: u32,
     mutation: Option<&'a NodeMutation<P>>,
 }
@@ -101,7 +101,7 @@ impl<P: Checked> Calm<'_, P> {
 }
 
 impl<'a, P: Checked> Calm<'a, P> {
-    /// Takes over all nodes of a state. Those that are down restart, and all writes become durable.
+    /// Copies all nodes of `state`, restarts the crashed ones, and completes all pending writes.
     pub(super) fn of<N: Network<P::Message>>(
         cluster: &'a Cluster<P, N>,
         state: &ClusterState<P, N>,
@@ -138,8 +138,8 @@ impl<'a, P: Checked> Calm<'a, P> {
         &self.nodes
     }
 
-    /// Crashes the nodes outside a group, and runs rounds until one reaches the goal. Returns its
-    /// number.
+    /// Crashes the nodes outside `group`, and calls `round` up to `rounds` times. Returns the
+    /// number of the first round that reaches the goal.
     pub(super) fn run(
         mut self,
         group: &[NodeId],
@@ -167,7 +167,7 @@ impl<'a, P: Checked> Calm<'a, P> {
         Err(Stuck::OutOfRounds)
     }
 
-    /// Gives a node an event, and delivers all messages.
+    /// Gives a node the event `first`, if any, and then delivers messages until none is left.
     fn settle(&mut self, first: Option<(NodeId, Event<P>)>) {
         if self.fuel == 0 {
             return;
@@ -185,7 +185,7 @@ impl<'a, P: Checked> Calm<'a, P> {
         }
     }
 
-    /// Gives a node some events, and tells it of the writes that they cause.
+    /// Gives the node `id` the `events`, followed by an `Event::Durable` for each write it makes.
     fn give(&mut self, id: NodeId, mut events: VecDeque<Event<P>>) {
         while let Some(event) = events.pop_front().filter(|_| self.fuel > 0) {
             self.fuel -= 1;
@@ -218,7 +218,7 @@ impl<'a, P: Checked> Calm<'a, P> {
         }
     }
 
-    /// A node that has not yet learnt of a broken link sends in vain.
+    /// Queues a message, unless `to` is outside the group or `from` is unaware of a broken link.
     fn send(&mut self, from: NodeId, to: NodeId, message: P::Message) {
         let end = Envelope { from: to, to: from, message: OnLink::Broken };
         if self.group.contains(&to) && !(self.has_links && self.in_flight.contains(&end)) {
@@ -234,7 +234,7 @@ impl<'a, P: Checked> Calm<'a, P> {
         }
     }
 
-    /// Returns whether the timer was armed.
+    /// Disarms `timer` at the node `id`. Returns whether it was armed.
     fn cancel(&mut self, id: NodeId, timer: &P::Timer) -> bool {
         let armed = &mut self.armed[id.0 as usize];
         armed.iter().position(|(other, _)| other == timer).map(|at| armed.remove(at)).is_some()
@@ -256,7 +256,7 @@ fn has_links<M, N: Network<M>>(network: &N) -> bool {
     moves.iter().any(|next| matches!(next, Move::Tell { .. }))
 }
 
-/// Returns all that can still arrive, in an order that the network allows.
+/// Returns the messages and broken-link notices in `network`, in a valid order of delivery.
 fn in_flight<M, N: Network<M>>(mut network: N) -> VecDeque<Envelope<OnLink<M>>> {
     let (mut all, mut moves) = (VecDeque::new(), Vec::new());
     loop {

@@ -1,4 +1,4 @@
-//! A run to a dead state: shrunk, explained, and written as a trace.
+//! Shrinks and explains a run that ends in a dead state, from which a cluster does not recover.
 
 use std::fmt::Debug;
 use std::mem::discriminant;
@@ -15,16 +15,16 @@ use crate::cluster::{Checked, ClusterAction, ClusterState, Move, Network};
 use crate::panics::guarded;
 use crate::report::{Trace, brief, counted, from_debug};
 
-/// A group that misses the bound gets so many times the rounds, to tell slow from stuck.
+/// The factor by which the round limit is raised to tell a slow group of nodes from a stuck one.
 pub(super) const PATIENCE: u32 = 10;
 
 /// The way in which a group fails to recover.
 enum Death {
     NeverQuiet,
-    /// It recovers, but needs this number of rounds.
+    /// The group recovers, but needs this number of rounds, which exceeds the limit.
     Slow(u32),
     Stuck,
-    /// A node panics in the calm, or on an action that the state offers. The text says where.
+    /// A node panics in the fault-free rounds, or on an enabled action. The text says where.
     Panic(String),
 }
 
@@ -36,8 +36,8 @@ fn unless_panicking<T>(run: impl FnOnce() -> Option<T>) -> Option<T> {
 type Steps<P, N> = Vec<(Action<P>, ClusterState<P, N>)>;
 
 impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
-    /// Shrinks a run to a dead state, until only its last state is dead in that way. Returns it
-    /// with the explanation. A smaller run that panics or dies in another way does not count.
+    /// Shrinks a run that ends in a dead state, and cuts it at the first state that fails in the
+    /// same way. Returns its trace and the explanation. Shrinking keeps the kind of failure.
     pub(crate) fn counterexample(&self, mut actions: Vec<Action<P>>) -> (Trace, String) {
         let start = self.start();
         let way = |state: &ClusterState<P, N>| self.death(state).map(|it| discriminant(&it.1));
@@ -61,8 +61,8 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
         }
     }
 
-    /// Takes those of some actions that are possible. A message that is gone gives way to another
-    /// one of its kind: the removal of an earlier step may have changed its numbers.
+    /// Replays `actions`, and skips those that are disabled. A missing message is replaced by one
+    /// of the same kind, because removing an earlier step may have changed its fields.
     fn follow(&self, actions: &[Action<P>]) -> Steps<P, N> {
         let (mut state, mut steps) = (self.start(), Vec::new());
         for wanted in actions {
@@ -103,7 +103,7 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
         Some((group, needed.map_or(Death::Stuck, Death::Slow)))
     }
 
-    /// Returns the reason why a state is dead, if it is.
+    /// Describes how the cluster fails to recover from `state`, or returns `None` if it recovers.
     pub(super) fn explain(&self, state: &ClusterState<P, N>) -> Option<String> {
         let (group, death) = self.death(state)?;
         let patient = self.0.rounds.saturating_mul(PATIENCE);
@@ -130,8 +130,8 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
     }
 }
 
-/// Returns whether two actions do the same to messages of one kind on one way, or make requests of
-/// one kind to one node.
+/// Returns whether two actions both deliver, or both drop, the same kind of message between the
+/// same nodes, or whether they make the same kind of request to the same node.
 fn resembles<P: Checked>(one: &Action<P>, other: &Action<P>) -> bool {
     use ClusterAction::{Network, Request};
     let (Action::Cluster(one), Action::Cluster(other)) = (one, other) else { return false };

@@ -1,4 +1,4 @@
-//! Recovery as the evidence of a target, and as the check that kills a mutant.
+//! Runs the recovery check as one of a target's conformance checks, and on its mutants.
 
 use std::marker::PhantomData;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,11 +19,11 @@ use crate::rng::Rng;
 const NAME: &str = "recovery";
 const CHECK: &str = "no dead state";
 
-/// The number of cases for which a target states its effort.
+/// The number of cases to which `Recovers::STATES` and `Recovers::SCHEDULES` refer.
 const FULL: u64 = ConformOptions::FULL_SAMPLE as u64;
-/// A quick run does so many times less for each case.
+/// The factor by which a quick run reduces the numbers of states and schedules.
 const QUICK: u64 = 8;
-/// The most explored states of one cluster, whatever the cases: the search keeps a level in memory.
+/// The cap on the explored states per cluster. It bounds the breadth-first search's memory.
 const MOST_EXPLORED: u64 = 200_000;
 
 /// The configuration of the check that a protocol recovers once faults stop: the clusters to test,
@@ -64,7 +64,7 @@ pub trait Recovers: 'static {
 /// The check that the clusters of `R`, with or without a seeded bug, recover once faults stop.
 pub struct Recoveries<R: Recovers>(Option<NodeMutation<R::Node>>, PhantomData<fn() -> R>);
 
-/// A run to a dead state.
+/// A counterexample: a run that ends in a state from which the cluster does not recover.
 struct Dead {
     why: String,
     trace: Trace,
@@ -89,8 +89,8 @@ impl<R: Recovers> Recoveries<R> {
         Recovery { cluster: right.cluster.mutated(self.0), rounds, ..right }
     }
 
-    /// Explores so many states of each cluster, and then takes the schedules of some seeds. Returns
-    /// the number of explored states, and the steps within which they are complete.
+    /// Explores up to `states` states of each cluster, and then runs `schedules` random schedules.
+    /// Returns the number of explored states, and the depth to which the exploration is complete.
     fn search(
         &self,
         (states, seed, schedules): (u64, u64, u64),

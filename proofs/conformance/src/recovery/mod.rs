@@ -138,7 +138,7 @@ impl<P: Checked, N: Network<P::Message>> Recovery<P, N> {
     }
 }
 
-/// Returns the smallest majorities of so many nodes.
+/// Returns every smallest majority of a cluster of `nodes` nodes.
 fn bare_majorities(nodes: usize) -> Vec<Vec<NodeId>> {
     let mut groups = vec![Vec::new()];
     for _ in 0..=nodes / 2 {

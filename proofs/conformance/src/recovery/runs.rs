@@ -1,4 +1,4 @@
-//! The runs before the calm: the steps of the cluster, and those that a claim adds.
+//! The model of the runs that precede the fault-free rounds of a recovery check.
 
 use bisim::protocol::{Effect, Effects, NodeId, WriteId};
 use serde::Serialize;
@@ -7,7 +7,7 @@ use stateright::Model;
 use super::Recovery;
 use crate::cluster::{Checked, ClusterAction, ClusterState, Move, Network, Pending};
 
-/// The model whose states a claim is about.
+/// The cluster of a `Recovery` as a model, extended by its extra requests and log compactions.
 pub(crate) struct Runs<'r, P: Checked, N: Network<P::Message>>(pub(crate) &'r Recovery<P, N>);
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -27,8 +27,8 @@ impl<P: Checked> Action<P> {
         }
     }
 
-    /// Returns the two ends of a delivery, or twice the node of a write. These actions happen by
-    /// themselves; all others are timeouts, requests and faults.
+    /// Returns the sender and receiver of a delivery, or twice the node of a write or of a
+    /// broken-link notice. Returns `None` for other actions, such as timeouts, requests and faults.
     pub(super) fn due(&self) -> Option<[NodeId; 2]> {
         match self {
             Self::Cluster(ClusterAction::Network(Move::Deliver(it))) => Some([it.from, it.to]),
@@ -39,7 +39,7 @@ impl<P: Checked> Action<P> {
         }
     }
 
-    /// Returns the faults that would prevent a delivery or a write. A network has some of them.
+    /// Returns the faults that would prevent this delivery or write. Not all need be enabled.
     pub(super) fn losses(&self) -> Vec<Self> {
         let losses = match self {
             Self::Cluster(ClusterAction::Network(Move::Deliver(it))) => {

@@ -1,4 +1,4 @@
-//! The check of one state, and the exploration.
+//! Checks recovery from one state, and explores breadth-first the states to check.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -14,12 +14,12 @@ use crate::explorer::{Explorer, Visit};
 use crate::heartbeat;
 use crate::panics::guarded;
 
-/// The counts of a check.
+/// The statistics of a recovery check.
 #[derive(Default)]
 pub(crate) struct Counts {
-    /// The states that were checked. Random schedules may repeat one.
+    /// The number of checked states. Random schedules may count a state more than once.
     pub(crate) states: u64,
-    /// The pairs of a state and a group that has recovered from it.
+    /// The number of successful recoveries: one for each checked state and group of nodes.
     pub(crate) recoveries: u64,
     pub(super) most_rounds: u32,
     /// The number of checked states with each `sometimes` property.
@@ -27,7 +27,7 @@ pub(crate) struct Counts {
 }
 
 impl Counts {
-    /// Returns a note on each situation that no checked state has.
+    /// Returns a note for each `sometimes` property that holds in no checked state.
     pub(crate) fn missed(&self) -> Vec<String> {
         let missed = self.situations.iter().filter(|(_, states)| **states == 0);
         missed.map(|(name, _)| format!("{name:?} is not reached")).collect()
@@ -61,7 +61,7 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
             .collect()
     }
 
-    /// Checks and counts a state. Returns whether it is dead, or a node panics in the calm.
+    /// Returns whether some group fails to recover from `state`, or panics. Updates `counts`.
     pub(super) fn is_dead(&self, state: &ClusterState<P, N>, counts: &mut Counts) -> bool {
         heartbeat::beat();
         counts.states += 1;
@@ -77,8 +77,8 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
         false
     }
 
-    /// Checks the states of orderly runs breadth first, up to a number of states. Returns the
-    /// number of steps within which it has checked them all, or a run to a dead state.
+    /// Checks up to `most` states breadth-first, along the steps that `orderly` allows. Returns the
+    /// depth to which all were checked, or fails with a run to a state that does not recover.
     pub(crate) fn explore(
         &self,
         most: u64,
@@ -115,9 +115,9 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
         Ok(depth)
     }
 
-    /// Returns the steps of an orderly run. While a delivery or a write is due, the first one
-    /// happens or is lost. Timeouts, requests and other faults happen only in between, and one
-    /// node crashes at most. So a search of some thousand states gets past the first election.
+    /// Returns a reduced set of successors, so that a small search gets past the first election.
+    /// While deliveries or writes are pending, the first one either happens or is lost. Timeouts,
+    /// requests and other faults happen only when none is pending. A run has at most one crash.
     fn orderly(
         &self,
         state: &ClusterState<P, N>,

@@ -1,5 +1,5 @@
-//! Random schedules that get far: most steps are deliveries and writes, and each schedule draws its
-//! own faults and weights.
+//! Random schedules for the recovery check. Most steps are deliveries and writes, so that the
+//! protocol makes progress. Each schedule draws its own fault rates and action weights.
 
 use bisim::protocol::NodeId;
 use stateright::Model;
@@ -11,13 +11,13 @@ use crate::cluster::{Checked, ClusterAction, ClusterState, Move, Network};
 use crate::panics::guarded;
 use crate::rng::Rng;
 
-/// A schedule checks one state in so many. A dead state usually has dead successors.
+/// The mean number of steps between checks. A state that cannot recover usually stays that way.
 const STRIDE: u64 = 10;
 
-/// The choices of one schedule. Chances are in thousandths.
+/// The random fault settings of one schedule. Chances are in thousandths.
 struct Weather {
     rng: Rng,
-    /// Decides the weights of the timers and of the kinds of actions.
+    /// The hash salt from which the weights of timers and of kinds of actions are derived.
     salt: u64,
     /// The chance of a timeout, a request or a fault while a delivery or a write is due.
     haste: u64,
@@ -42,7 +42,7 @@ impl Weather {
         from != to
     }
 
-    /// Returns the weight of an action that is not due.
+    /// Returns the relative probability of a timeout, request, compaction, restart or fault.
     fn weight<P: Checked>(&self, action: &Action<P>) -> u64 {
         let Action::Cluster(action) = action else { return 16 };
         let (usual, kind) = match action {
@@ -57,7 +57,7 @@ impl Weather {
         usual << (fingerprint(&(self.salt, kind)) % 4)
     }
 
-    /// Removes one of some actions, by their weights.
+    /// Removes and returns a random action, chosen in proportion to its weight.
     fn draw<P: Checked>(&mut self, actions: &mut Vec<(u64, Action<P>)>) -> Option<Action<P>> {
         let total = actions.iter().map(|(weight, _)| weight).sum::<u64>();
         let mut left = self.rng.below(total.max(1));
@@ -69,8 +69,8 @@ impl Weather {
 }
 
 impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
-    /// Checks states of the schedule of a seed, the last one among them. Fails with a run to a dead
-    /// state.
+    /// Runs the random schedule of `seed` for up to `steps` steps, and checks recovery from some of
+    /// its states, including the last. Fails with the run to a state that does not recover.
     pub(crate) fn walk(
         &self,
         seed: u64,

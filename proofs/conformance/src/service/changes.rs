@@ -1,8 +1,8 @@
-//! The check that a simulated leader hands the cluster only to members that can run it.
+//! Checks that a simulated leader proposes a new membership only once its voters have caught up.
 //!
-//! The second phase heals a majority of every configuration that may begin. It would so hide the
-//! outage after a change to members that are down or far behind. The leader's proposal is therefore
-//! checked in its own event, against the statuses that the leader has received.
+//! The recovery phase heals a majority of every possible configuration. That would hide the outage
+//! after a change to members that are down or far behind. So each proposal is checked when the
+//! leader makes it, against the status messages that the leader has received.
 
 use std::collections::BTreeMap;
 
@@ -16,19 +16,19 @@ use super::inbox::Inbox;
 use super::ledger::Ledger;
 use crate::cluster::Scene;
 
-/// The changes that one member was asked for, in one configuration and since its restart.
+/// The membership changes requested from one member, in one configuration and since its restart.
 #[derive(Default)]
 pub(super) struct Changes {
-    /// The number of the event that first asked for these members.
+    /// For each requested membership, the number of the event that first requested it.
     asked: BTreeMap<Membership, u64>,
     /// The term in which the member led after its last event.
     led: Option<Term>,
-    /// The index that it had applied then.
+    /// The member's applied index after its last event.
     applied: u64,
 }
 
 impl Changes {
-    /// Checks one event of the member. The inbox includes it.
+    /// Checks the membership changes that one event proposes. `inbox` must include that event.
     pub(super) fn check<D: Driver>(
         &mut self,
         scene: &Scene<'_, D>,
@@ -42,7 +42,7 @@ impl Changes {
         }
         let leads = member.core().filter(|core| core.leads()).map(D::Core::promised);
         let applied = std::mem::replace(&mut self.applied, member.applied());
-        // A new leader may have to repeat the proposal of an earlier one.
+        // Check only an established leader: a new one may have to repeat an earlier proposal.
         if std::mem::replace(&mut self.led, leads) != leads || leads.is_none() {
             return Ok(());
         }

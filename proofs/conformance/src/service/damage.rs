@@ -12,7 +12,7 @@ use super::Driver;
 use super::ledger::{BAD_CHUNK, BAD_SNAPSHOT, FOREIGN_CHUNK, LOST_DISK, LOST_RECORD, Ledger};
 use crate::cluster::{Scene, handle};
 
-/// Gives copies of a member damaged forms of its next event. `choice` selects the damaged place.
+/// Tests copies of a member on corrupted forms of its next event. `choice` picks what to corrupt.
 pub(super) fn check<D: Driver>(
     scene: &Scene<'_, D>,
     choice: usize,
@@ -41,7 +41,7 @@ pub(super) fn check<D: Driver>(
     }
 }
 
-/// The member reports a chunk that fails its checksum, and installs no snapshot with a wrong chunk.
+/// Checks that a member reports a chunk with a bad checksum, and installs no corrupted snapshot.
 fn check_last_chunk<D: Driver>(
     node: &D,
     event: &Event<D>,
@@ -61,7 +61,7 @@ fn check_last_chunk<D: Driver>(
                 if matches!(&record.change, Change::Checkpoint(checkpoint)
                     if checkpoint.manifest.index > copy.member().applied()))
         });
-        // A foreign chunk shows only once the snapshot is complete.
+        // A wrong chunk with a valid checksum is detectable only once the snapshot is complete.
         let reports = effects.contains(&Effect::Ignore(Ignored::Damaged));
         ledger.reach(situation, reports);
         let is_noticed = reports || situation == FOREIGN_CHUNK;
@@ -70,7 +70,7 @@ fn check_last_chunk<D: Driver>(
     Ok(())
 }
 
-/// The member stops if a record before the last is missing, or a chunk of its snapshot is wrong.
+/// Checks that recovery fails if a record before the last is missing, or a snapshot chunk is wrong.
 fn check_journal<D: Driver>(
     node: &D,
     journal: &D::Durable,
@@ -116,7 +116,7 @@ fn flip(chunk: &mut Chunk, choice: usize) {
     chunk.parts = parts.into_iter().map(Into::into).collect();
 }
 
-/// Replaces a chunk by an intact one without content, whose checksum is its number.
+/// Empties a chunk but gives it a valid checksum, as if it came from another snapshot.
 fn replace(chunk: &mut Chunk, _choice: usize) {
     (chunk.parts, chunk.checksum) = (Arc::from([]), chunk.number);
 }

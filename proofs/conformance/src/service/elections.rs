@@ -13,10 +13,10 @@ use super::inbox::Inbox;
 use super::{Driver, Table};
 use crate::cluster::Scene;
 
-/// The elections of one member, in one configuration and since its restart.
+/// The election state observed at one member, in one configuration and since its restart.
 #[derive(Default)]
 pub(super) struct Elections {
-    /// The core after the last event, if the member votes.
+    /// The consensus core's state after the last event, or `None` if the member is not a voter.
     before: Option<Standing>,
     /// The ticks since the core restarted the election timer, while that runs. A timer that has
     /// fired counts as a whole timeout.
@@ -52,7 +52,7 @@ impl Elections {
         self.before.and_then(|it| it.leader).is_some_and(|leader| leader == me || is_recent)
     }
 
-    /// Checks one event of the member. The inbox includes it.
+    /// Checks the votes, campaigns and transfers of one event. `inbox` must include that event.
     pub(super) fn check<D: Driver>(
         &mut self,
         scene: &Scene<'_, D>,
@@ -73,8 +73,8 @@ impl Elections {
         Ok(())
     }
 
-    /// Checks the pre-votes that the member grants, and counts the one that it receives. Both ends
-    /// must have caught up with the member's `floor`, or their cores could not talk.
+    /// Checks the pre-votes that the member grants, and counts one that it receives. In both cases
+    /// the peer must have applied the log up to `floor`, up to which this member has discarded it.
     fn check_pre_votes<D: Driver>(
         &mut self,
         scene: &Scene<'_, D>,
@@ -113,11 +113,11 @@ impl Elections {
         [before, now]: [Standing; 2],
     ) -> Result<(), String> {
         let body = scene.message().map(|(_, message)| &message.body);
-        // The core's own simulation checks how it reacts to its peers.
+        // Skip messages for the consensus core: the core's own simulation checks its reactions.
         if let Some(Body::Core(..) | Body::Part(..)) = body {
             return Ok(());
         }
-        // A candidate of Zab promises nothing yet, but begins to invite the others.
+        // A Zab candidate does not raise its term yet, so detect it by its heartbeat timer.
         let invites =
             !self.beats && effects.contains(&Effect::Arm(Timer::Core(Timeout::Heartbeat)));
         if invites || now.promised > before.promised {
@@ -179,7 +179,7 @@ fn check_transfer<D: Driver>(
     let Some(successor) = successor.filter(|_| before.leader == Some(scene.id)) else {
         return Ok(());
     };
-    // A member in a later term or configuration may have another log.
+    // Skip a member in a later term or another configuration, whose log is not comparable.
     let last_index = |id| {
         let member = scene.nodes().map(D::member).find(|member| member.id() == id)?;
         let core = member.core().filter(|_| member.configuration().number == number)?;

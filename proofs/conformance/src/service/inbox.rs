@@ -7,12 +7,12 @@ use bisim::service::{Body, ELECTION_TICKS, Timer};
 
 use super::Driver;
 
-/// The knowledge that a member can have of its peers. It begins anew with each restart.
+/// A summary of the messages that a member has received from each peer since its last restart.
 #[derive(Default)]
 pub(super) struct Inbox {
-    /// The number of the member's events.
+    /// The number of events that the member has handled.
     pub(super) events: u64,
-    /// The number of its ticks.
+    /// The number of times that the member's tick timer has fired.
     ticks: u64,
     senders: BTreeMap<NodeId, Sender>,
 }
@@ -20,13 +20,13 @@ pub(super) struct Inbox {
 /// A node from which a message has arrived.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Sender {
-    /// The tick of its last message.
+    /// The receiver's tick count when this sender's last message arrived.
     tick: u64,
     /// The greatest index that it has reported as applied.
     pub(super) applied: u64,
     /// The greatest index that it has reported as stored.
     pub(super) stored: u64,
-    /// The number of the event that brought its last status, or 0.
+    /// The receiver's event count when this sender's last status arrived, or 0 if none has.
     pub(super) status: u64,
 }
 
@@ -47,7 +47,7 @@ impl Inbox {
         }
     }
 
-    /// Returns a node, unless it has been silent for an election timeout.
+    /// Returns the record of the peer `id`, if it was heard from within the last election timeout.
     pub(super) fn live(&self, id: NodeId) -> Option<Sender> {
         self.senders.get(&id).copied().filter(|it| self.ticks - it.tick < ELECTION_TICKS.into())
     }

@@ -1,4 +1,4 @@
-//! The one log of a simulated service, against which each member's steps are checked.
+//! The reference log of a simulated service, against which each member's steps are checked.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,10 +11,10 @@ use bisim::service::{Configuration, Entry, Membership, RequestId, Ticket};
 
 use crate::simulator::count_of;
 
-/// The checks write the ledger, and the operator reads the configurations in it.
+/// The reference log, shared by the checks, which write it, and the operator, which reads it.
 pub(super) type SharedLedger = Rc<RefCell<Ledger>>;
 
-// The situations that no single event shows.
+// The names of the coverage goals that span several events.
 const ALL_REPLACED: &str = "one change replaces all members";
 const LEADER_REMOVED: &str = "a change removes the leader";
 const RETURNS: &str = "a removed member returns as a voter";
@@ -22,7 +22,7 @@ const OUTLIVES_LEADER: &str = "a state transfer outlives its leader";
 const OTHER_DONOR: &str = "another donor continues a state transfer";
 const OTHER_ORDER: &str = "another donor has the same snapshot in another order";
 
-// The situations that the checks of damage, limits and restarts report.
+// The names of the coverage goals that the modules `damage`, `limits` and `restarts` report.
 pub(super) const BAD_CHUNK: &str = "a chunk arrives with a flipped bit";
 pub(super) const FOREIGN_CHUNK: &str = "a snapshot ends with a chunk of another";
 pub(super) const BAD_SNAPSHOT: &str = "a member restarts with a damaged snapshot";
@@ -39,16 +39,16 @@ pub(super) struct Ledger {
     configurations: Vec<(u64, Arc<Configuration>)>,
     /// The last configuration that a member has reported as begun.
     reported: u64,
-    /// The fingerprint of the state at each index where a member has ended an event.
+    /// The fingerprint of the replicated state at each applied index at which a member was checked.
     states: BTreeMap<u64, u64>,
     leaders: BTreeMap<(u64, Term), NodeId>,
     /// The length of the log when each read began.
     reads: BTreeMap<RequestId, u64>,
-    /// The last index that a core has decided. A slow machine applies it much later.
+    /// The highest index that any member has decided. A slow state machine applies it much later.
     decided: u64,
-    /// Each leader's latest round, with its read index and the value of `decided` when it began.
+    /// Each leader's latest read round, its read index, and the value of `decided` at its start.
     rounds: BTreeMap<NodeId, (Ticket, u64, u64)>,
-    /// The snapshot that each member receives, and the number of leaders before its first chunk.
+    /// The snapshot that each member is receiving, and the length of `leaders` at its first chunk.
     transfers: BTreeMap<NodeId, (Transfer, usize)>,
     installed: u64,
     reached: BTreeSet<&'static str>,
@@ -77,7 +77,7 @@ impl Ledger {
         self.configurations.iter().filter(move |it| it.1.number >= first).map(|it| &it.1.members)
     }
 
-    /// Returns the size of the entries after one index and up to another.
+    /// Returns the size in bytes of the entries with the indices `after + 1..=last`.
     pub(super) fn bytes(&self, after: u64, last: u64) -> usize {
         self.log.iter().take(last as usize).skip(after as usize).map(Size::size).sum()
     }
@@ -90,7 +90,7 @@ impl Ledger {
         self.reached.contains(situation)
     }
 
-    /// Checks an entry that a member applies as a decision of this configuration.
+    /// Checks an entry that a member applies in configuration `number`, and appends it if new.
     pub(super) fn apply(&mut self, number: u64, index: u64, entry: &Entry) -> Result<(), String> {
         let owner = self.configurations.partition_point(|(base, _)| *base < index) as u64;
         if number != owner {
@@ -121,7 +121,7 @@ impl Ledger {
         self.configurations.push((self.last_index(), Arc::clone(next)));
     }
 
-    /// Checks the fingerprint of a member's state at an index.
+    /// Checks that all members have the same state fingerprint after applying `index`.
     pub(super) fn compare(&mut self, index: u64, state: u64) -> Result<(), String> {
         match index <= self.last_index() && *self.states.entry(index).or_insert(state) == state {
             true => Ok(()),
@@ -147,7 +147,7 @@ impl Ledger {
         self.rounds.insert(leader, (round, index, self.decided));
     }
 
-    /// Checks that the index of a confirmed round covers all that was decided before it began.
+    /// Checks that a confirmed round's read index covers every entry decided before it began.
     pub(super) fn end_round(&self, leader: NodeId, round: Ticket) -> Result<(), String> {
         match self.rounds.get(&leader) {
             Some(&(begun, index, decided)) if begun == round && index < decided => Err(format!(
@@ -171,7 +171,8 @@ impl Ledger {
         }
     }
 
-    /// Checks the report that a configuration has begun, given the index on each node's disk.
+    /// Checks that a majority of its voters stores the start of configuration `number`, which a
+    /// member reports as begun. `stored` holds the last index on each node's disk.
     pub(super) fn report(&mut self, number: u64, stored: &[u64]) -> Result<(), String> {
         self.reported = self.reported.max(number);
         let has_begun = self.configurations.iter().any(|(base, it)| {
@@ -192,7 +193,7 @@ impl Ledger {
         self.reach(RETURNS, votes && self.latest().removed.contains(&id));
     }
 
-    /// Notes that a member accepts a chunk.
+    /// Records that member `id` accepts chunk `number` of a snapshot, for the coverage goals.
     pub(super) fn take_chunk(&mut self, id: NodeId, of: Transfer, number: u64) {
         if let Some(&(first, leaders)) = self.transfers.get(&id) {
             let continues = number > 0 && first.digest == of.digest;
@@ -209,7 +210,7 @@ impl Ledger {
         self.installed += 1;
     }
 
-    /// Returns the counts of a run, with that of a situation which only some cores can reach.
+    /// Returns the run's counters. `of_core` is an extra coverage goal of the consensus algorithm.
     pub(super) fn counts(&self, of_core: Option<&'static str>) -> Vec<(&'static str, u64)> {
         let situations =
             [ALL_REPLACED, LEADER_REMOVED, RETURNS, OUTLIVES_LEADER, OTHER_DONOR, OTHER_ORDER];

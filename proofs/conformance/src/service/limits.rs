@@ -1,6 +1,6 @@
-//! The limits of a member: what it must refuse, and what it must discard.
+//! Checks that a member enforces its limits: it refuses excessive requests and trims its log.
 //!
-//! The users of a simulation ask only for what fits. A copy of a member gets the rest.
+//! Simulated users stay within the limits, so the excessive requests go to a copy of a member.
 
 use bisim::protocol::{Effect, Effects, Event, NodeId};
 use bisim::service::{
@@ -16,7 +16,7 @@ use super::restarts::sealed;
 use super::{Driver, LEAST_MESSAGE};
 use crate::cluster::{Scene, handle};
 
-/// Checks the refusals of one member in each run. No member has greater limits than `settings`.
+/// Checks once per run that a follower refuses invalid input. No member's limits exceed `settings`.
 pub(super) fn check_refusals<D: Driver>(
     scene: &Scene<'_, D>,
     settings: Settings,
@@ -36,8 +36,8 @@ pub(super) fn check_refusals<D: Driver>(
     Ok(())
 }
 
-/// Checks the entries that a donor sends. Before its snapshot it may keep four snapshot intervals,
-/// or eight proposals if those are larger.
+/// Checks, from the entries that a member sends to a lagging peer, that it trims its log. Before
+/// its snapshot it may keep four snapshot intervals, or eight proposals if those are larger.
 pub(super) fn check_history<D: Driver>(
     scene: &Scene<'_, D>,
     effect: &Effect<D>,
@@ -63,7 +63,7 @@ fn proposal_bytes(settings: Settings) -> usize {
     settings.undecided_bytes.max(settings.message_bytes) + Entry::OVERHEAD
 }
 
-/// A command or query that exceeds a message is too large.
+/// Checks that a member replies `TooLarge` to a command or query that does not fit in a message.
 fn check_sizes<D: Driver>(node: &D, settings: Settings) -> Result<(), String> {
     let large = || vec![0; settings.message_bytes + 1].into();
     let (client, sequence, id) = (ClientId(u64::MAX), SequenceNumber(1), RequestId(u64::MAX));
@@ -80,7 +80,7 @@ fn check_sizes<D: Driver>(node: &D, settings: Settings) -> Result<(), String> {
     Ok(())
 }
 
-/// A follower's reads wait for its leader. It is busy before their queries exceed one proposal.
+/// Checks that a follower replies `Busy` before its queued reads exceed the size of one proposal.
 fn check_room<D: Driver>(node: &D, settings: Settings) -> Result<(), String> {
     let room = proposal_bytes(settings);
     let mut copy = node.clone();
@@ -96,7 +96,7 @@ fn check_room<D: Driver>(node: &D, settings: Settings) -> Result<(), String> {
     }
 }
 
-/// A member stops if its founders have no voter, or leave it out.
+/// Checks that a member stops if its initial membership has no voter, or does not include it.
 fn check_founders<D: Driver>(id: NodeId, settings: Settings) -> Result<(), String> {
     for founders in [Membership::default().with_learner(id, ""), Membership::of([NodeId(!id.0)])] {
         let member = D::around(Member::founding(id, founders.clone(), settings), settings);

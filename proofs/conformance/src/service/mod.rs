@@ -32,10 +32,10 @@ pub use observer::Checks;
 pub use table::Table;
 pub use users::Users;
 
-/// The length of a tick.
+/// The duration of one tick of a member's timers.
 const TICK: Micros = 25_000;
 
-/// The least `message_bytes`. Every command fits.
+/// The smallest value of `Settings::message_bytes` in a simulation. Every command fits in it.
 const LEAST_MESSAGE: usize = 24;
 
 /// A node of the simulated service: a [`Member`], or a wrapper with the same events and effects.
@@ -79,15 +79,15 @@ pub struct Service<D> {
     founders: Membership,
     spares: u32,
     settings: Settings,
-    /// True if a node divides its limits by another number in each life, as in a rolling change.
+    /// Whether size limits differ between nodes and between restarts, as in a rolling upgrade.
     mixed: bool,
-    /// The bytes a second of links and disks.
+    /// The bandwidth of links and disks in bytes per second, or `None` for no limit.
     bandwidth: Option<u64>,
-    /// True if each node lists its snapshot in an order of its own.
+    /// Whether each node serializes the cells of its snapshots in a different order.
     shuffles: bool,
-    /// The chance that an idle operator acts at its turn, in thousandths.
+    /// The chance in 1,000 that an idle operator makes a request when it is polled.
     pace: u64,
-    /// True if a member's machine takes one step in each event, and so falls behind its core.
+    /// Whether state machines take only one step per event, and so lag behind the decided log.
     yields: bool,
     ledger: SharedLedger,
     driver: PhantomData<D>,
@@ -99,8 +99,8 @@ impl<D: Driver> Simulated for Service<D> {
     type Invariants = Checks;
 
     const LINKS: bool = D::Core::LINKS;
-    // On a link a straggler holds up all messages, often for more than an election timeout. The
-    // healed cluster would then keep losing its leader.
+    // On an ordered link, one much delayed message holds up all later ones, often for more than an
+    // election timeout. The healed cluster would then keep losing its leader.
     const STRAGGLERS: u64 = if D::Core::LINKS { 0 } else { 5 };
     const FREEZES_LEADERS: bool = true;
     const ASYNCHRONOUS: bool = true;

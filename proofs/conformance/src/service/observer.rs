@@ -21,7 +21,7 @@ use crate::checker::fingerprint;
 use crate::cluster::Scene;
 use crate::simulator::{Invariants, Observer, Sketch, View};
 
-/// The names of the reasons to ignore a message that blame its sender.
+/// The names of the `Ignored` variants which claim that a message's sender is faulty.
 const ACCUSATIONS: [&str; 4] = ["Impossible", "Malformed", "NotAPeer", "Damaged"];
 
 /// The situation in which a member must refuse a pre-vote.
@@ -33,17 +33,17 @@ const ASKED_IN_VAIN: &str = "a voter that hears a leader is asked for a pre-vote
 /// overlook corrupted data.
 pub struct Checks {
     ledger: SharedLedger,
-    /// The greatest limits that a member has.
+    /// The upper bounds of the members' size limits. Some members run with smaller ones.
     settings: Settings,
     lives: BTreeMap<NodeId, Life>,
     /// The number of events of all members.
     events: usize,
     shuffles: bool,
-    /// The fingerprints of the reasons that are known to blame nobody.
+    /// A cache for `blames_peer`: the fingerprints of the `Ignored` values already examined.
     harmless: BTreeSet<u64>,
 }
 
-/// The checks of one member since its restart.
+/// The state of the checks of one member. It is reset when the member restarts.
 #[derive(Default)]
 struct Life {
     inbox: Inbox,
@@ -164,8 +164,8 @@ impl Checks {
     }
 }
 
-/// Returns the last index that a member knows to be decided. Its core's entries count only up to
-/// the first stop.
+/// Returns the last index that a member knows to be decided. Entries after the first stop entry in
+/// its core's log do not count, because that entry ends the configuration.
 fn last_decided<C: Core>(member: &Member<C, Table>) -> u64 {
     let (base, applied) = (member.base(), member.applied());
     let Some(core) = member.core() else { return applied };
@@ -254,7 +254,7 @@ impl<D: Driver> Observer<D> for Checks {
 impl<D: Driver> Invariants<D> for Checks {
     fn look(&mut self, view: &View<'_, D>) -> Result<(), String> {
         let Some(member) = view.node.map(D::member) else { return Ok(()) };
-        // A member creates its machine, so only this call can tell the machine its node.
+        // Give each node its own snapshot order here: a state machine is created without a node id.
         if self.shuffles {
             member.machine().begin_snapshots_at(5 * view.id.0 as usize);
         }
@@ -276,7 +276,7 @@ impl<D: Driver> Invariants<D> for Checks {
     }
 
     fn counts(&self) -> Vec<(&'static str, u64)> {
-        // Raft has a pre-vote of its own.
+        // Raft uses its own pre-vote instead of the service's, so it cannot reach this goal.
         self.ledger.borrow().counts((D::Core::NAME != Raft::NAME).then_some(ASKED_IN_VAIN))
     }
 }

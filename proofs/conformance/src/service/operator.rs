@@ -12,14 +12,14 @@ pub(super) struct Operator {
     ledger: SharedLedger,
     nodes: u32,
     changes_members: bool,
-    /// The chance that it acts at its turn, in thousandths.
+    /// The chance in 1,000 that the idle operator makes a request when it is polled.
     pace: u64,
-    /// The id of its latest request.
+    /// The id of the operator's latest request.
     id: RequestId,
     waiting: Option<Request>,
-    /// Each change that it has asked for: the configuration to end, and the next members.
+    /// Each requested change: the number of the configuration to end, and the next members.
     changes: Vec<(u64, Membership)>,
-    /// The healed nodes, in the second phase.
+    /// The nodes that work in the recovery phase, or `None` before that phase.
     survivors: Option<BTreeSet<NodeId>>,
 }
 
@@ -30,7 +30,7 @@ impl Operator {
         Self { ledger, nodes, changes_members, pace, id: RequestId(0), waiting, changes, survivors }
     }
 
-    /// Returns a random member, and in the second phase a healed one.
+    /// Returns a random member of the latest configuration; in the recovery phase, a healed one.
     pub(super) fn any_member(&self, rng: &mut Rng) -> Option<NodeId> {
         let latest = self.ledger.borrow().latest();
         let survives = |id: &NodeId| self.survivors.as_ref().is_none_or(|all| all.contains(id));
@@ -42,7 +42,7 @@ impl Operator {
         self.waiting.is_some() && self.id == id
     }
 
-    /// Repeats the request, or makes a new one. It may give up a request that still takes effect.
+    /// Returns the pending request again, or a new one. An abandoned request may still take effect.
     pub(super) fn ask(&mut self, rng: &mut Rng) -> Option<Request> {
         let acts = match self.survivors {
             Some(_) => self.waiting.is_none(),
@@ -71,8 +71,8 @@ impl Operator {
         Some(Request::Reconfigure { id: self.id, from: latest.number, members })
     }
 
-    /// Replaces all members, or changes up to three seats. No id returns, so removals spare the
-    /// last three nodes.
+    /// Draws the next membership: replaces all members, or changes up to three. A removed id cannot
+    /// be reused, so removals always leave three usable nodes.
     fn draw_members(&self, latest: &Configuration, rng: &mut Rng) -> Membership {
         let mut usable: Vec<_> =
             (0..self.nodes).map(NodeId).filter(|id| !latest.removed.contains(id)).collect();
@@ -92,7 +92,7 @@ impl Operator {
         members
     }
 
-    /// Takes a reply, and returns whether the request has succeeded.
+    /// Handles a reply. Returns whether it completes the pending request successfully.
     pub(super) fn take(&mut self, reply: &Reply) -> bool {
         let (id, succeeded) = match *reply {
             Reply::Reconfigured(id, _) | Reply::Transferred(id) => (id, true),
@@ -102,8 +102,8 @@ impl Operator {
         self.waiting.take_if(|_| self.id == id).is_some() && succeeded
     }
 
-    /// Chooses a bare majority of the last configuration that was reported as begun, and of each
-    /// that may follow it. A few other nodes survive too. The operator may then remove the rest.
+    /// Chooses the nodes to heal: a few random ones, and a majority of the last configuration
+    /// reported as begun and of each possible successor. The operator may then remove the rest.
     pub(super) fn choose_survivors(&mut self, rng: &mut Rng) -> Vec<NodeId> {
         let ledger = self.ledger.borrow();
         let latest = ledger.latest().number;
@@ -116,7 +116,7 @@ impl Operator {
                 survivors.extend(rng.pick(&voters));
             }
         }
-        // A change starts fresh cores, which would hide one that is stuck.
+        // Stop changing members in half the runs: a change would replace, and hide, a stuck core.
         (self.waiting, self.changes_members) = (None, rng.permille(500));
         self.survivors.insert(survivors).iter().copied().collect()
     }

@@ -1,7 +1,7 @@
-//! Restarts from a snapshot.
+//! Checks that a member can restart from each kind of snapshot on its disk.
 //!
-//! Few runs crash a member at the moment when its disk is hardest to read. So a copy of the member
-//! restarts after many snapshots, and must find all that the original has written.
+//! Few runs crash a member right after a snapshot, when recovery is hardest. So after many
+//! snapshots a copy of the member restarts, and must recover all that the original has written.
 
 use bisim::consensus::Managed;
 use bisim::protocol::{Effect, Event};
@@ -13,10 +13,10 @@ use super::ledger::{ACROSS, Ledger};
 use super::situations::stored;
 use crate::cluster::Scene;
 
-/// A copy restarts after each snapshot of a later configuration, and after one in so many others.
+/// About one in `SAMPLE` snapshots gets a restart check, as does each that changes configuration.
 const SAMPLE: u64 = 8;
 
-/// The restarts of one member.
+/// The state of the restart check for one member.
 #[derive(Default)]
 pub(super) struct Restarts {
     /// The serial of the last checkpoint from which a copy has restarted.
@@ -24,7 +24,7 @@ pub(super) struct Restarts {
 }
 
 impl Restarts {
-    /// Checks one event of the member.
+    /// Restarts a copy of the member if a new snapshot is due for a check, and compares the two.
     pub(super) fn check<D: Driver>(
         &mut self,
         scene: &Scene<'_, D>,
@@ -35,13 +35,13 @@ impl Restarts {
         let Some((serial, checkpoint)) = sealed(disk) else { return Ok(()) };
         let is_across = checkpoint.configuration < checkpoint.manifest.configuration.number;
         if let Some(Event::Recover(_)) = scene.event {
-            // The checkpoint then holds votes that the new core must not inherit.
+            // The hard case: the checkpoint holds an old core's votes, which the new must ignore.
             let has_voted = checkpoint.core != Default::default();
             ledger.reach(ACROSS, is_across && has_voted && member.core().is_some());
         }
         let is_due = serial != self.checked && (is_across || serial.is_multiple_of(SAMPLE));
         let writes = || effects.iter().any(|effect| matches!(effect, Effect::Write { .. }));
-        // A single voter may campaign in the event in which it restarts.
+        // Skip a sole voter: it may campaign as it restarts, which changes its durable state.
         let is_alone = || member.configuration().members.voters().count() == 1;
         if !is_due || scene.unsynced > 0 || writes() || is_alone() {
             return Ok(());
@@ -59,7 +59,7 @@ impl Restarts {
     }
 }
 
-/// Returns the checkpoint with which a journal begins, after its serial.
+/// Returns the serial number and checkpoint of a journal's first record, if that is a checkpoint.
 pub(super) fn sealed<H>(disk: &Journal<H>) -> Option<(u64, &Checkpoint<H>)> {
     let first = disk.records().first()?;
     let Change::Checkpoint(checkpoint) = &first.change else { return None };

@@ -1,4 +1,4 @@
-//! The situations that a simulated service must reach, as far as one event shows them.
+//! The coverage goals of a simulated service that can be recognized from a single event.
 
 use bisim::consensus::{Consensus as _, Managed};
 use bisim::protocol::{Event, Protocol};
@@ -11,7 +11,7 @@ pub(super) fn all<D: Driver>() -> Vec<Situation<D>> {
     let parts = Situation::<D>::new("a core's message comes in parts", |scene| {
         matches!(body(scene), Some(Body::Part(..)))
     });
-    // Raft keeps its messages within the limit by itself.
+    // Raft cannot reach this goal: it keeps its messages small enough that none is split.
     let parts = (D::Core::NAME != Raft::NAME).then_some(parts);
     critical()
         .map(Situation::critical)
@@ -22,7 +22,7 @@ pub(super) fn all<D: Driver>() -> Vec<Situation<D>> {
         .collect()
 }
 
-/// Faults aim at these.
+/// Returns the coverage goals right after which the simulator may inject a fault.
 fn critical<D: Driver>() -> [Situation<D>; 6] {
     [
         Situation::<D>::new("a leader is asked for a change", |scene| {
@@ -49,7 +49,7 @@ fn critical<D: Driver>() -> [Situation<D>; 6] {
     ]
 }
 
-/// A crash at each step of a change, and one during a snapshot.
+/// Returns the coverage goals of crashes: at each step of a membership change, and in a snapshot.
 fn crashes<D: Driver>() -> [Situation<D>; 8] {
     [
         Situation::<D>::new("a leader crashes while new members catch up", |scene| {
@@ -114,7 +114,7 @@ fn others<D: Driver>() -> [Situation<D>; 5] {
     ]
 }
 
-/// Returns the index up to which a member would recover.
+/// Returns the last log index that a member would recover from `disk`.
 pub(super) fn stored<H>(disk: &Journal<H>) -> u64 {
     disk.records().last().map_or(0, Record::stored)
 }

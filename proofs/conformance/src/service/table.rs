@@ -80,7 +80,7 @@ pub(super) fn encode(operation: Operation) -> Bytes {
     [&[kind, key as u8][..], &cell(expected), &cell(value)].concat().into()
 }
 
-/// Returns the outcome in an answer. A malformed one gives a value that no client has written.
+/// Decodes a reply of the table. A malformed reply gives a value that no client has written.
 pub(super) fn decode(answer: &[u8]) -> Outcome {
     u64::from(answer.try_into().map_or(u32::MAX, u32::from_le_bytes)).checked_sub(1)
 }

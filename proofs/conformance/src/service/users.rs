@@ -12,11 +12,11 @@ use crate::cluster::Checked;
 use crate::rng::Rng;
 use crate::simulator::{Clients, Operation, Workload};
 
-/// The user after the clients.
+/// The operator's user index, which follows those of the clients.
 const OPERATOR: usize = Clients::USERS;
-/// The most requests of a user between two timeouts. Redirections may go in a circle.
+/// The maximum number of times that a user sends a request per timeout. It ends redirection loops.
 const HOPS: u32 = 4;
-/// The answers that each client needs after the healing. The first may have been in flight.
+/// The number of replies that each client needs once faults stop. One could be an old reply.
 const ANSWERS: u32 = 4;
 
 /// The workload of the simulated service: clients that send commands to the leader and read from
@@ -25,7 +25,7 @@ pub struct Users {
     clients: Clients,
     operator: Operator,
     hops: [u32; OPERATOR + 1],
-    /// The answers that each client needs until it counts as served.
+    /// The number of replies that each client still needs in the recovery phase.
     due: [u32; OPERATOR],
 }
 
@@ -52,7 +52,7 @@ impl Users {
     }
 }
 
-/// Returns the operation that a read stands for. The operator's ids have the sequence number 0.
+/// Decodes a read's id into its client and sequence number. The operator's ids give sequence 0.
 fn name_of(read: RequestId) -> (ClientId, SequenceNumber) {
     (ClientId(read.0 & u64::from(u32::MAX)), SequenceNumber(read.0 >> 32))
 }

@@ -1,4 +1,4 @@
-//! The invariants of every consensus algorithm, as its replicas see it.
+//! The agreement invariant of consensus, checked on simulated replicas.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ pub type Store = KeyValue<u32, u64>;
 #[derive(Default)]
 pub struct Agreement {
     decided: BTreeMap<u64, LoggedOf<Store>>,
-    /// The last place that each running node has decided.
+    /// The last log index that each running node has decided.
     last: BTreeMap<NodeId, u64>,
 }
 
@@ -32,7 +32,7 @@ where
             self.last.remove(&id);
             return Ok(());
         };
-        // A decision counts when the node may announce it: after its latest write.
+        // Skip a node that waits for a write, because a crash could still undo its decisions.
         if pending {
             return Ok(());
         }

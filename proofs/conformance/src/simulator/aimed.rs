@@ -1,4 +1,4 @@
-//! Faults that follow critical situations, and messages that are held back over whole terms.
+//! Targeted fault injection: faults right after critical situations, and long-delayed messages.
 
 use bisim::protocol::{Event, NodeId, Protocol};
 
@@ -11,7 +11,8 @@ impl<S: Simulated> World<S> {
     /// The most messages that are held back for one node.
     const HELD: u64 = 48;
 
-    /// Notes the situations that an event or a crash is an instance of, and aims faults at them.
+    /// Records the coverage goals that `event` (`None` for a crash) reaches at `node`. During the
+    /// fault phase, a critical one may trigger a fault at that node.
     pub(super) fn note(&mut self, node: usize, event: Option<&Event<S::Node>>) {
         let Some(scene) = scene(&self.hosts, node, event) else { return };
         self.swarm.events[node] += 1;
@@ -33,14 +34,14 @@ impl<S: Simulated> World<S> {
         }
     }
 
-    /// Mutes the busiest node.
+    /// Cuts off the outgoing messages of the busiest node, which is probably the leader.
     pub(super) fn depose(&mut self) {
         let busiest = self.swarm.take_busiest();
         self.mute(busiest);
     }
 
-    /// Lets at most one peer hear a node, from the event that it handles until another node is
-    /// muted or a partition ends. Links cannot lose messages, so some of them break instead.
+    /// Drops the messages of `node` to all peers but at most one, until another node is muted or a
+    /// partition ends. TCP-like links cannot lose messages, so some of them break instead.
     fn mute(&mut self, node: usize) {
         self.count("aimed faults");
         if S::LINKS {
@@ -69,7 +70,7 @@ impl<S: Simulated> World<S> {
             2 => self.partition(1 << node, lasts),
             3 => self.partition(1 << node | 1 << peer, lasts),
             _ => {
-                // The next fault meets a node that is ahead of its disk.
+                // Stall the disk, so that the next fault hits while writes are still pending.
                 self.hosts[node].disk_free_at = self.now + lasts;
                 self.schedule(lasts / 2, What::Strikes { node });
             }
@@ -77,7 +78,8 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// May keep a copy of a message. It replaces a random one, so that copies of all ages remain.
+    /// Sometimes stores a copy of `message` for late delivery. The copy overwrites a random slot,
+    /// so the stored copies have mixed ages.
     pub(super) fn hold(
         &mut self,
         from: NodeId,
@@ -94,8 +96,8 @@ impl<S: Simulated> World<S> {
         }
     }
 
-    /// Loses or delays a message to a laggard. Returns whether to hold it back instead: a message
-    /// that would cause a critical situation may wait for the next one, so that the two meet.
+    /// Drops or delays a message to a lagging node. Returns whether the caller should store it for
+    /// late delivery: a message that causes a critical situation may then coincide with another.
     fn lag(&mut self, from: NodeId, to: NodeId, message: &<S::Node as Protocol>::Message) -> bool {
         self.network.cut(1 << from.0, 1 << to.0);
         let (to, message) = (to.0 as usize, message.clone());

@@ -10,12 +10,12 @@ use super::history::{History, Operation, Outcome};
 use super::{Rng, Workload};
 use crate::cluster::Checked;
 
-/// A client with its session.
+/// The session state of one simulated user.
 #[derive(Clone, Copy, Default)]
 struct Client {
-    /// The command whose answer it waits for.
+    /// The command that awaits a reply, if any.
     waiting: Option<Command<Operation>>,
-    /// The number of its last command.
+    /// The sequence number of the session's last command.
     sequence: u64,
     /// The number of its session. A later session has a greater number.
     session: u64,
@@ -26,21 +26,21 @@ struct Client {
 pub struct Clients {
     all: [Client; Self::USERS],
     pub(crate) history: History,
-    /// The operations so far.
+    /// The number of operations generated so far. It also supplies unique values to write.
     operations: u64,
-    /// See [`varied`](Self::varied).
+    /// Whether clients also send batches, and occasionally start a new session.
     varied: bool,
-    /// See [`pipelined`](Self::pipelined); 0 stands for 1.
+    /// The maximum number of commands in flight per session. 0 is treated as 1.
     in_flight: u64,
 }
 
 impl Clients {
     pub(crate) const USERS: usize = 4;
 
-    /// The keys: few, so that the clients meet.
+    /// The number of keys. It is small, so that the clients' operations conflict.
     pub(crate) const KEYS: u64 = 2;
 
-    /// A client compares with a value of one of the last operations.
+    /// The number of recent operations from which a compare-and-swap picks its expected value.
     const RECENT: u64 = 24;
 
     /// Creates clients that also send batches of commands, and occasionally start a new session.
@@ -66,8 +66,8 @@ impl Clients {
         first.is_none_or(|first| self.all[user].sequence + 1 < first + self.in_flight)
     }
 
-    /// Returns the user whose session takes a user's next command. Pipelined users often take
-    /// their neighbour's.
+    /// Returns the user in whose session `user` sends its next command. With pipelining, users
+    /// often share a neighbour's session, so that it has several commands in flight.
     fn choose_session(&mut self, user: usize, rng: &mut Rng) -> usize {
         let neighbour = user ^ 1;
         let borrows = self.in_flight > 1 && rng.permille(500);
@@ -80,7 +80,7 @@ impl Clients {
         user
     }
 
-    /// Gives a user a client id that is greater than all before.
+    /// Starts a new session for `user`, with a client id greater than all earlier ones.
     fn begin_session(&mut self, user: usize) {
         let latest = self.all.iter().map(|client| client.session).max().unwrap_or_default();
         self.all[user] = Client { session: latest + 1, ..Client::default() };
@@ -92,7 +92,7 @@ impl Clients {
         self.all.iter().position(|user| user.waiting.is_some_and(is_it))
     }
 
-    /// Returns the request of a user: a new one, unless it waits for an answer.
+    /// Returns the next request of `user`: a retry of its pending command, or else a new command.
     pub(crate) fn ask(&mut self, user: usize, rng: &mut Rng) -> Request<Command<Operation>> {
         let command = self.all[user].waiting.unwrap_or_else(|| self.command(user, rng));
         self.all[user].waiting = Some(command);
@@ -103,10 +103,10 @@ impl Clients {
         Request::Propose(command)
     }
 
-    /// Takes a reply, and returns the user that it serves.
+    /// Handles a reply. Returns the user whose command it completes, if any.
     pub(crate) fn take(&mut self, reply: Reply<Outcome>) -> Option<usize> {
         if let Reply::Expired { client, sequence, .. } = reply {
-            // The outcome stays unknown. The user goes on at its next retry.
+            // The command's outcome stays unknown. The user's next retry sends a new command.
             self.begin_session(self.waiting_for(client, sequence)?);
         }
         let Reply::Applied(Applied { client, sequence, output }) = reply else { return None };
@@ -116,7 +116,7 @@ impl Clients {
         Some(user)
     }
 
-    /// A new command of a client.
+    /// Generates a random command for `client`, and records its invocation in the history.
     fn command(&mut self, client: usize, rng: &mut Rng) -> Command<Operation> {
         if self.varied && rng.permille(10) {
             self.begin_session(client);

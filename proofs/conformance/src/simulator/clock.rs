@@ -26,7 +26,7 @@ impl Clock {
         NOW.set(NOW.get().saturating_add(time));
     }
 
-    /// Runs an event at this time, and returns how long it has taken.
+    /// Runs `event` with the clock set to `now`. Returns its result and the virtual time it spent.
     pub(super) fn time<T>(now: Micros, event: impl FnOnce() -> T) -> (T, Micros) {
         NOW.set(now);
         let result = event();

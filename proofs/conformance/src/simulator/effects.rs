@@ -1,4 +1,4 @@
-//! How the world of a simulation gives events to nodes and carries out their effects.
+//! Delivers events to simulated nodes, and applies the effects that they produce.
 
 use bisim::protocol::{Effect, Event, NodeId};
 
@@ -26,7 +26,7 @@ impl<S: Simulated> World<S> {
         let before = before.map_or(Ok(()), |(observer, scene)| observer.arriving(&scene));
         let react = || self.hosts[node].react(&self.subject, event, self.mutation.as_ref());
         let (reaction, spent) = Clock::time(self.now, || guarded(react));
-        // The event on which a node panics is the last line of the transcript.
+        // Report a panic only after the event that caused it has been added to the transcript.
         let panic = reaction.as_ref().err().cloned();
         let (effects, steps) = reaction.unwrap_or_default();
         self.hash = told.map_or(0, |told| fingerprint(&(told, &steps, effects.len())));
@@ -51,7 +51,7 @@ impl<S: Simulated> World<S> {
         before.and(observed).or_else(|why| self.violates(why))
     }
 
-    /// Lets a node compute for so long, and times its effects from the end of that.
+    /// Keeps `node` busy for `spent` microseconds, and applies `effects` at the end of that time.
     fn carry_out_after(
         &mut self,
         spent: Micros,
@@ -69,13 +69,13 @@ impl<S: Simulated> World<S> {
         result
     }
 
-    /// Ends the run with the observer's violation if that is wanted, or else drops the observer.
+    /// Drops the observer after a violation. Fails the run only if `why` contains `self.wanted`.
     fn violates(&mut self, why: String) -> Result<(), String> {
         self.observer = None;
         if why.contains(self.wanted) { Err(why) } else { Ok(()) }
     }
 
-    /// Shows a node to the invariants.
+    /// Checks the invariants on the current state of `node`.
     pub(super) fn look(&mut self, node: usize) -> Result<(), String> {
         self.sketch(node);
         let host = &self.hosts[node];
@@ -89,7 +89,7 @@ impl<S: Simulated> World<S> {
         })
     }
 
-    /// Carries out the effects of a node, or lets them wait for a write.
+    /// Applies one effect of `node`, or queues it until the write that it depends on is durable.
     pub(super) fn carry_out(&mut self, node: usize, effect: Effect<S::Node>) -> Result<(), String> {
         let host = &mut self.hosts[node];
         if let Effect::Send { after, .. } | Effect::Reply { after, .. } = &effect
@@ -180,7 +180,7 @@ impl<S: Simulated> World<S> {
         }
     }
 
-    /// Adds a node and the network to the time line, if one is recorded.
+    /// Adds the current state of `node` and of the network to the timeline, if one is recorded.
     fn sketch(&mut self, node: usize) {
         let Some(timeline) = &mut self.timeline else { return };
         let host = &self.hosts[node];
@@ -197,7 +197,7 @@ impl<S: Simulated> World<S> {
         timeline.note_node(node, sketch);
     }
 
-    /// Keeps the last events.
+    /// Appends an event to the transcript, which keeps only the last `self.lines` events.
     fn write_down(&mut self, moment: Moment) {
         if self.transcript.len() == self.lines {
             self.transcript.pop_front();

@@ -1,4 +1,4 @@
-//! The events in the world of a simulation.
+//! The events in the simulator's queue, and their form in a transcript.
 
 use std::fmt;
 
@@ -7,33 +7,33 @@ use bisim::protocol::{NodeId, Protocol, WriteId};
 use super::Micros;
 use crate::report::{brief, to_value};
 
-/// The kinds of events.
+/// An event that the simulator can schedule.
 pub(super) enum What<P: Protocol> {
     /// A message arrives.
     Arrives { from: NodeId, to: usize, message: P::Message },
-    /// The last byte of a message has left its sender, unless the wire was cleared since.
+    /// The last byte of a message leaves its sender. Ignored if the send queue's `epoch` changed.
     Transmitted { from: NodeId, to: NodeId, epoch: u64, message: P::Message },
-    /// The next message on a link arrives, or the end of the link is noticed.
+    /// The next message on a link arrives, or the receiver notices that the link is broken.
     OnLink { from: NodeId, to: NodeId },
-    /// A disk has written something.
+    /// The write `id` becomes durable, unless the node has crashed since.
     Written { node: usize, life: u64, id: WriteId },
-    /// A timer may have run out.
+    /// The simulator checks a timer, and fires it if it is due.
     Rings { node: usize, life: u64, timer: P::Timer },
-    /// A user asks, or asks again, if this still is the turn.
+    /// A user sends a request, or retries if `again`. Ignored if `turn` is out of date.
     Asks { user: usize, turn: u64, again: bool },
     /// A user's request reaches a node.
     Requests { node: usize, request: P::Request },
-    /// An answer reaches a user.
+    /// A node's reply reaches a user.
     Answers { from: NodeId, reply: P::Reply },
-    /// A node starts, if it still is in the life that it crashed into.
+    /// A node starts, unless it has already restarted since this event was scheduled.
     Restarts { node: usize, life: u64 },
-    /// Something goes wrong.
+    /// The simulator injects a random fault.
     Fault,
     /// A fault strikes a node that was in a critical situation.
     Strikes { node: usize },
-    /// The network is whole again.
+    /// All network partitions end.
     Heals,
-    /// The network is calm again.
+    /// The rates of message loss, duplication and delay return to normal.
     Calms,
 }
 
@@ -41,7 +41,7 @@ pub(super) enum What<P: Protocol> {
 pub(super) struct Scheduled<P: Protocol> {
     pub(super) at: Micros,
     pub(super) order: u64,
-    /// In a box, for the queue moves it about.
+    /// The event. It is boxed so that the priority queue can move entries cheaply.
     pub(super) what: Box<What<P>>,
 }
 
@@ -95,7 +95,7 @@ impl fmt::Display for Moment {
     }
 }
 
-/// A value in few characters, for a transcript.
+/// Formats a value briefly, for a transcript.
 pub(super) fn short<T: serde::Serialize>(value: &T) -> String {
     brief(&to_value(value))
 }

@@ -1,4 +1,4 @@
-//! The faults in the first phase of a simulation, and the beginning of its second phase.
+//! Fault injection during the fault phase of a simulation, and the start of its recovery phase.
 
 use bisim::protocol::{Event, NodeId};
 
@@ -9,25 +9,25 @@ use super::world::World;
 use super::{FAULTY, Healed, Micros, Simulated, Workload};
 
 impl<S: Simulated> World<S> {
-    /// Something goes wrong, and soon something else will.
+    /// Injects one random fault, and schedules the next.
     pub(super) fn fault(&mut self) -> Result<(), String> {
         let next = self.rng.within(20_000..=self.swarm.interval);
         self.schedule(next, What::Fault);
         let all = (1_u64 << self.hosts.len()) - 1;
         let node = self.rng.below(self.hosts.len() as u64) as usize;
-        // Some of the nodes, and not all of them. (One node alone cannot be cut off.)
+        // One side of a partition, as a bit mask: some nodes but not all. Unused with one node.
         let half = self.rng.within(1..=all.saturating_sub(1).max(1));
         let lasts = self.rng.within(50_000..=self.swarm.duration);
         let fault = self.rng.pick(&self.swarm.faults).copied().unwrap_or(Fault::Crash);
         self.release(node);
-        // About three times in a run, whatever the rate of faults.
+        // Pause the probable leader about three times per run, whatever the rate of faults.
         if S::FREEZES_LEADERS && self.rng.below(FAULTY) < 3 * next {
             let busiest = self.swarm.take_busiest();
             return self.pause(busiest, 800_000);
         }
         match fault {
             Fault::Crash => self.crash(node, Some(lasts))?,
-            // Rarely: it stops the whole cluster.
+            // This fault stops the whole cluster, so inject it only 30% of the times it is drawn.
             Fault::CrashAll if self.rng.permille(300) => {
                 for node in 0..self.hosts.len() {
                     let lasts = self.rng.within(1_000..=lasts);
@@ -65,7 +65,7 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// Lets a process stand still, if it runs.
+    /// Pauses `node` for `lasts` microseconds, unless it is crashed.
     fn pause(&mut self, node: usize, lasts: Micros) -> Result<(), String> {
         let host = &mut self.hosts[node];
         if host.node.is_none() {
@@ -76,7 +76,7 @@ impl<S: Simulated> World<S> {
         self.look(node)
     }
 
-    /// Cuts some nodes off from the others for a while.
+    /// Disconnects the nodes in the bit mask `some` from the others for `lasts` microseconds.
     pub(super) fn partition(&mut self, some: u64, lasts: Micros) {
         self.network.cut(some, !some);
         self.network.cut(!some, some);
@@ -97,7 +97,7 @@ impl<S: Simulated> World<S> {
         self.give(node, Event::Fired(timer.clone()))
     }
 
-    /// A node crashes, and restarts after a while, or never.
+    /// Crashes `node`. If `lasts` is given, schedules its restart after that many microseconds.
     pub(super) fn crash(&mut self, node: usize, lasts: Option<Micros>) -> Result<(), String> {
         self.note(node, None);
         let host = &mut self.hosts[node];
@@ -124,8 +124,8 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// The second phase: a majority is healed, or all servers with some of the clients. The rest is
-    /// broken for good.
+    /// Starts the recovery phase: restarts and reconnects a majority, or all servers and some of
+    /// the clients. The other nodes stay crashed or disconnected.
     pub(super) fn heal(&mut self) -> Result<(), String> {
         let (count, users) = (self.hosts.len() as u64, self.users.len() as u64);
         let whole: Vec<_> = if S::Workload::LOCAL {
@@ -136,7 +136,7 @@ impl<S: Simulated> World<S> {
         } else if let Some(survivors) = self.workload.survivors(&mut self.rng) {
             survivors.iter().map(|id| id.0.into()).collect()
         } else {
-            // A bare majority needs each of its nodes. Only a larger one can leave a node behind.
+            // Sometimes heal more than a minimal majority: only then can a healed node lag behind.
             let least = count / 2 + 1;
             let may_grow = S::ASYNCHRONOUS && self.rng.permille(250);
             let size = if may_grow { self.rng.within(least..=count) } else { least };
@@ -179,8 +179,8 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// Returns the reason why the links of the second phase keep every waiting user from being
-    /// served, or `None` if one of them could be served.
+    /// Returns the reason why no waiting user can get a reply over the links of the recovery phase,
+    /// or `None` if one of them can.
     pub(super) fn lacking_links(&self) -> Option<&'static str> {
         let count = self.hosts.len();
         if !S::Workload::LOCAL {

@@ -1,4 +1,4 @@
-//! The cost of bytes: links and disks with a bandwidth, and bounds on messages and memory.
+//! Simulated hardware limits: the bandwidth of links and disks, message sizes, and memory.
 
 use std::collections::BTreeMap;
 
@@ -38,7 +38,7 @@ impl<P: Protocol> Hardware<P> {
         Self { link, pieces, disk, max_message, max_held, message_size, record_size, held_bytes }
     }
 
-    /// Returns the time for which a record occupies a disk with a bandwidth.
+    /// Returns the time to write `record`, or `None` if the disk's bandwidth is unlimited.
     pub(super) fn writing(&self, record: &P::Record) -> Option<Micros> {
         self.disk.map(|rate| duration((self.record_size)(record), rate))
     }
@@ -66,11 +66,11 @@ pub(super) struct Wires(pub(super) BTreeMap<(NodeId, NodeId), Wire>);
 
 #[derive(Default)]
 pub(super) struct Wire {
-    /// The time at which the last message will have left.
+    /// The time at which the last queued message will have been transmitted.
     pub(super) free_at: Micros,
     /// The number of times that the queue was cleared.
     pub(super) epoch: u64,
-    /// Its bytes a second, in place of [`Hardware::link`].
+    /// The bandwidth in bytes per second. If set, it overrides [`Hardware::link`].
     pub(super) rate: Option<u64>,
 }
 
@@ -89,12 +89,12 @@ impl Wires {
         self.0.entry((from, to)).or_default().rate = Some(rate);
     }
 
-    /// Loses the messages that have not left a node.
+    /// Drops the messages in all send queues of `node`.
     pub(super) fn clear_from(&mut self, node: NodeId) {
         self.0.iter_mut().filter(|((from, _), _)| *from == node).for_each(|(_, it)| it.clear());
     }
 
-    /// Loses the messages that wait at either end of a link.
+    /// Drops the messages in the send queues between two nodes, in both directions.
     pub(super) fn clear_between(&mut self, one: NodeId, other: NodeId) {
         for ends in [(one, other), (other, one)] {
             self.0.entry(ends).and_modify(Wire::clear);

@@ -1,4 +1,4 @@
-//! The links that work in the second phase of a simulation.
+//! The network topology during the recovery phase of a simulation.
 
 /// The nodes and links that work after the simulator stops injecting faults.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -14,7 +14,7 @@ pub enum Healed {
 }
 
 impl Healed {
-    /// Returns whether two nodes hear each other, of which all others may hear the hub alone.
+    /// Returns whether this topology links `one` and `other`. `hub` is the centre of a star.
     pub(super) fn connects(self, one: u64, other: u64, hub: u64) -> bool {
         match self {
             Self::Majority => true,

@@ -21,12 +21,12 @@ struct Call {
 
 type Record = bisim_history::Operation<Call>;
 
-/// All operations, by key. Operations on different keys have nothing to do with each other, so
-/// that each key is judged by itself (Herlihy and Wing 1990, locality).
+/// The clients' operations, grouped by key. Linearizability is a local property (Herlihy and Wing
+/// 1990), so each key is checked separately.
 #[derive(Default)]
 pub(crate) struct History {
     keys: BTreeMap<u32, Vec<Record>>,
-    /// The place of each client's last operation.
+    /// The key of each client's last operation, and its index among that key's records.
     last: BTreeMap<u64, (u32, usize)>,
     clock: usize,
 }
@@ -48,10 +48,10 @@ impl History {
         (records[place].call.outcome, records[place].end) = (Some(outcome), Some(self.clock));
     }
 
-    /// Checks that some order of the operations explains the history.
+    /// Checks that the history is linearizable.
     ///
     /// # Errors
-    /// The operations on the first key for which none does.
+    /// Describes the first key whose operations are not linearizable, or exceed the search limit.
     pub(crate) fn judge(&self) -> Result<(), String> {
         for (key, records) in &self.keys {
             match search(&Machine, records, Limits::default()) {
@@ -91,7 +91,7 @@ fn key_of(operation: &Operation) -> u32 {
     }
 }
 
-/// The specification of one key: the state machine itself, without servers.
+/// The sequential specification for the linearizability check: an unreplicated key-value store.
 struct Machine;
 
 impl Specification for Machine {

@@ -7,37 +7,37 @@ use bisim::protocol::{Effect, Effects, Event, NodeId, Taken, WriteId};
 use super::{Micros, Simulated};
 use crate::cluster::{Checked, Machines, NodeMutation, Reaction, Scene, handle, write};
 
-/// A write that is not durable yet, with all that waits for it.
+/// A write that is not durable yet, with the messages and replies that wait for it.
 pub(super) struct Pending<P: Checked> {
     pub(super) id: WriteId,
     pub(super) record: P::Record,
-    /// True if the node does not wait for it.
+    /// Whether this is a background write, which the node does not wait for.
     pub(super) behind: bool,
     pub(super) waiting: Vec<Effect<P>>,
 }
 
-/// The time at which a timer runs out, if it runs. It is set again far more often than it runs out.
-/// Then it keeps its place in the queue, and the queue notices later that it has more time.
+/// A timer's deadline, which is `None` once it is cancelled. Timers are re-armed far more often
+/// than they fire, so a later deadline keeps the queued event, which then reschedules itself.
 pub(super) struct Alarm {
     pub(super) due: Option<Micros>,
-    /// The time at which the queue next looks at it.
+    /// The time of the queued event that next checks this timer.
     pub(super) looked_at: Micros,
 }
 
-/// A machine: the state that a crash takes, and the state that it leaves.
+/// A simulated machine: a node's volatile state and timers, and the disk that survives a crash.
 pub(super) struct Host<P: Checked> {
-    /// The node, while it runs.
+    /// The node's state in memory, or `None` while it is crashed.
     pub(super) node: Option<P>,
     pub(super) disk: P::Durable,
     /// The writes that are not durable yet, oldest first.
     pub(super) pending: VecDeque<Pending<P>>,
-    /// The timers that run, and those that were stopped and still are in the queue.
+    /// The armed timers, and the cancelled ones that still have an event in the queue.
     pub(super) timers: BTreeMap<P::Timer, Alarm>,
-    /// The number of starts. An event that was meant for an earlier life is void.
+    /// The number of starts and crashes so far. Events scheduled with an older value are ignored.
     pub(super) life: u64,
-    /// Until when the process does not run, although the machine does.
+    /// The time until which the node's process is paused.
     pub(super) paused_until: u64,
-    /// The end of its last computation. That is a pause in which requests wait.
+    /// The time at which the node's latest computation ends. Requests are queued until then.
     pub(super) busy_until: u64,
     /// The time at which the disk will have done all its writes.
     pub(super) disk_free_at: u64,
@@ -45,9 +45,9 @@ pub(super) struct Host<P: Checked> {
     pub(super) write_delay: Micros,
     /// The number of further writes that are exempt from `write_delay`.
     pub(super) undelayed_writes: u64,
-    /// The speed of its clock, in thousandths.
+    /// The clock drift: the factor by which timer durations are scaled, in thousandths.
     pub(super) clock: u64,
-    /// The messages to it that the network holds back, each with its sender.
+    /// The messages to this node that are stored for late delivery, by slot, with their senders.
     pub(super) held: BTreeMap<u64, (NodeId, P::Message)>,
     buffer: Effects<P, Vec<Taken<P::Step>>>,
 }
@@ -71,7 +71,7 @@ impl<P: Checked> Host<P> {
         }
     }
 
-    /// The machine starts with this node, which is then to be given [`Event::Recover`].
+    /// Starts `node` on this machine. Returns the [`Event::Recover`] that it must handle first.
     pub(super) fn start(&mut self, node: P) -> Event<P> {
         self.node = Some(node);
         self.life += 1;
@@ -80,8 +80,8 @@ impl<P: Checked> Host<P> {
         Event::Recover(self.disk.clone())
     }
 
-    /// Everything but the disk is lost. Of the writes under way, the first `kept` still make it.
-    /// Returns how many do not.
+    /// Crashes the machine, which loses everything but its disk. The first `kept` pending writes
+    /// still become durable. Returns the number of lost writes.
     pub(super) fn crash(&mut self, kept: usize, mutation: Option<&NodeMutation<P>>) -> usize {
         let kept: Vec<_> = self.pending.iter().take(kept).map(|pending| pending.id).collect();
         for id in kept {
@@ -94,8 +94,8 @@ impl<P: Checked> Host<P> {
         std::mem::take(&mut self.pending).len()
     }
 
-    /// A write becomes durable, and with it all before it. Returns the effects that waited for
-    /// them, and the last record.
+    /// Makes all writes up to `last` durable. Returns the effects that waited for them and the last
+    /// record, or `None` if no such write is pending.
     pub(super) fn write(
         &mut self,
         last: WriteId,
@@ -111,7 +111,7 @@ impl<P: Checked> Host<P> {
         Some((waited, written?))
     }
 
-    /// The link to a node is gone, and with it the messages that wait for a write.
+    /// Drops the messages to `peer` that wait for a write. Called when the link to `peer` breaks.
     pub(super) fn forget_messages_to(&mut self, peer: NodeId) {
         let stays = |effect: &Effect<P>| !matches!(effect, Effect::Send { to, .. } if *to == peer);
         self.pending.iter_mut().for_each(|pending| pending.waiting.retain(stays));
@@ -138,7 +138,7 @@ impl<P: Checked> Host<P> {
         all
     }
 
-    /// The write that something waits for, while it is not durable.
+    /// Returns the effects that wait for the write `after`, or `None` if it is not pending.
     pub(super) fn waiting(&mut self, after: Option<WriteId>) -> Option<&mut Vec<Effect<P>>> {
         let after = after?;
         let pending = self.pending.iter_mut().find(|pending| pending.id == after);
@@ -152,7 +152,7 @@ impl<P: Checked> Machines<P> for Vec<Host<P>> {
     }
 }
 
-/// Returns the scene of an event or a crash at a node, if the node runs.
+/// Returns the checks' view of `event` (`None` for a crash) at `node`, unless that node is down.
 pub(super) fn scene<'a, P: Checked>(
     hosts: &'a Vec<Host<P>>,
     node: usize,

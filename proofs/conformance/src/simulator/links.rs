@@ -1,5 +1,5 @@
-//! Links in the world of a simulation. A lost message only comes later, for a link sends it again;
-//! when nothing gets through any more, the link breaks.
+//! Simulated TCP-like links. A link retransmits a lost message, so loss only delays it. A partition
+//! breaks the link.
 
 use std::ops::RangeInclusive;
 
@@ -11,9 +11,9 @@ use super::{Micros, Simulated};
 use crate::cluster::{Envelope, Network as _, OnLink};
 
 impl<S: Simulated> World<S> {
-    /// A message comes so much later if it has to be sent again.
+    /// The delay of a message that is lost and retransmitted.
     const AGAIN: Micros = 200_000;
-    /// A node notices after so long that nothing gets through.
+    /// The time that a node takes to notice a broken link.
     const NOTICED: RangeInclusive<Micros> = 20_000..=300_000;
 
     /// Sends a message over the link between two nodes.
@@ -32,7 +32,7 @@ impl<S: Simulated> World<S> {
         self.schedule_on_link(from, to, delay);
     }
 
-    /// Something arrives on a link, behind all that was sent before.
+    /// Schedules an arrival on a link after `delay`, but not before the link's earlier arrivals.
     fn schedule_on_link(&mut self, from: NodeId, to: NodeId, delay: Micros) {
         let last = self.links.last.entry((from, to)).or_default();
         *last = (*last).max(self.now + delay);
@@ -51,7 +51,7 @@ impl<S: Simulated> World<S> {
         }
     }
 
-    /// A node breaks its link to another one.
+    /// Closes the link between `by` and `peer`. `peer` notices this after a delay.
     pub(super) fn end_link(&mut self, by: NodeId, peer: NodeId) {
         self.hosts[by.0 as usize].forget_messages_to(peer);
         self.links.links.end_link(by, peer);
@@ -60,7 +60,7 @@ impl<S: Simulated> World<S> {
         self.schedule_on_link(by, peer, noticed);
     }
 
-    /// Breaks every link over which nothing gets through.
+    /// Breaks every link that a partition blocks in either direction.
     pub(super) fn break_cut_links(&mut self) {
         let nodes = self.hosts.len() as u32;
         let pairs =
@@ -72,7 +72,7 @@ impl<S: Simulated> World<S> {
         }
     }
 
-    /// The next message on a link arrives, or the node is told that the link is broken.
+    /// Delivers the next item on a link to `to`: a message, or the notice that the link is broken.
     pub(super) fn comes_on_link(&mut self, from: NodeId, to: NodeId) -> Result<(), String> {
         let node = to.0 as usize;
         if self.hosts[node].node.is_some() && self.defers(node) {

@@ -1,4 +1,4 @@
-//! Clusters whose users sit at the nodes: clients with their servers, and nodes that gossip.
+//! Simulated clusters in which each user runs on a node, such as a store client or a gossip peer.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -142,9 +142,8 @@ impl<L: Local> Simulated for L {
     }
 }
 
-/// The seat of a user at a node.
+/// The state of one user: its pending request, and the number of replies that it has received.
 struct Seat<L: Local> {
-    /// The request that its user waits for.
     asked: Option<Request<L>>,
     served: u64,
 }
@@ -181,7 +180,7 @@ impl<L: Local> Workload<L::Node> for Users<L> {
     fn reply(&mut self, from: NodeId, reply: Reply<L>) -> Option<usize> {
         let user = from.0 as usize;
         let Seat { asked, served } = self.all.get_mut(user)?;
-        // A client may also speak unasked: it has lost its lease.
+        // Ignore a reply without a pending request, such as the notice that a lease was lost.
         self.answers.push((asked.take()?, reply));
         *served += 1;
         Some(user)
@@ -195,7 +194,7 @@ impl<L: Local> Workload<L::Node> for Users<L> {
 /// The invariants of a [`Local`] cluster: valid changes of disks, and mutual exclusion.
 pub struct Watch<L: Local> {
     disks: BTreeMap<NodeId, Durable<L>>,
-    /// Each holder comes with the end of its last pause.
+    /// The lock or task that each node believes it holds, and the end of that node's last pause.
     holders: BTreeMap<NodeId, (String, Micros)>,
     taken: u64,
     from_sleepers: u64,
@@ -228,7 +227,7 @@ impl<L: Local> Invariants<L::Node> for Watch<L> {
             self.taken += 1;
             self.from_sleepers += u64::from(holders.clone().count() > 1);
         }
-        // A client that wakes up first looks at its timers.
+        // Paused holders do not count: a client handles its expired timers as soon as it resumes.
         let awake = holders.filter(|(_, (_, paused_until))| *paused_until < view.now);
         let awake: Vec<_> = awake.map(|(id, _)| id.to_string()).collect();
         match awake.len() {

@@ -291,8 +291,8 @@ pub fn simulate<S: Simulated>(
     simulate_for::<S>("", simulation, mutation, interrupt)
 }
 
-/// Runs [`simulate`]. A run goes on without its observer if that reports another violation than the
-/// `wanted` one: an observer often sees the cause of a failure long before the harm.
+/// Runs [`simulate`], but drops a run's observer if it reports a violation that does not contain
+/// `wanted`. An observer often detects a bug's cause long before the wanted check can fail.
 fn simulate_for<S: Simulated>(
     wanted: &'static str,
     simulation: &Simulation,
@@ -329,7 +329,7 @@ fn simulate_for<S: Simulated>(
             *summary.counts.entry(name).or_default() += count;
         }
         if ran.failed.is_some() {
-            // The same again, event for event, and this time written down.
+            // Repeat the failed run with the same seed, this time with a transcript.
             let again = run(seed, simulation.lines);
             summary.failed = again.failed.or(ran.failed);
             break;

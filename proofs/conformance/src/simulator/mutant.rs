@@ -7,7 +7,7 @@ use crate::cluster::NodeMutation;
 use crate::evidence::{BugOptions, Evidence, Fate, Mutant, Seeded, stale};
 use crate::report::{Replayed, TraceError, TraceFile};
 
-/// The seeds within which a bug must show, and the nodes of each cluster.
+/// The simulation that must kill each mutant: 2,000 seeds on clusters of the default size.
 const SEEDS: Simulation = Simulation::of(0, 2_000, Simulation::NODES);
 
 struct Broken<S: Simulated>(NodeMutation<S::Node>, &'static str, PhantomData<fn() -> S>);
@@ -27,7 +27,7 @@ impl<S: Simulated + 'static> Seeded for Broken<S> {
     }
 
     fn run(&self, _slug: &'static str, options: &BugOptions) -> Fate {
-        // A seed that fails another check first says nothing about this one.
+        // If a seed fails a check other than the expected one, continue with the next seed.
         let from = |first| {
             let rest = Simulation { first, seeds: SEEDS.seeds - first, lines: 0, ..SEEDS };
             simulate_for::<S>(self.1, &rest, Some(self.0), &options.interrupt).failed

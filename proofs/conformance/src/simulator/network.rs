@@ -7,29 +7,29 @@ use bisim::protocol::{NodeId, Protocol};
 use super::{Micros, Rng};
 use crate::cluster::{Checked, Links};
 
-/// The state of the network.
+/// The current fault rates, delays and partitions of the simulated network.
 pub(super) struct Network {
-    /// Of a thousand messages, so many are lost,
+    /// The number of messages in 1,000 that are lost.
     pub(super) loss: u64,
-    /// so many arrive twice,
+    /// The number of messages in 1,000 that arrive twice.
     pub(super) duplicates: u64,
-    /// and so many are much later than the others, which overtake them.
+    /// The number of messages in 1,000 that get a long delay, so that others overtake them.
     pub(super) stragglers: u64,
-    /// The stragglers of a calm network.
+    /// The value of `stragglers` while no fault is injected.
     usual: u64,
-    /// The usual time in flight.
+    /// The range of an ordinary message's delay.
     pub(super) delay: std::ops::RangeInclusive<Micros>,
     /// For each node, the nodes that it cannot reach, one bit each.
     pub(super) cut: Vec<u64>,
 }
 
 impl Network {
-    /// A message is on its way for so long,
+    /// The default range of an ordinary message's delay.
     const DELAY: std::ops::RangeInclusive<Micros> = 500..=5_000;
-    /// and a straggler for so long.
+    /// The range of a much delayed message's delay.
     const LATE: std::ops::RangeInclusive<Micros> = 10_000..=400_000;
 
-    /// All nodes reach each other.
+    /// Creates a fully connected network in which `usual` messages in 1,000 get a long delay.
     pub(super) fn new(nodes: u32, usual: u64) -> Self {
         let mut network = Self {
             loss: 0,
@@ -43,17 +43,17 @@ impl Network {
         network
     }
 
-    /// As it is on a good day.
+    /// Resets the rates of loss, duplication and long delays to their fault-free values.
     pub(super) fn calm(&mut self) {
         (self.loss, self.duplicates, self.stragglers) = (0, 0, self.usual);
     }
 
-    /// All nodes reach each other again.
+    /// Ends all partitions.
     pub(super) fn heal(&mut self) {
         self.cut.fill(0);
     }
 
-    /// None of `from` reaches any of `to` any more.
+    /// Blocks the messages from the nodes in the bit mask `from` to those in the bit mask `to`.
     pub(super) fn cut(&mut self, from: u64, to: u64) {
         for (node, cut) in self.cut.iter_mut().enumerate() {
             if from >> node & 1 == 1 {
@@ -73,7 +73,7 @@ impl Network {
         self.reaches(one, other) && self.reaches(other, one)
     }
 
-    /// The delays of the copies of a message: none if it is lost.
+    /// Draws a delay for each copy of a message: none if it is lost, and two if it is duplicated.
     pub(super) fn delays(&self, rng: &mut Rng) -> Delays {
         let mut delays = [None; 2];
         if rng.permille(self.loss) {
@@ -88,7 +88,7 @@ impl Network {
     }
 }
 
-/// The delay of each copy of a message, and whether the copy is a straggler.
+/// The delay of each copy of a message, and whether that delay is an unusually long one.
 pub(super) type Delays = [Option<(Micros, bool)>; 2];
 
 /// The links, with the time at which the last message on each will have arrived.

@@ -75,7 +75,7 @@ impl Failed {
     }
 }
 
-/// One run.
+/// The result of simulating one seed.
 pub(crate) struct Run {
     pub(super) hash: u64,
     pub(super) end: Micros,

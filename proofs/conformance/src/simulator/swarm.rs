@@ -3,7 +3,7 @@
 
 use super::{Micros, Rng};
 
-/// The faults that can begin at a time.
+/// The kinds of faults that apply to every protocol.
 const FAULTS: [Fault; 8] = [
     Fault::Crash,
     Fault::CrashAll,
@@ -21,25 +21,25 @@ pub(super) enum Fault {
     Crash,
     /// All nodes crash at once: the power fails.
     CrashAll,
-    /// The network falls apart into two halves.
+    /// The network splits into two groups of nodes that cannot reach each other.
     Partition,
     /// Some nodes can no longer reach the others, which still reach them.
     OneWay,
-    /// A process stands still.
+    /// A node's process pauses, and resumes later.
     Pause,
-    /// The network loses, doubles and delays much.
+    /// The network loses, duplicates and delays messages at a high rate.
     Storm,
-    /// A disk takes long.
+    /// A disk stalls briefly, which delays its writes.
     SlowDisk,
     /// A disk is full. Its writes wait until there is room.
     FullDisk,
     /// A timer fires early.
     Timeout,
-    /// The busiest node, which is probably a leader, is muted.
+    /// The busiest node, which is probably the leader, can no longer reach most of its peers.
     Depose,
 }
 
-/// The kinds and rates of the faults in the first phase.
+/// The kinds and rates of the faults that one run injects.
 pub(super) struct Swarm {
     /// The kinds of faults; a kind that is listed twice is twice as likely.
     pub(super) faults: Vec<Fault>,
@@ -52,15 +52,15 @@ pub(super) struct Swarm {
     pub(super) slowness: Vec<u64>,
     /// The factor by which each node's timers are shorter than usual.
     pub(super) haste: Vec<u64>,
-    /// True if a storm lasts until the first phase ends.
+    /// Whether a `Fault::Storm`, once injected, lasts until the fault phase ends.
     pub(super) stormy: bool,
     /// The chance that the network keeps a copy of a message for later, in thousandths.
     pub(super) holds: u64,
-    /// For each situation, the chance that a fault follows it, in thousandths.
+    /// For each critical situation, the chance in 1,000 that a fault hits the node that reaches it.
     pub(super) aims: Vec<u64>,
-    /// For each situation, the chance that its node is muted, in thousandths.
+    /// For each critical situation, the chance in 1,000 that its node's messages are then cut off.
     pub(super) mutes: Vec<u64>,
-    /// The number of each node's events since a leader was last deposed.
+    /// The number of events at each node since the last call of `take_busiest`.
     pub(super) events: Vec<u64>,
     /// The nodes that get only some of their messages, late and in any order; one bit each.
     pub(super) laggards: u64,
@@ -106,14 +106,14 @@ impl Swarm {
         busiest.unwrap_or_default()
     }
 
-    /// Ends the faults that last for a whole run.
+    /// Restores the normal speed of all disks and timers.
     pub(super) fn calm(&mut self) {
         self.slowness.fill(1);
         self.haste.fill(1);
     }
 
-    /// Aims at many short reigns whose messages reach few nodes. Other faults become rare, because
-    /// each reign needs a majority.
+    /// Tunes the faults to cause many short terms, whose leaders reach few nodes. Other faults
+    /// become rare, because each election needs a majority.
     fn churn(&mut self, rng: &mut Rng, nodes: u32) {
         (self.interval, self.duration, self.stormy) = (200_000, 200_000, false);
         self.faults.extend(std::iter::repeat_n(Fault::Depose, 30));

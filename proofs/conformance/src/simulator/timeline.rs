@@ -10,7 +10,7 @@ use serde::Serialize;
 use super::{FAULTY, Micros, Simulate, Simulation, Summary};
 
 thread_local! {
-    /// The time line that this thread records. A [`Simulate`] has no argument or result for it.
+    /// The timeline being recorded. It is thread-local because a [`Simulate`] cannot pass it.
     pub(super) static RECORDING: RefCell<Option<Timeline>> = const { RefCell::new(None) };
 }
 
@@ -24,7 +24,7 @@ pub struct Sketch {
     pub(crate) decided: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     log: Option<Tail>,
-    /// The number of its configuration, and the members in words.
+    /// The number of the node's configuration, and its members as text.
     #[serde(skip)]
     pub(crate) members: Option<(u64, String)>,
 }
@@ -37,7 +37,7 @@ struct Tail {
 }
 
 impl Sketch {
-    /// The most entries of a log that it keeps.
+    /// The maximum number of log entries in a summary.
     const ENTRIES: usize = 16;
 
     /// Creates a summary that shows only the node's `role`, such as "learner".
@@ -55,7 +55,7 @@ impl Sketch {
         Self { role, term: Some(term), decided: Some(decided), log, members: None }
     }
 
-    /// Adds to the indices of the log.
+    /// Adds `base` to the log's indices, for a log that begins after an earlier configuration.
     pub(crate) fn shift_log(&mut self, base: u64) {
         self.log.iter_mut().for_each(|log| log.discarded += base);
     }
@@ -71,7 +71,7 @@ pub struct Timeline {
     roles: Vec<Vec<(Micros, &'static str, Option<Term>)>>,
     /// Each change of the network: for each node, the nodes that it cannot reach, one bit each.
     cuts: Vec<(Micros, Vec<u64>)>,
-    /// The beginning of each configuration, and its members.
+    /// The start time and the members of each configuration, by its number.
     members: BTreeMap<u64, (Micros, String)>,
     /// The greatest decided index and the number of answers at the end of each interval.
     progress: Vec<(Micros, u64, u64)>,
@@ -83,9 +83,9 @@ pub struct Timeline {
 }
 
 impl Timeline {
-    /// The resolution of the progress.
+    /// The length of the time interval that one entry of `progress` covers.
     const INTERVAL: Micros = 100_000;
-    /// The resolution of the network's changes.
+    /// The time within which consecutive network changes are merged into one entry of `cuts`.
     const BRIEF: Micros = 10_000;
 
     /// Runs only the first seed of the simulation `of`, and returns its summary and its timeline.
@@ -110,7 +110,7 @@ impl Timeline {
         Self { healed: FAULTY, interval: Self::INTERVAL, roles, nodes, ..Self::default() }
     }
 
-    /// Keeps the nodes as they are now, for a transcript of this length.
+    /// Saves the current summaries of all nodes. Keeps only the last `lines` such states.
     pub(super) fn keep_state(&mut self, lines: usize) {
         self.states.push_back(self.nodes.clone());
         self.states.drain(..self.states.len().saturating_sub(lines));

@@ -8,7 +8,7 @@ use super::hardware::{Hardware, duration};
 use super::world::World;
 
 impl<S: Simulated> World<S> {
-    /// Hands a message to the network once its bytes have left.
+    /// Sends a message after the transmission time that its size and the link's bandwidth imply.
     pub(super) fn transmit(
         &mut self,
         from: NodeId,
@@ -19,7 +19,7 @@ impl<S: Simulated> World<S> {
             self.send(from, to, message);
             return Ok(());
         };
-        // A message for a broken link must not reach the next one.
+        // Drop the message if its link is broken, or else it could arrive on the next connection.
         if !self.links.links.is_unaware(from, to) {
             let wire = self.wires.0.entry((from, to)).or_default();
             let (waits, epoch) = (wire.free_at.saturating_sub(self.now), wire.epoch);
@@ -36,7 +36,7 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// Checks and counts a message. Returns its size and the bandwidth, if its link has one.
+    /// Checks and records a message's size. Returns it with the link's bandwidth, if limited.
     fn measure(
         &mut self,
         from: NodeId,
@@ -54,7 +54,7 @@ impl<S: Simulated> World<S> {
         Ok(rate.or(hardware.link).map(|rate| (size, rate)))
     }
 
-    /// Checks the bytes that a node holds.
+    /// Checks the memory use of `node` against `Hardware::max_held`, and records the peak.
     pub(super) fn weigh(&mut self, node: usize) -> Result<(), String> {
         if let Some(Hardware { max_held: Some(max), held_bytes, .. }) = self.hardware
             && let Some(held) = self.hosts[node].node.as_ref().map(held_bytes)

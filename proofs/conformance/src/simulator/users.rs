@@ -1,4 +1,4 @@
-//! The users in the world of a simulation: they ask nodes, and wait for the replies.
+//! Simulated users, which send requests to nodes, wait for the replies, and retry.
 
 use bisim::protocol::{Event, NodeId, Protocol};
 
@@ -7,19 +7,19 @@ use super::world::World;
 use super::{Micros, Simulated, Workload};
 
 impl<S: Simulated> World<S> {
-    /// The time between two requests of a user.
+    /// The time between a reply and the user's next request.
     const THINK: std::ops::RangeInclusive<Micros> = 1_000..=40_000;
-    /// The time after which a user without an answer asks again.
+    /// The timeout after which a user retries its request.
     const RETRY: std::ops::RangeInclusive<Micros> = 50_000..=300_000;
 
-    /// Returns whether a user sits at a node.
+    /// Returns whether a local user runs on `node`.
     pub(super) fn has_user(&self, node: usize) -> bool {
         S::Workload::LOCAL && node < self.users.len()
     }
 
-    /// A user asks a node. If it has waited in vain, it asks another one.
+    /// Picks a node for `user`, sends its request (a retry if `again`), and schedules a timeout.
     pub(super) fn asks(&mut self, user: usize, turn: u64, again: bool) -> Result<(), String> {
-        // When all have been served in the second phase, no user asks for more.
+        // Ignore an outdated event, and start no new request once the cluster has recovered.
         if self.users[user].turn != turn || (!again && self.served.is_some()) {
             return Ok(());
         }
@@ -39,7 +39,7 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// A user sends its request.
+    /// Sends the next request of `user` to its target node: directly if local, or over the network.
     fn sends(&mut self, user: usize, again: bool) -> Result<(), String> {
         let node = self.users[user].target;
         let local = self.hosts.get(node).filter(|_| S::Workload::LOCAL);
@@ -59,7 +59,7 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// A request reaches a node.
+    /// Delivers a request to `node`. If that is paused or down, delays or drops the request.
     pub(super) fn requests(
         &mut self,
         node: usize,
@@ -75,8 +75,8 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// A reply reaches its user, who goes on if it waited for it. A user who is refused asks the
-    /// leader.
+    /// Delivers a reply to its user. A redirected user resends its request to the leader, and a
+    /// user whose request has completed schedules the next.
     pub(super) fn answers(
         &mut self,
         from: usize,
@@ -94,7 +94,7 @@ impl<S: Simulated> World<S> {
         Ok(())
     }
 
-    /// A user will soon ask for the next thing.
+    /// Schedules the next request of `user` after a random think time.
     pub(super) fn thinks(&mut self, user: usize) {
         let (think, turn) = (self.rng.within(Self::THINK), self.users[user].turn);
         self.schedule(think, What::Asks { user, turn, again: false });

@@ -1,4 +1,4 @@
-//! The world of a simulation: its events, in the order of their times.
+//! The state of one simulated run, and the loop that processes its events in time order.
 
 use std::cmp::Reverse;
 use std::collections::binary_heap::PeekMut;
@@ -34,24 +34,22 @@ const FAULT_COUNTS: [&str; 8] = [
 const MESSAGE_COUNTS: [&str; 4] =
     ["messages cut off", "messages lost", "messages doubled", "messages much delayed"];
 
-/// A user of the cluster.
 pub(super) struct User {
-    /// The node that the user asks next.
+    /// The node that gets the user's next request.
     pub(super) target: usize,
-    /// The number of answers and crashes so far: what was meant for an earlier turn is void.
+    /// The number of replies and crashes so far. Events scheduled with an older value are ignored.
     pub(super) turn: u64,
-    /// The number of answers.
+    /// The number of this user's requests that have completed.
     pub(super) served: u64,
 }
 
 impl User {
-    /// A user who first asks this node.
     fn at(target: usize) -> Self {
         Self { target, turn: 0, served: 0 }
     }
 }
 
-/// Everything there is.
+/// The whole state of one simulated run: nodes, network, users, checks and event queue.
 pub(super) struct World<S: Simulated> {
     seed: u64,
     patience: Micros,
@@ -81,18 +79,18 @@ pub(super) struct World<S: Simulated> {
     pub(super) reached: Vec<bool>,
     pub(super) mutation: Option<NodeMutation<S::Node>>,
     counts: BTreeMap<&'static str, u64>,
-    /// True if events are hashed, which reads their payloads.
+    /// Whether each event, including its payload, is added to `hash`.
     pub(super) hashes: bool,
     pub(super) hash: u64,
-    /// The time at which the second phase began, and the nodes that were healed.
+    /// The time at which the recovery phase began, and the nodes that were healed.
     pub(super) healed: Option<(Micros, Vec<usize>)>,
-    /// The users who must be served again, with the number of their answers at that time.
+    /// The users that need a reply in the recovery phase, each with its reply count at the start.
     pub(super) unserved: Vec<(usize, u64)>,
-    /// The time at which all of them had been served again.
+    /// The time by which every user in `unserved` had received a new reply.
     pub(super) served: Option<Micros>,
     pub(super) timeline: Option<Timeline>,
     pub(super) transcript: VecDeque<Moment>,
-    /// The number of lines that are kept.
+    /// The maximum number of events in `transcript`.
     pub(super) lines: usize,
 }
 
@@ -110,10 +108,10 @@ impl<S: Simulated> World<S> {
         Self { seed, mutation, timeline, lines, ..world }
     }
 
-    /// Creates the world of a cluster without a bug, and without a transcript.
+    /// Creates a run of the cluster `subject`, without a seeded bug or a transcript.
     pub(super) fn of(mut subject: S, mut rng: Rng, simulation: &Simulation) -> Self {
         let nodes = simulation.nodes + subject.spares(simulation.healed);
-        // Clocks are up to a tenth faster or slower than the time.
+        // Each node's clock runs up to 10% faster or slower than virtual time.
         let hosts = (0..nodes).map(|_| Host::new(rng.within(900..=1100))).collect();
         let (workload, invariants) = (subject.workload(nodes), subject.invariants());
         let user = |user| {
@@ -160,14 +158,14 @@ impl<S: Simulated> World<S> {
             let life = world.hosts[node].life;
             world.schedule(0, What::Restarts { node, life });
         }
-        // A local user begins when its node has started.
+        // Start only the users outside the cluster. `restart` starts a local user with its node.
         let outside = if S::Workload::LOCAL { 0 } else { world.users.len() };
         (0..outside).for_each(|user| world.thinks(user));
         world.schedule(SECOND, What::Fault);
         world
     }
 
-    /// Both phases. Returns whether the run came to its end: the user may interrupt it.
+    /// Runs the fault phase and the recovery phase. Returns `Ok(false)` if `interrupt` stops it.
     pub(super) fn run(&mut self, interrupt: &AtomicBool) -> Result<bool, String> {
         if self.users.is_empty() {
             return Err(NO_CLIENT.to_owned());
@@ -189,7 +187,7 @@ impl<S: Simulated> World<S> {
         Err("the simulation is stuck: no message is in flight and no timer runs".to_owned())
     }
 
-    /// Lets the next event happen, if it is due by `end`. Returns whether one was.
+    /// Processes the next event if it is due by the time `end`. Returns whether there was one.
     pub(super) fn step(&mut self, end: Micros) -> Result<bool, String> {
         let Some(next) = self.queue.peek_mut().filter(|next| next.0.at <= end).map(PeekMut::pop)
         else {
@@ -200,8 +198,8 @@ impl<S: Simulated> World<S> {
         self.happens(*next.0.what).map(|()| true)
     }
 
-    /// Returns whether the second phase is over: the users have been served, and a while later all
-    /// nodes agree.
+    /// Returns whether the recovery phase is over: every user has had a reply, and at least a
+    /// second later the healed nodes agree. Fails if that takes too long, or a check fails.
     fn settles(&mut self) -> Result<bool, String> {
         let Some((since, healed)) = &self.healed else { return Ok(false) };
         let Some(served) = self.served else {
@@ -236,7 +234,7 @@ impl<S: Simulated> World<S> {
             return Ok(false);
         }
         match self.invariants.settled(&nodes) {
-            // An election may have come in between, or a follower may be far behind.
+            // Give the nodes more time to agree: an election or a lagging follower can delay that.
             Err(_) if self.now < served + self.patience => return Ok(false),
             agreed => agreed?,
         }
@@ -244,7 +242,6 @@ impl<S: Simulated> World<S> {
         Ok(true)
     }
 
-    /// Ends the run and returns its result.
     pub(super) fn end(mut self, ended: Result<bool, String>) -> Run {
         RECORDING.set(self.timeline.take());
         for (name, count) in self.invariants.counts() {
@@ -285,7 +282,7 @@ impl<S: Simulated> World<S> {
         *self.counts.entry(name).or_default() += count;
     }
 
-    /// Something will happen so much later.
+    /// Schedules the event `what` for `later` microseconds from now.
     pub(super) fn schedule(&mut self, later: Micros, what: What<S::Node>) {
         self.scheduled += 1;
         let (at, order) = (self.now.saturating_add(later), self.scheduled);
@@ -343,21 +340,21 @@ impl<S: Simulated> World<S> {
             What::Strikes { node } if self.healed.is_none() => return self.strike(node),
             What::Heals if self.healed.is_none() => self.network.heal(),
             What::Calms if self.healed.is_none() && !self.swarm.stormy => self.network.calm(),
-            // The nodes may arm no timer any more. The run still ends when patience does.
+            // Keep one event queued, so that time advances to the deadline even if no timer runs.
             What::Fault => self.schedule(SECOND, What::Fault),
             What::Strikes { .. } | What::Heals | What::Calms => {}
         }
         Ok(())
     }
 
-    /// The queue looks at a timer. It fires if it is due.
+    /// Handles a timer's queued event: fires the timer if it is due, or reschedules the event.
     fn rings(&mut self, node: usize, timer: <S::Node as Protocol>::Timer) -> Result<(), String> {
         let host = &mut self.hosts[node];
         let Some(alarm) = host.timers.get_mut(&timer) else { return Ok(()) };
         if alarm.looked_at != self.now {
             return Ok(());
         }
-        // A timer that is due while the process stands still fires when it goes on.
+        // A timer that expires while the process is paused fires when the process resumes.
         let due = alarm.due.map(|due| due.max(host.paused_until));
         if let Some(due) = due.filter(|&due| due > self.now) {
             alarm.looked_at = due;
@@ -374,7 +371,7 @@ impl<S: Simulated> World<S> {
         self.hosts[node].paused_until > self.now
     }
 
-    /// A node starts, unless it runs.
+    /// Starts `node` from the state on its disk. Does nothing if it is running.
     pub(super) fn restart(&mut self, node: usize) -> Result<(), String> {
         if self.hosts[node].node.is_some() {
             return Ok(());

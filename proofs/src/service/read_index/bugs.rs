@@ -1,4 +1,4 @@
-//! Known bugs of reads.
+//! The seeded bugs of linearizable reads.
 
 use bisim::consensus::Term;
 use bisim::protocol::{Effect, Event, Taken};
@@ -41,8 +41,8 @@ fn sampled(bug: Code, check: Failure) -> Mutant {
     Schedules::<Members<ReadIndex>>::mutant(bug, check)
 }
 
-/// A leader that is ready, or one that is not, answers reads from its own state. The member gets a
-/// query that it refuses at once, and the answer replaces the refusal.
+/// Returns a bug in which a leader serves reads locally while `is_ready()` equals `IS_READY`. It
+/// swaps each query for an oversized one, and the resulting refusal for the leader's own state.
 fn reads_locally<const IS_READY: bool>() -> Code {
     let mut code = Code::on_event(|node, event| match event {
         Event::Request(Request::Read(id, _)) if node.leads() && node.is_ready() == IS_READY => {
@@ -62,14 +62,14 @@ fn reads_locally<const IS_READY: bool>() -> Code {
     code
 }
 
-/// Counts a node's confirmation in a leader's round, if there is one.
+/// Adds `node` to the nodes that have confirmed the current read round of `leader`, if any.
 fn confirm(state: &mut State, node: usize, leader: usize) {
     if let Some(round) = &mut state.nodes[leader].round {
         round.confirmed = round.confirmed.with(node);
     }
 }
 
-/// A node also confirms a leader's round if this condition holds of the two.
+/// Returns a model bug that also enables `Confirm(node, leader)` whenever `also` holds for them.
 fn confirming(also: fn(&ReadIndex, &State, usize, usize) -> bool) -> Model {
     Model::new(move |model, state, action| {
         let Action::Confirm(n, leader) = *action else { return None };
@@ -208,7 +208,7 @@ fn learner_confirms() -> Bug {
         ])
 }
 
-/// A leader also asks its learners to confirm a round, and they do.
+/// Injects a bug: a leader also asks its learners to confirm a read round, and they confirm it.
 fn asks_learners(
     node: &Node,
     event: &Event<Node>,
@@ -241,7 +241,7 @@ fn asks_learners(
     }
 }
 
-/// A leader counts a learner's confirmation as that of another voter.
+/// Injects a bug: a learner's confirmation reaches the leader as if a voter had sent it.
 fn as_a_voter(node: &Node, mut event: Event<Node>) -> Vec<Event<Node>> {
     let (me, members) = (each!(node, it => it.id()), &node.configuration().members);
     if let Event::Message { from, message } = &mut event

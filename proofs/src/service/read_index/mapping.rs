@@ -1,7 +1,12 @@
-//! The events of members as actions of the model `read-index`.
+//! The refinement mapping from the service's members to the model `read-index`.
 //!
-//! `Elect`, `Ready` and `Decide` come from the cores and their disks. So the sample also checks
-//! that each core keeps the rules of the abstract log.
+//! - The steps `Read`, `BeginRound`, `Confirm`, `EndRound` and `Answer` are the actions of the same
+//!   names. `Recover` is `Crash`.
+//! - The first `Apply` of an index by any member is `Decide`. Later ones and `Install` are `Learn`.
+//! - `Elect` and `Ready` are inferred from the consensus cores' states and durable promises, so the
+//!   check also tests that each core keeps the rules of the model's log.
+//!
+//! After each event, the member's applied index and configuration number must equal the model's.
 
 use std::collections::BTreeMap;
 
@@ -17,9 +22,9 @@ type Model<'a> = Follower<'a, ReadIndex>;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Memory {
-    /// The latest durable promise of each node.
+    /// The latest configuration and term that each node has promised on its disk.
     promised: BTreeMap<usize, Epoch>,
-    /// The latest round of each leader.
+    /// The id of each leader's latest round of leadership confirmation.
     rounds: BTreeMap<usize, Ticket>,
 }
 
@@ -28,7 +33,7 @@ impl Mapping for ReadIndex {
 
     const CLAIM: &'static str = "the members refine read-index";
     const CHANGES: u32 = 0;
-    // The model's leader applies an entry in the step in which it decides it.
+    // State machines must not lag: the model's leader decides and applies an entry in one step.
     const STALLS: bool = false;
 
     fn constants(params: Params) -> Params {
@@ -75,7 +80,7 @@ impl Memory {
                 self.rounds.insert(n, round);
                 Action::BeginRound(n)
             }
-            // The confirmation of a round that is over is a stutter.
+            // Map only confirmations of the leader's current round. Others are stuttering steps.
             Step::Confirm(leader, round)
                 if self.rounds.get(&(leader.0 as usize)) == Some(&round)
                     && model.state.nodes[leader.0 as usize].round.is_some() =>
@@ -89,7 +94,7 @@ impl Memory {
         model.take(action)
     }
 
-    /// Takes `Elect` when a member first acts as the leader of a term, and `Ready` likewise.
+    /// Takes the model's `Elect` for leader `n`, and `Ready` if `is_ready`, unless already taken.
     fn lead(&self, n: usize, term: u64, is_ready: bool, model: &mut Model<'_>) -> Option<()> {
         let (node, epoch) = (model.state.nodes[n], (model.state.configuration(n), term));
         // A sole voter leads at once, but is elected only when its own promise is durable.

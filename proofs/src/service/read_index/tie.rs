@@ -14,7 +14,7 @@ pub(super) fn theorem() -> Theorem {
     )
 }
 
-/// Numbers the epochs in their order. The number of terms is that of the shadow's sort.
+/// Returns the index of a configuration and term in the specification's ordered sort `epoch`.
 fn epoch(shadow: &Shadow<'_>, (configuration, term): Epoch) -> Result<usize, String> {
     let mut first = 0;
     while shadow.value("config_of", &[first])? < configuration {
@@ -23,7 +23,7 @@ fn epoch(shadow: &Shadow<'_>, (configuration, term): Epoch) -> Result<usize, Str
     Ok(first + term as usize)
 }
 
-/// Numbers the sets of nodes.
+/// Encodes a set of nodes as a bit mask, which is its index in the specification's sort `group`.
 fn group(nodes: SmallSet) -> usize {
     nodes.iter().map(|node| 1 << node).sum()
 }
@@ -132,7 +132,7 @@ impl Tie for ReadIndex {
         Ok(())
     }
 
-    /// There are many quorums and stops to choose from, and a round needs a leader that lasts.
+    /// Makes elections, stop entries and crashes rare, so that leaders last long enough to read.
     fn weight(_: &State, action: &Action) -> u64 {
         match action {
             Action::Elect(..) | Action::Decide(_, Some(_)) | Action::Crash(..) => 1,

@@ -1,4 +1,4 @@
-//! Known bugs of changes of members.
+//! The seeded bugs of membership changes.
 
 use bisim::protocol::Effect;
 use bisim::replica;
@@ -73,7 +73,8 @@ fn sampled(bug: Code, check: Failure) -> Mutant {
     Schedules::<Members<Reconfiguration>>::mutant(bug, check)
 }
 
-/// A node that has just applied the first stop goes on to the old log's next entry, if it `takes`.
+/// Returns a model bug: a node that has just applied the first stop entry also applies the old
+/// configuration's next entry, if `takes` accepts it.
 fn passing_the_stop(takes: fn(&Entry) -> bool) -> Mutation<Reconfiguration> {
     Mutation::new(move |_, state: &State, action| {
         let Action::Apply(n, 0) = *action else { return None };
@@ -85,8 +86,8 @@ fn passing_the_stop(takes: fn(&Entry) -> bool) -> Mutation<Reconfiguration> {
     })
 }
 
-/// Makes a member that applies a stop journal its old core's next entry as decided, if that is a
-/// stop or a command as asked. It applies the entry when it restarts.
+/// Returns a bug: a member that applies a stop entry also stores the old log's next entry as
+/// decided, and applies it on restart. That entry must be a stop if `IS_STOP`, or else a command.
 fn journals_past_the_stop<const IS_STOP: bool>() -> Code {
     Code::on_effects(|node, _, effects, steps| {
         let Some(next) = from_stop(node).nth(1) else { return };
@@ -107,7 +108,7 @@ fn is_stop(step: &Step<()>) -> bool {
     matches!(step, Step::Apply { entry: service::Entry::Stop(_), .. })
 }
 
-/// Returns a leader's answer to the command that follows its next entry, if that is a stop.
+/// Returns the reply that a leader would send if it applied the command after a pending stop entry.
 fn answer_after_stop(node: &Node) -> Option<Reply> {
     let mut pending = node.pending();
     stop(pending.next()?).filter(|_| node.leads())?;
@@ -164,7 +165,7 @@ fn hears_stopped_core() -> Bug {
         .harming("nodes agree on every index", &[])
 }
 
-/// In these actions, a voter counts as soon as it has applied the stop.
+/// Returns a model bug: the actions that `is_wrong` selects treat applied entries as stored.
 fn counting_memory(is_wrong: fn(&Action) -> bool) -> Mutation<Reconfiguration> {
     Mutation::new(move |model: &Reconfiguration, state, action| {
         let mut believed = is_wrong(action).then(|| state.clone())?;

@@ -1,7 +1,13 @@
-//! The events of members as actions of the model `reconfiguration`.
+//! The refinement mapping from the service's members to the model `reconfiguration`.
 //!
-//! An entry counts as decided when the first member applies it from its core. A member drops its
-//! core at the stop, so the model never hears of a later decision.
+//! - The step `Apply` is `Fetch` if a peer supplied the entry. Otherwise it is `Apply`, preceded by
+//!   `Decide` at the first member to apply the index. Entries after a stop entry are never mapped.
+//! - The step `Install` is `Install`, and a crash is `Crash`.
+//! - A durable write that raises the stored index is `Store`.
+//! - Receiving a `Fetch` message is `Serve`, and replying `Reconfigured` is `Announce`.
+//!
+//! After each event, the member's commands, applied index, configuration number, base index and
+//! voters must equal the model's, and the member must vote exactly if the model's node does.
 
 use bisim::consensus::Consensus as _;
 use bisim::protocol::Event;
@@ -20,7 +26,7 @@ use crate::shared::consensus::after;
 /// The model's command for a no-op.
 const NO_OP: u8 = 0;
 
-/// The check of [`is_separate`].
+/// The name under which a failure of [`is_separate`] is reported.
 pub(super) const SEPARATE: &str = "separate cores";
 
 impl Mapping for Reconfiguration {
@@ -76,15 +82,15 @@ impl Mapping for Reconfiguration {
     }
 }
 
-/// Checks the model's assumption that each configuration has a consensus of its own.
+/// Checks that a consensus message of another configuration does not affect the member's core.
 fn is_separate(turn: &Turn<'_>, member: &Node) -> Result<(), Mismatch> {
     let Some((before, (from, message))) = turn.before.node.as_ref().zip(turn.message()) else {
         return Ok(());
     };
     let own = before.configuration().number;
     let is_foreign = each!(message, it => matches!(it.body, Body::Core(of, _) if of != own));
-    // Any message shows that its sender is there, and the core may act on that. So the member is
-    // compared with a copy that gets a read index which it has not asked for.
+    // Any message shows that its sender is alive, which may affect the core. So compare with a copy
+    // of the member that gets a harmless message instead: a read index that it never requested.
     let is_same = || {
         let mut message = message.clone();
         each!(&mut message, it => it.body = Body::ReadIndex(Ticket::default(), 0));
@@ -97,8 +103,8 @@ fn is_separate(turn: &Turn<'_>, member: &Node) -> Result<(), Mismatch> {
     })
 }
 
-/// Checks that a slow leader begins a round as if it had applied all that its core has decided,
-/// which the model `read-index` assumes. After a stop it would lead no more.
+/// Checks that a leader's read index covers all decided entries, even unapplied ones, and that none
+/// of the unapplied ones is a stop entry. The model `read-index` assumes both.
 fn reads_decided(turn: &Turn<'_>, member: &Node, step: &Step<()>) -> Result<(), Mismatch> {
     let Step::BeginRound { index, .. } = *step else { return Ok(()) };
     let decided = each!(member, it => it.core().map_or(0, |core| it.base() + core.decided()));
@@ -110,7 +116,7 @@ fn reads_decided(turn: &Turn<'_>, member: &Node, step: &Step<()>) -> Result<(), 
     })
 }
 
-/// Checks that the member holds the entries for which its core's empty snapshot stands.
+/// Checks that the member has applied every entry that its consensus core has compacted away.
 fn holds_prefix(turn: &Turn<'_>, member: &Node) -> Result<(), Mismatch> {
     let floor = each!(member, it => it.core().map_or(0, |core| it.base() + core.snapshot().0));
     Mismatch::unless(floor <= member.applied(), "a member holds its core's prefix", || {
@@ -140,7 +146,7 @@ fn image(entry: &service::Entry) -> Entry {
     }
 }
 
-/// Returns the commands that reach the machine. Sessions outlive configurations, so each does once.
+/// Returns the commands that the state machine executes: `applied` without no-ops and duplicates.
 fn commands(applied: &[Entry]) -> Vec<u8> {
     let mut commands = Vec::with_capacity(applied.len());
     for entry in applied {

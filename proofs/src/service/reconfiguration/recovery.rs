@@ -1,4 +1,4 @@
-//! No dead state of shipped members, with each core and across changes of members.
+//! Checks that the service recovers once faults stop, with each core and across membership changes.
 
 use bisim::protocol::{Event, NodeId};
 use bisim::service::{Body, Membership, Request, RequestId, Role, Timer};
@@ -15,12 +15,11 @@ use crate::service::sampled::{Bounds, Code, Node, Wires, each};
 use crate::shared::consensus::recovery::{round, running};
 use crate::simulation::Rng;
 
-/// The check.
 pub(super) type Check = Recoveries<Services>;
 
 pub(super) struct Services;
 
-/// The command of the calm rounds, and its client.
+/// The command that the fault-free rounds must apply. It is also the id of its client.
 const NEW: u8 = u8::MAX;
 
 impl Recovers for Services {
@@ -120,7 +119,7 @@ fn majorities(bounds: &Bounds, nodes: &[Node]) -> Vec<Vec<NodeId>> {
     smallest.map(|group| group.iter().map(|id| NodeId(id as u32)).collect()).collect()
 }
 
-/// A round is one tick. The goal concerns the voters of the latest configuration in the group.
+/// Runs one fault-free tick. Returns whether the group's current voters have all applied `NEW`.
 fn applies_new_command(calm: &mut Calm<'_, Node>) -> bool {
     calm.fire_all(&Timer::Tick);
     round(calm, |timeout| Some(Timer::Core(timeout)), Node::leads, &call(NEW));

@@ -1,4 +1,4 @@
-//! The situations in which a change of members could break.
+//! The coverage goals of membership changes: the rare cases that random schedules must reach.
 
 use bisim::protocol::Event;
 use bisim::service::{Body, Entry, Request, Role};
@@ -64,7 +64,7 @@ pub(super) fn situations() -> Vec<Situation<Node>> {
     ]
 }
 
-/// Returns the entries of a member's core from its first stop on.
+/// Returns a member's unapplied log entries, starting at the first stop entry.
 pub(super) fn from_stop(node: &Node) -> impl Iterator<Item = &Entry> {
     node.pending().skip_while(|entry| stop(entry).is_none())
 }
@@ -73,7 +73,7 @@ fn number(node: &Node) -> u64 {
     node.configuration().number
 }
 
-/// Returns whether a member's last entry is a stop, and it has writes in flight.
+/// Returns whether a member's last applied entry is a stop entry, and it has pending writes.
 fn is_starting(at: &Scene<'_, Node>) -> bool {
     number(at.node) > 1 && at.unsynced > 0 && each!(at.node, it => it.applied() == it.base())
 }

@@ -81,7 +81,7 @@ impl Tie for Reconfiguration {
         served.iter().try_for_each(|&(i, entry)| shadow.has("served", &[i, element(self, entry)]))
     }
 
-    /// There are many stops to choose from, and a configuration needs its entries stored.
+    /// Makes the many possible stop entries rare, so that nodes get to apply and store entries.
     fn weight(_: &State, action: &Action) -> u64 {
         match action {
             Action::Decide(_, Entry::Stop(_)) | Action::Announce(_) => 1,
@@ -98,7 +98,7 @@ impl Tie for Reconfiguration {
     }
 }
 
-/// Numbers the entries: the commands first, and then the stops.
+/// Returns the index of `entry` in the specification's sort: commands first, then stop entries.
 fn element(model: &Reconfiguration, entry: Entry) -> usize {
     if let Entry::Command(command) = entry {
         return command.into();

@@ -14,33 +14,33 @@ use crate::cluster::{ClusterAction, kind_of};
 pub(crate) enum Action {
     /// The oldest write of each node becomes durable, and the next messages arrive.
     Exchange,
-    /// The nodes exchange messages until they are quiet.
+    /// `Exchange` repeats until nothing is left to deliver or write, up to a limit.
     Settle,
-    /// They settle, and then all tick.
+    /// After a `Settle`, every node's tick and heartbeat timers fire.
     Tick,
-    /// This node and the followers on its side of the partition give up their leader.
+    /// The followers on this node's side of the partition drop their leader, and it times out.
     Suspect(NodeId),
-    /// The actions above carry no message between these nodes and the others. Such messages wait.
+    /// These nodes are cut off from the others: `Exchange` holds back the messages between them.
     Partition(SmallSet),
     /// The partition ends.
     Heal,
-    /// A partition cuts the leaders off, and this node suspects them.
+    /// A partition cuts off all leaders, followed by a `Suspect` of this node.
     Depose(NodeId),
-    /// The network keeps a copy of each message under way, unless it has links.
+    /// The network saves a copy of each message in flight, unless it uses ordered links.
     Copy,
-    /// Those copies are under way again.
+    /// The messages that `Copy` has saved re-enter the network.
     Release,
-    /// This writer sends its command to a node.
+    /// The client with this number sends its command to the node.
     Call(NodeId, u8),
-    /// An operator asks a node for these voters. The others become learners, or are removed.
+    /// An operator asks `node` to change the voters. The rest become learners unless `removes`.
     Reconfigure { node: NodeId, voters: SmallSet, removes: bool },
-    /// An operator asks a node to hand over to this one.
+    /// An operator asks the first node to transfer its leadership to the second.
     Transfer(NodeId, NodeId),
-    /// The machine of this node takes no more steps, while its core goes on.
+    /// This node's state machine stops applying entries, while its consensus core keeps running.
     Stall(NodeId),
-    /// All machines run again, and each stalled node ticks.
+    /// All stalled state machines resume, and their nodes' tick timers fire.
     Resume,
-    /// One event.
+    /// A single event of the cluster, such as a delivery, a timeout or a crash.
     #[serde(untagged)]
     Event(ClusterAction<Node>),
 }
@@ -72,7 +72,7 @@ pub(super) const KINDS: &[(&str, u32)] = &[
     ("machines resumed", 5),
 ];
 
-/// The kinds of actions for a model without slow machines.
+/// `KINDS` without `Stall` and `Resume`, for a model whose state machines cannot lag.
 pub(super) const KINDS_WITHOUT_STALLS: &[(&str, u32)] = KINDS.split_at(KINDS.len() - 2).0;
 
 impl Action {

@@ -1,4 +1,4 @@
-//! The sampled clusters.
+//! The sizes and settings of the clusters that run on random schedules.
 
 use bisim::protocol::NodeId;
 use bisim::service::{Core, Member, Membership, Settings};
@@ -9,12 +9,12 @@ use super::node::List;
 use super::{Node, Of};
 use crate::cluster::{Cluster, scope};
 
-/// The clients that write, from 1. Each has one command: its own number.
+/// The number of writing clients. Their ids start at 1, and each sends its id as its only command.
 pub(crate) const WRITERS: u8 = 16;
-/// The clients that read at each node. Each has one read at a time, whose id is its number.
+/// The number of reading clients per node. Each has one read at a time, with its number as the id.
 pub(crate) const READERS: u32 = 2;
-/// The most steps of a machine in one event. No schedule needs so many, so the limit only ends the
-/// event of a member that would apply entries for ever.
+/// The maximum number of state machine steps in one event. No schedule reaches it, so it only stops
+/// a faulty member that would apply entries forever.
 pub(super) const STEPS: u32 = 1_000;
 
 scope! {
@@ -33,7 +33,8 @@ scope! {
 }
 
 impl Bounds {
-    /// Most clusters have three founders: the fewest that can depose a leader unnoticed.
+    /// Returns a strategy of random bounds. Most have three initial voters, the fewest that can
+    /// replace a leader without its knowledge.
     pub(super) fn any(least_changes: u32) -> impl Strategy<Value = Self> {
         const SIZES: [(u32, u32); 8] =
             [(2, 1), (3, 2), (3, 3), (3, 3), (3, 3), (4, 3), (4, 3), (5, 3)];

@@ -16,14 +16,14 @@ use crate::evidence::ConformOptions;
 use crate::refinement::{Mismatch, Refinement};
 use crate::sampling::Scheduled;
 
-/// The claim that shipped members refine the model `M`.
+/// The refinement check of a cluster of the service's members against the model `M`.
 pub(crate) struct Members<M> {
     bounds: Bounds,
     driver: Cluster<Node, Wires>,
     model: M,
 }
 
-/// A trace shows the model's state only.
+/// The joint state of the cluster and the model. Traces show only the model's state, `image`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(transparent)]
 pub(crate) struct State<S, A, K> {
@@ -42,7 +42,7 @@ pub(crate) struct State<S, A, K> {
 
 type StateOf<M> = State<<M as Model>::State, <M as Model>::Action, <M as Mapping>::Memory>;
 
-/// A model that takes the actions of a label as they are named.
+/// A model that runs in lockstep with the cluster, and records the actions that it takes.
 pub(crate) struct Follower<'a, M: Mapping> {
     pub(crate) spec: &'a M,
     pub(crate) state: M::State,
@@ -50,7 +50,7 @@ pub(crate) struct Follower<'a, M: Mapping> {
 }
 
 impl<M: Mapping> Follower<'_, M> {
-    /// Returns `None` if the action is disabled.
+    /// Records `action` and applies it to the model's state. Returns `None` if it is disabled.
     pub(crate) fn take(&mut self, action: M::Action) -> Option<()> {
         let next = self.spec.step(&self.state, &action);
         self.label.push(action);
@@ -160,7 +160,7 @@ impl<M: Mapping> NodeRefinement for Members<M> {
         &self.bounds
     }
 
-    /// Even one change of members is too deep for an exhaustive search.
+    /// Returns no bounds: even one membership change is too deep for an exhaustive search.
     fn bounds(_: &ConformOptions) -> Vec<Bounds> {
         Vec::new()
     }

@@ -1,8 +1,8 @@
-//! Shipped members on random schedules, in lockstep with a model.
+//! Runs the service's members on random schedules, in lockstep with a model.
 //!
-//! A member forgets old entries and old cores, so the model's state is no function of the
-//! cluster's. It runs beside the cluster instead: after each event it takes the actions that the
-//! event names, and the member's variables must then agree with it.
+//! A member discards old entries and old cores, so the model's state cannot be computed from the
+//! cluster's. The model runs alongside instead: after each event it takes the actions to which the
+//! event maps, and the member's variables must then equal the model's.
 
 mod action;
 mod bounds;
@@ -26,28 +26,28 @@ pub(super) use node::{Message, Node, Of, Record, each};
 pub(super) use turn::Turn;
 pub(super) use users::{ORDER, STALE};
 
-/// A bug of the code.
+/// A seeded bug in the implementation of a member.
 pub(super) type Code = NodeMutation<Node>;
 
-/// The check that a member's variables agree with the model's.
+/// The name of the check that a member's variables equal the model's.
 const STATE: &str = "state of a member";
 
-/// A model that members refine.
+/// A model, with the refinement mapping from the service's members to it.
 pub(crate) trait Mapping: Spec + Sized {
-    /// The facts about earlier events that the labels need.
+    /// The history that `follow` keeps in order to map later events to actions.
     type Memory: Plain + Eq + Default;
 
-    /// The claim in a few words.
+    /// The refinement claim, as reports print it.
     const CLAIM: &'static str;
-    /// Every sampled cluster allows so many changes of members, or more.
+    /// The lowest limit on membership changes that a sampled cluster may have.
     const CHANGES: u32;
-    /// True if the model allows a machine to fall behind its core. Some machines then stall.
+    /// Whether the model lets a state machine lag behind the log. If so, schedules stall some.
     const STALLS: bool;
 
-    /// Sets the constants that a cluster needs, besides `nodes` and `founders`.
+    /// Sets the model's parameters for a cluster. `params` already has `nodes` and `founders`.
     fn constants(params: Params) -> Params;
 
-    /// Takes the actions that an event names. Returns `None` if one is disabled.
+    /// Takes the model's actions to which the event `turn` maps. Returns `None` if one is disabled.
     fn follow(
         turn: &Turn<'_>,
         memory: &mut Self::Memory,
@@ -57,12 +57,12 @@ pub(crate) trait Mapping: Spec + Sized {
     /// Compares a member after an event with its node in the model.
     fn compare(&self, state: &Self::State, turn: &Turn<'_>, node: &Node) -> Result<(), Mismatch>;
 
-    /// The situations that a sample must reach.
+    /// Returns the coverage goals that the random schedules must reach.
     fn situations() -> Vec<Situation<Node>>;
 }
 
-/// Converts an index or a configuration's number. The models omit the entry that names the
-/// founders, and so count one less.
+/// Converts a member's log index or configuration number to the model's, which is one less. The
+/// models omit the first entry, which holds the initial membership.
 pub(super) fn counted(number: u64) -> usize {
     number.saturating_sub(1) as usize
 }
@@ -71,7 +71,7 @@ pub(super) fn voters(configuration: &Configuration) -> SmallSet {
     configuration.members.voters().map(|id| id.0 as usize).collect()
 }
 
-/// Returns the next voters, if an entry is a stop.
+/// Returns the voters of the next configuration, if `entry` is a stop entry.
 pub(super) fn stop(entry: &Entry) -> Option<SmallSet> {
     if let Entry::Stop(next) = entry { Some(voters(next)) } else { None }
 }

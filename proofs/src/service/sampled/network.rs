@@ -1,4 +1,4 @@
-//! The network that a core needs: links for Zab, and a bag for the others.
+//! The network of a sampled cluster: ordered links for Zab, and unordered delivery otherwise.
 
 use bisim::protocol::NodeId;
 use serde::{Deserialize, Serialize};
@@ -9,9 +9,9 @@ use crate::cluster::{Bag, Envelope, Links, Move, Network, NoSuchMessage, Shared}
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Wires {
     bag: Bag<Message>,
-    /// Duplicates that arrive much later.
+    /// Saved copies of messages, which `release` later puts back into `bag`.
     copies: Shared<Vec<Envelope<Message>>>,
-    /// If there are links, the bag stays empty.
+    /// The ordered links, if the protocol needs them. `bag` then stays empty.
     links: Option<Links<Message>>,
 }
 
@@ -31,7 +31,7 @@ impl Wires {
         std::mem::take(&mut self.copies).iter().for_each(|copy| self.bag.send(copy.clone()));
     }
 
-    /// Returns the messages, and the news of broken links, that can arrive next on open ways.
+    /// Returns the messages and broken-link notices that can arrive next where `is_open(from, to)`.
     pub(super) fn arrivals(&self, is_open: impl Fn(NodeId, NodeId) -> bool) -> Vec<Move<Message>> {
         let mut moves = Vec::new();
         self.links.iter().for_each(|links| links.offer(&mut moves));
@@ -46,7 +46,7 @@ impl Wires {
         moves
     }
 
-    /// Loses all that is under way between two nodes.
+    /// Drops all messages in flight between two nodes, and breaks their link if they have one.
     pub(super) fn cut(&mut self, one: NodeId, other: NodeId) {
         self.bag.keep_only(|it| ![(one, other), (other, one)].contains(&(it.from, it.to)));
         self.links.iter_mut().for_each(|links| links.break_link(one, other));

@@ -1,4 +1,4 @@
-//! The shipped member with any of the three cores, as one type: the checks are compiled once.
+//! One type for a service member on Raft, Zab or Multi-Paxos, so that the checks compile once.
 
 use bisim::consensus::{Consensus as _, Managed};
 use bisim::protocol::{Event, NodeId, Out, Protocol, WriteId};
@@ -8,7 +8,7 @@ use bisim::service::{
 };
 use serde::{Deserialize, Serialize};
 
-/// A value of one of the three cores.
+/// A value whose type depends on the consensus algorithm.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Of<R, Z, M> {
     Raft(R),
@@ -36,7 +36,7 @@ pub(crate) type Node = Of<Member<Raft, List>, Member<Zab, List>, Member<MultiPax
 pub(crate) type Message = Of<MessageOf<Raft>, MessageOf<Zab>, MessageOf<MultiPaxos>>;
 pub(crate) type Record = Of<RecordOf<Raft>, RecordOf<Zab>, RecordOf<MultiPaxos>>;
 
-/// A machine that lists its commands. Every answer is the whole list, so it hides no mistake.
+/// A state machine that lists its commands. Each reply is the whole list, so any divergence shows.
 #[derive(Clone, Default)]
 pub(crate) struct List(Bytes);
 
@@ -121,7 +121,7 @@ impl Record {
 }
 
 impl Protocol for Node {
-    /// Two of the journals stay empty.
+    /// One journal per consensus algorithm. A node writes only that of its own algorithm.
     type Durable = (JournalOf<Raft>, JournalOf<Zab>, JournalOf<MultiPaxos>);
     type Record = Record;
     type Message = Message;
@@ -214,7 +214,7 @@ impl<C: Core, O: Out<Node>> Out<Member<C, List>> for Lift<'_, C, O> {
     fn ignore(&mut self, _: service::Ignored<C::Ignored>) {}
 }
 
-/// Keeps the steps that the mappings read. Those of the cores have models of their own.
+/// Returns `step` if a refinement mapping reads it. Other models check the consensus cores' steps.
 fn of_layer<S>(step: Step<S>) -> Option<Step<()>> {
     Some(match step {
         Step::Apply { configuration, index, entry, donor } => {

@@ -3,8 +3,8 @@
 //! A journal then holds records of several configurations, and few schedules crash a member just
 //! when that matters. So a copy of the member restarts whenever all its writes are durable.
 //!
-//! A member that installs a snapshot also leaves records which that snapshot has overtaken. Even
-//! fewer schedules write those, so some copies restart from a journal to which they were added.
+//! Installing a snapshot can also leave obsolete records in a member's journal. Even fewer
+//! schedules cause that, so some copies restart from a journal to which such records were added.
 
 use std::sync::Arc;
 
@@ -17,17 +17,17 @@ use crate::checker::fingerprint;
 use crate::refinement::Mismatch;
 use crate::shared::consensus::after;
 
-/// A member would restart with another state than it has written.
+/// The name of the check that a restart recovers the state that the member has written.
 const RESTART: &str = "restart";
 
-/// Overtaken records are added after one record in this many.
+/// The restarts with added obsolete records are checked after one in `SAMPLE` records.
 const SAMPLE: u64 = 4;
 
 /// Restarts a copy of the member from its disk, if the event has completed its last write.
 pub(super) fn check(turn: &Turn<'_>) -> Result<(), Mismatch> {
     let Some((member, record)) = turn.node.zip(turn.durable()) else { return Ok(()) };
     let configuration = member.configuration();
-    // A single voter campaigns in the event in which it restarts.
+    // Skip a sole voter: it campaigns as it restarts, which changes its durable state.
     let is_alone = configuration.members.voters().count() == 1;
     if !turn.after.pending.is_empty() || configuration.number <= 1 || is_alone {
         return Ok(());
@@ -39,7 +39,7 @@ pub(super) fn check(turn: &Turn<'_>) -> Result<(), Mismatch> {
     };
     require(each!(&copy, it => it.fault().is_none()), "would find its journal damaged")?;
     require(copy.applied() >= each!(record, it => it.stored()), "would lack stored entries")?;
-    // The model judges a member that restarts with more entries than it had applied.
+    // A copy that is ahead of the member is not comparable. The refinement check covers that case.
     if copy.applied() > member.applied() {
         return Ok(());
     }
@@ -48,7 +48,7 @@ pub(super) fn check(turn: &Turn<'_>) -> Result<(), Mismatch> {
     if !each!(record, it => it.serial).is_multiple_of(SAMPLE) {
         return Ok(());
     }
-    // Each of these changes the one journal that is not empty.
+    // Restarts a copy with `$change` applied to all three journals, of which only one is in use.
     macro_rules! restart_with {
         ($change:ident, $argument:expr) => {{
             let (raft, zab, paxos) = &turn.after.disk;
@@ -70,8 +70,8 @@ fn core(member: &Node) -> u64 {
     each!(member, it => fingerprint(&(number, it.core().map(Managed::durable))))
 }
 
-/// Returns a journal that repeats its fetched entries, and the records of the cores before the
-/// configuration `number`.
+/// Returns `journal` with obsolete records appended: copies of its fetched entries, and of its
+/// consensus records from configurations before `number`.
 fn overtaken<H: Clone>(journal: &Journal<H>, number: u64) -> Journal<H> {
     let mut longer = journal.clone();
     let Some(last) = journal.records().last() else { return longer };

@@ -1,4 +1,4 @@
-//! The check of every reply, against what users have asked and seen. It reads no model.
+//! Checks each reply against its request and the earlier replies, independently of any model.
 
 use std::collections::BTreeMap;
 
@@ -9,11 +9,11 @@ use super::{Node, Turn, each};
 use crate::cluster::ClusterAction;
 use crate::refinement::Mismatch;
 
-/// A read misses what a user had seen before it began.
+/// The name of the check that a read includes every command that a user saw before it began.
 pub(crate) const STALE: &str = "stale read";
-/// Two answers do not fit into one order of the commands.
+/// The name of the check that all replies agree on one order of the commands.
 pub(crate) const ORDER: &str = "order of commands";
-/// A reply does not fit its request, or the member's state.
+/// The name of the check that a reply matches its request and the member's state.
 const REPLY: &str = "reply";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -52,7 +52,7 @@ impl Users {
             self.open.insert(id, Open { node: turn.id, request, seen });
             self.requests += 1;
         }
-        // A machine with a backlog answers the waiting reads first, and then applies more.
+        // A lagging state machine serves reads before it applies more, so allow its old state too.
         let behind = turn.before.node.as_ref().filter(|node| each!(node, it => it.has_work()));
         turn.replies.iter().try_for_each(|reply| {
             let fits = self.fits(node, behind, reply)?;

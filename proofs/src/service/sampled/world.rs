@@ -1,4 +1,4 @@
-//! A cluster with its users, and the events that an action stands for.
+//! A cluster with its users, and the expansion of each schedule action into single events.
 
 use bisim::consensus::Timeout;
 use bisim::protocol::NodeId;
@@ -47,7 +47,7 @@ impl World {
         self.cluster.sites[id.0 as usize] = Shared::new(site);
     }
 
-    /// Pushes the requests, and the actions that stand for many events.
+    /// Appends the possible user requests and multi-event actions to `actions`.
     pub(super) fn offer(&self, bounds: &Bounds, actions: &mut Vec<Action>) {
         let groups = || groups(bounds.nodes as usize);
         actions.extend([Action::Exchange, Action::Settle, Action::Tick, Action::Heal]);
@@ -75,7 +75,7 @@ impl World {
         }
     }
 
-    /// Returns whether an action is still offered: a shrunk schedule tries it in other states.
+    /// Returns whether `action` is enabled. Shrinking replays actions in states where some are not.
     pub(super) fn allows(&self, bounds: &Bounds, action: &Action) -> bool {
         let mut offered = Vec::new();
         match action {
@@ -90,7 +90,7 @@ impl World {
         }
     }
 
-    /// Returns the request of an action. Operators take ids above those of readers.
+    /// Returns the request that `action` sends. Its id counts down, to avoid the ids of reads.
     fn request(&self, action: &Action) -> Option<Request> {
         let id = RequestId(u64::MAX - self.users.requests);
         Some(match *action {
@@ -113,7 +113,7 @@ impl World {
     }
 }
 
-/// An action in progress. Its methods return `None` as soon as a check fails.
+/// The executor of one action, which checks each event. Its methods return `None` if a check fails.
 pub(super) struct Run<'a> {
     pub(super) driver: &'a Cluster<Node, Wires>,
     pub(super) world: &'a mut World,
@@ -188,7 +188,7 @@ impl Run<'_> {
         self.event(&ClusterAction::Fire { node, timer })
     }
 
-    /// Returns whether anything has happened.
+    /// Completes each node's oldest write and delivers the next messages. Returns `false` if idle.
     fn exchange(&mut self) -> Option<bool> {
         let mut is_busy = false;
         for node in self.world.ids() {
@@ -220,7 +220,7 @@ impl Run<'_> {
                 self.world.cluster.network.cut(node, peer);
                 self.event(&ClusterAction::Network(Move::Tell { node, peer }))?;
             }
-            // A follower of Zab forgets its leader with the link, and the others by a timer.
+            // Make followers drop their leader: by a timer, or for Zab by the broken link above.
             match self.world.node(node).filter(|it| node != candidate && !it.leads()) {
                 Some(Of::Raft(_)) => self.fire(node, Timer::Core(Timeout::Lease))?,
                 Some(Of::MultiPaxos(_)) => self.fire(node, Timer::Core(Timeout::Election))?,

@@ -1,4 +1,4 @@
-//! Clusters whose nodes have users, and among them the clients of one store.
+//! Bounds and helpers for clusters in which each node serves a user, such as a store's clients.
 
 use std::fmt::Debug;
 use std::ops::RangeInclusive;
@@ -44,8 +44,8 @@ impl Bounds {
         })
     }
 
-    /// Returns whether a client with a lease may take an answer to its earlier life for a new one.
-    /// A cluster restarts it with the same call ids, which a real driver and the simulator avoid.
+    /// Returns whether a node has crashed, so that a client could mistake an old response for a new
+    /// one. A `Cluster` reuses call ids after a restart, unlike a real driver and the simulator.
     pub(crate) fn reuses_call_ids<P: Checked, N>(self, state: &ClusterState<P, N>) -> bool {
         state.crashes_left < self.crashes
     }
@@ -119,7 +119,7 @@ pub trait Leaseholder: Checked + Protocol<Message = Message, Timer = Timer> {
 /// The name of the check of [`replies_hold`].
 pub(crate) const REPLIES: &str = "a reply agrees with the model";
 
-/// Checks that the model explains each reply of a step.
+/// Checks that each reply in `output` satisfies `holds`, which compares it with the model.
 pub(crate) fn replies_hold<P: Checked>(
     output: &Output<P>,
     holds: impl Fn(&P::Reply) -> bool,

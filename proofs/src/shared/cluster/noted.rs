@@ -80,7 +80,7 @@ impl<M: Value + Ord, T: Note<M>> Network<M> for NotedBag<M, T> {
     }
 }
 
-/// Returns whether a message with such a note is in flight to a node that runs.
+/// Returns whether a message whose note satisfies `is_such` is in flight to a running node.
 pub(crate) fn can_arrive<P: Checked, T: Note<P::Message>>(
     state: &ClusterState<P, NotedBag<P::Message, T>>,
     is_such: impl Fn(T) -> bool,

@@ -1,4 +1,4 @@
-//! The replies of simulated replicas: each one is true, and no request goes without one.
+//! Checks that each reply of a simulated replica is correct, and that no due reply is missing.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,12 +13,12 @@ use super::decisions::Decisions;
 use crate::cluster::Scene;
 use crate::simulation::{Outcome, Store};
 
-/// The requests that have reached a node.
+/// The state of the reply check: the clients' commands that have reached any node.
 pub(super) struct Answers {
     most_undecided: usize,
-    /// The latest command of each client.
+    /// The highest sequence number that each client has sent.
     latest: BTreeMap<ClientId, SequenceNumber>,
-    /// The commands that a node has taken and not answered yet.
+    /// The commands that each node has received and not yet replied to.
     open: BTreeSet<(NodeId, ClientId, SequenceNumber)>,
 }
 
@@ -60,7 +60,7 @@ impl Answers {
             }
             self.open.remove(&(scene.id, client, sequence));
         }
-        // A client that has gone on needs no answer. A deposed leader may forget an expired one.
+        // No reply is owed once the client has moved on, or by a non-leader to an expired session.
         let has_expired = |client, sequence| sessions.seen(client, sequence) == Seen::Expired;
         self.open.retain(|&(node, client, sequence)| {
             !has_gone_on(self.latest[&client], sequence, sessions)
@@ -80,7 +80,7 @@ impl Answers {
         }
     }
 
-    /// Notes the commands of a request, and checks that the node keeps its limit.
+    /// Records the commands of a request, and checks the node's limit on undecided bytes.
     fn take_requests<C: Core<Command = LoggedOf<Store>>>(
         &mut self,
         scene: &Scene<'_, Replica<C, Store>>,
@@ -98,7 +98,7 @@ impl Answers {
         for command in commands {
             let latest = self.latest.entry(command.client).or_insert(command.sequence);
             *latest = command.sequence.max(*latest);
-            // A leader may propose a known command again, and answers when that copy is decided.
+            // Expect no reply yet to a known command at a leader, which may first propose it again.
             if !scene.node.core().leads() || !sessions.knows(command.client, command.sequence) {
                 self.open.insert((scene.id, command.client, command.sequence));
             }
@@ -135,7 +135,7 @@ impl Answers {
     }
 }
 
-/// Returns whether a client that has sent its command `last` has the answer to an earlier one.
+/// Returns whether sending command `last` implies that the client has the reply to `earlier`.
 fn has_gone_on(last: SequenceNumber, earlier: SequenceNumber, of: &Sessions<Outcome>) -> bool {
     earlier.0 + of.limits().in_flight <= last.0
 }

@@ -18,7 +18,7 @@ pub(super) struct Decisions {
     /// For each command, the term of the node that first decided it.
     terms: Vec<Term>,
     states: Vec<Replicated<Store>>,
-    /// The specification of the last state.
+    /// An independent implementation of sessions, against which each new state is checked.
     ledger: Ledger,
 }
 
@@ -33,9 +33,9 @@ impl Decisions {
         self.states.get(index as usize).ok_or_else(|| format!("index {index} is not decided"))
     }
 
-    /// Checks the decisions of a node after index `known`. The first decision of an index must find
-    /// its command on a majority of the disks. The disks tell which command that is, because the
-    /// node may have discarded it in the same event.
+    /// Checks the decisions of a node after index `known`. When an index is first decided, a
+    /// majority of the disks must store its command. That command is read from the disks, because
+    /// the node may have compacted it away in the same event.
     pub(super) fn decide<C: Core<Command = Command>>(
         &mut self,
         scene: &Scene<'_, Replica<C, Store>>,
@@ -44,7 +44,7 @@ impl Decisions {
         let core = scene.node.core();
         for index in (known + 1..=core.decided()).map(LogIndex) {
             if index.0 > self.chosen.len() as u64 {
-                // Votes of an earlier term than the node's own entry do not count.
+                // Count only stored entries whose term is at least that of the node's own entry.
                 let term = core.memory().and_then(|(_, log)| log.term_at(index));
                 let votes = scene.disks().filter_map(|disk| C::stored(disk).1.get(index));
                 let votes = votes.filter(|vote| Some(vote.term) >= term);
@@ -72,7 +72,7 @@ impl Decisions {
         if let Logged::Command(command) = command {
             self.ledger.apply(&mut state, command)?;
         }
-        // Any command may be decided again, long after its client has gone on or has expired.
+        // Also apply an old command again: sessions must detect a duplicate however late it comes.
         if let Some(Logged::Command(old)) = self.chosen.get(self.chosen.len() / 2) {
             self.ledger.apply(&mut state, old)?;
         }
@@ -81,7 +81,7 @@ impl Decisions {
         Ok(())
     }
 
-    /// Returns whether a log holds, or has discarded, all that was decided before a term.
+    /// Returns whether `log` holds, or has compacted, every command decided before `term`.
     pub(super) fn is_complete(&self, log: &Log<Command>, term: Term) -> bool {
         let mut chosen = (1..).map(LogIndex).zip(self.chosen.iter().zip(&self.terms));
         chosen.all(|(index, (command, decided_in))| {

@@ -8,12 +8,12 @@ use bisim::state_machine::{Command, Replicated, StateMachine as _};
 
 use crate::simulation::{Operation, Outcome, Store};
 
-/// A state machine with every answer that it has given to a client with a session.
+/// A reference state machine that keeps every reply to each client whose session is still open.
 pub(super) struct Ledger {
     limits: Limits,
     machine: Store,
     answers: BTreeMap<ClientId, BTreeMap<SequenceNumber, Outcome>>,
-    /// The greatest client that has lost its session.
+    /// The highest id of a client whose session has expired.
     expired: Option<ClientId>,
 }
 
@@ -22,8 +22,8 @@ impl Ledger {
         Self { limits, machine: Store::default(), answers: BTreeMap::new(), expired: None }
     }
 
-    /// Applies a command here and to the shipped state. Checks that both agree on the output, on
-    /// the machine, and on the neighbouring commands of this client and of the last expired one.
+    /// Applies `command` to this reference and to the implementation `shipped`. Compares outputs,
+    /// states, and the session entries of nearby sequence numbers and of the last expired client.
     pub(super) fn apply(
         &mut self,
         shipped: &mut Replicated<Store>,

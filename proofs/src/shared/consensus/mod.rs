@@ -1,4 +1,4 @@
-//! The evidence that Raft, Zab and Multi-Paxos share.
+//! The checks that Raft, Zab and Multi-Paxos share.
 
 mod answers;
 mod decisions;
@@ -20,7 +20,6 @@ use crate::refinement::Mismatch;
 
 pub(crate) use observer::observer;
 
-/// The nodes of a prepared cluster.
 pub(crate) const THREE_NODES: [NodeId; 3] = [NodeId(0), NodeId(1), NodeId(2)];
 
 /// The parts of a consensus core that the shared checks read. A term is also a ballot or an epoch.
@@ -28,16 +27,16 @@ pub(crate) trait Core: Consensus + 'static {
     /// Returns the latest term that the node has promised, and its log in memory.
     fn memory(&self) -> Option<(Term, &Log<Self::Command>)>;
 
-    /// Returns the same of a disk.
+    /// Returns the promised term and the log that `disk` holds.
     fn stored(disk: &Self::Durable) -> (Term, &Log<Self::Command>);
 
     /// Returns the last index of the snapshot that a record writes.
     fn written_snapshot(record: &Self::Record) -> Option<LogIndex>;
 
-    /// Returns the index up to which a leader counts a peer's acknowledgment.
+    /// Returns the last index that this node, as the leader, believes `peer` has acknowledged.
     fn acknowledged(&self, peer: NodeId) -> LogIndex;
 
-    /// Returns whether the disk holds all that a message of this node promises.
+    /// Returns whether `disk` holds all state that must be durable before `message` is sent.
     fn backs(&self, disk: &Self::Durable, message: &Self::Message) -> bool;
 
     /// Returns whether a reason to ignore a message says that its sender is faulty.
@@ -54,26 +53,26 @@ pub(crate) trait Core: Consensus + 'static {
         false
     }
 
-    /// Returns whether the node has just ignored a message that progress needs it to answer.
+    /// Returns whether the node has just ignored a message to which it must reply for liveness.
     fn has_neglected(&self, _message: &Self::Message) -> bool {
         false
     }
 
-    /// Returns the timers that must run in the node's state.
+    /// Returns the timers that must be armed in the node's current state.
     fn needed_timers(&self) -> Vec<Self::Timer>;
 
-    /// Returns whether a message, which the node has just handled, may restart a timer. The node
-    /// did not lead before.
+    /// Returns whether the node may re-arm the timer in response to a message that it has just
+    /// handled. It is called only if the node was not the leader before that message.
     fn may_arm(&self, _timer: &Self::Timer, _from: NodeId, _message: &Self::Message) -> bool {
         true
     }
 
-    /// Returns whether a message shows a leader that its sender follows, unless it is ignored.
+    /// Returns whether the message is a response that counts for the leader's quorum check.
     fn is_answer(_message: &Self::Message) -> bool {
         false
     }
 
-    /// Returns whether the node, by sending `answer` to `message`, invites a needless election.
+    /// Returns whether the node could cause a needless election by sending this response.
     fn disrupts(&self, _message: &Self::Message, _answer: &Self::Message) -> bool {
         false
     }
@@ -83,12 +82,12 @@ pub(crate) trait Core: Consensus + 'static {
         true
     }
 
-    /// Returns whether a leader counts no more for a peer than the peer has on its disk. The peer
-    /// may have changed its log only in a later term.
+    /// Returns whether `disk`, the disk of `peer`, holds all that this leader counts as
+    /// acknowledged by it. A peer in a later term is exempt, because it may have changed its log.
     fn counts_truly(&self, peer: NodeId, disk: &Self::Durable) -> bool {
         let Some((term, log)) = self.memory().filter(|_| self.leads()) else { return true };
         let (index, (promised, stored)) = (self.acknowledged(peer), Self::stored(disk));
-        // Under Multi-Paxos a peer votes in the leader's ballot for a slot that was decided before.
+        // A Multi-Paxos peer may store an already decided slot under the leader's newer ballot.
         let has_entry = log.term_at(index).is_none_or(|of| stored.contains(index, of))
             || stored.contains(index, term);
         index == LogIndex(0)
@@ -123,7 +122,7 @@ pub(crate) fn after<P: Protocol>(node: &P, event: &Event<P>) -> P {
     next
 }
 
-/// Checks that a node does not take the message of a correct peer for that of a faulty one.
+/// Checks that `why`, a node's reason to ignore a message, does not call a correct peer faulty.
 pub(crate) fn trusts_peer<C: Core>(why: &C::Ignored) -> Result<(), Mismatch> {
     Mismatch::unless(!C::blames_peer(why), "a peer's message is possible", || {
         format!("the node rejects a correct peer's message as {why:?}")

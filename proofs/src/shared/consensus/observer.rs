@@ -168,8 +168,8 @@ impl<C: Core<Command = LoggedOf<Store>>> Outputs<C> {
         )
     }
 
-    /// Checks that a replica which has run recovers like a new one. A driver may use either, and
-    /// the simulator uses new ones.
+    /// Checks that a used replica and a new one recover the same state from a disk. A driver may
+    /// restart either, but the simulator only restarts new ones.
     fn check_recovery(&self, scene: &Scene<'_, Replica<C, Store>>) -> Result<(), String> {
         let Some(used) = scene.nodes().max_by_key(|node| node.last_applied()) else {
             return Ok(());

@@ -1,4 +1,4 @@
-//! The calm round of a consensus algorithm, and clusters of bare cores that must recover.
+//! The recovery check of consensus algorithms: their fault-free round, and the cluster to test.
 
 use bisim::consensus::{Managed, Request, Timeout};
 use bisim::protocol::NodeId;
@@ -9,11 +9,11 @@ use crate::cluster::{CRASHES, Checked, Cluster, ClusterState, Network, has_crash
 
 pub(crate) const CLAIM: &str = "each bare majority commits a new command";
 
-/// The command of the calm rounds. The earlier ones are small numbers.
+/// The command that the fault-free rounds must commit. All earlier commands are smaller.
 pub(crate) const NEW: u64 = 1_000;
 
-/// Runs one calm round: the heartbeats; if no node leads, the ends of the leases and the election
-/// timeout of one node, in rotation; then the proposal at each node that leads.
+/// Runs one fault-free round. It fires the heartbeat timers. If no node leads, it fires the lease
+/// timers and one node's election timer, in rotation. It then gives `proposal` to each leader.
 pub(crate) fn round<P: Checked>(
     calm: &mut Calm<'_, P>,
     timer: fn(Timeout) -> Option<P::Timer>,
@@ -32,17 +32,17 @@ pub(crate) fn round<P: Checked>(
     }
 }
 
-/// Returns the timer of a core that has a purpose.
+/// Returns the timer that the algorithm `C` uses for `purpose`, if it has one.
 pub(crate) fn timer<C: Managed>(purpose: Timeout) -> Option<C::Timer> {
     C::timers().find(|(_, of)| *of == purpose).map(|(timer, _)| timer)
 }
 
-/// Returns the nodes of a state that run.
+/// Returns the nodes that are not crashed in `state`.
 pub(crate) fn running<P: Checked, N>(state: &ClusterState<P, N>) -> impl Iterator<Item = &P> {
     state.sites.iter().filter_map(|site| site.node.as_ref())
 }
 
-/// Returns the claim about cores that take commands, crash, and compact their logs.
+/// Returns the recovery check of consensus nodes that get proposals, crash, and compact their logs.
 pub(crate) fn of_cores<C, N>(nodes: Vec<C>, rounds: u32) -> Recovery<C, N>
 where
     C: Managed<Command = u64> + Checked,

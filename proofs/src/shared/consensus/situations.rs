@@ -1,4 +1,4 @@
-//! The situations that every consensus algorithm has.
+//! The coverage goals that all consensus algorithms share.
 
 use bisim::consensus::Request;
 use bisim::protocol::Event;
@@ -10,7 +10,7 @@ use super::{Core, Host};
 use crate::cluster::{Scene, Situation};
 use crate::simulation::Store;
 
-/// Returns the situations of leaders.
+/// Returns the coverage goals that concern concurrent and crashing leaders.
 pub(crate) fn of_leaders<C: Core, P: Host<C>>() -> Vec<Situation<P>> {
     vec![
         Situation::<P>::new("two leaders at once", |scene| {
@@ -23,7 +23,7 @@ pub(crate) fn of_leaders<C: Core, P: Host<C>>() -> Vec<Situation<P>> {
     ]
 }
 
-/// Returns the situations that need writes which take time.
+/// Returns the coverage goals that are reachable only if disk writes take time.
 pub(crate) fn of_disks<C: Core, P: Host<C>>() -> Vec<Situation<P>> {
     vec![
         Situation::<P>::new("a leader crashes with an unsynced tail", |scene| {
@@ -36,7 +36,7 @@ pub(crate) fn of_disks<C: Core, P: Host<C>>() -> Vec<Situation<P>> {
     ]
 }
 
-/// Returns the situations of sessions and snapshots in simulated replicas.
+/// Returns the coverage goals that concern the sessions and snapshots of simulated replicas.
 pub(crate) fn of_replicas<C: Core<Command = LoggedOf<Store>>>() -> Vec<Situation<Replica<C, Store>>>
 {
     let new = Situation::<Replica<C, Store>>::new;

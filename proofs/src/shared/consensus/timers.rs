@@ -11,15 +11,15 @@ use super::Core;
 use crate::cluster::Scene;
 use crate::simulation::Store;
 
-/// The timers of one node since its start. Times count its events.
+/// The timers of one node since its last start. Time is measured in events of that node.
 pub(super) struct Timers<T> {
     now: u64,
     /// The time at which each running timer was armed.
     armed: BTreeMap<T, u64>,
-    /// The time of each peer's last answer to the node as a leader.
+    /// The time of each peer's last response that the node received while it was the leader.
     answered: BTreeMap<NodeId, u64>,
     leads: bool,
-    /// The time of the last event that the node did not begin as the leader.
+    /// The time of the node's election if it leads: the last event that it began as a non-leader.
     elected: u64,
 }
 
@@ -30,7 +30,7 @@ impl<T> Default for Timers<T> {
 }
 
 impl<T: Clone + Ord + std::fmt::Debug> Timers<T> {
-    /// Checks one event of the node.
+    /// Checks that an event leaves the right timers armed, and that a leader steps down when due.
     pub(super) fn check<C: Core<Command = LoggedOf<Store>, Timer = T>>(
         &mut self,
         scene: &Scene<'_, Replica<C, Store>>,
@@ -52,7 +52,7 @@ impl<T: Clone + Ord + std::fmt::Debug> Timers<T> {
                     return Err("no progress: the leader steps down although a majority responds"
                         .to_owned());
                 }
-                // The promises of its election carry a leader through its first timeout.
+                // Exempt a leader's first timeout: the votes that elected it count as responses.
                 let is_due = C::checks_quorum(timer) && since > self.elected;
                 if is_due && core.leads() && !has_majority {
                     return Err(

@@ -1,4 +1,4 @@
-//! Cases that run on the operating system's threads, with the shipped constants.
+//! Test cases that run on the operating system's threads, with the production constants.
 //!
 //! The seed decides the calls, and the operating system decides their schedule. So a failure has no
 //! trace to replay: its report prints the results that the model does not allow.
@@ -16,16 +16,15 @@ use crate::simulation::Rng;
 
 pub(crate) use timeouts::{HOUR, Timed};
 
-/// One case on real threads costs about as much as this many in lockstep.
+/// The divisor of the number of cases: real threads cost about this many times as much as lockstep.
 const COST: u32 = 10;
 
-/// A system whose results on real threads the model must allow.
+/// A conformance check that runs code on real threads, and compares its results with the model.
 pub(crate) struct RealThreads {
-    /// The name of the target.
     pub(crate) target: &'static str,
-    /// The cases in words.
+    /// A description of the test cases, for the report.
     pub(crate) scope: &'static str,
-    /// Runs the case with this number. Returns its calls, or the results that the model refuses.
+    /// Runs the case with this number. Returns its number of calls, or describes the wrong results.
     pub(crate) case: fn(u32, &mut Rng) -> Result<usize, String>,
 }
 
@@ -67,8 +66,8 @@ impl Conformance for RealThreads {
     }
 }
 
-/// Runs `body` on so many threads, and returns their results in order. The threads start together:
-/// they yield instead of sleeping, so that their first calls can overlap.
+/// Runs `body` on `threads` threads, and returns their results in order. The threads wait for each
+/// other by yielding instead of sleeping, so that their first calls can overlap.
 pub(crate) fn together<T: Send>(threads: usize, body: impl Fn(usize) -> T + Sync) -> Vec<T> {
     let arrived = AtomicUsize::new(0);
     let run = |number| {

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 /// A timeout that does not expire during a case. It has no fraction of a second.
 pub(crate) const HOUR: Duration = Duration::from_hours(1);
-/// The time that a thread gets to fall asleep. If it needs longer, the case only checks less.
+/// The time that a thread gets to block. If it needs longer, the case checks less but still passes.
 const MOMENT: Duration = Duration::from_millis(2);
 /// The timeouts that each call is made with. The first two must expire, and the others must not.
 const TIMEOUTS: [Duration; 4] = [Duration::ZERO, MOMENT, HOUR, Duration::MAX];
@@ -21,25 +21,25 @@ const PATIENCE: u32 = 200;
 /// One case: a call that cannot succeed at first, and its timeout.
 #[derive(Clone, Copy)]
 pub(crate) struct Timed {
-    /// The index of the call among those of its target.
+    /// The index of the timed method to test, among those of the target.
     pub(crate) call: usize,
     timeout: Duration,
 }
 
 impl Timed {
-    /// The cases in words.
+    /// A description of the test cases, for the report.
     pub(crate) const SCOPE: &str =
         "each timed call is tested with timeouts from zero to Duration::MAX";
 
-    /// Returns the case with this number. The cases give each of `calls` calls each timeout.
+    /// Returns the case `number`. The cases cycle through all timeouts for each of `calls` methods.
     pub(crate) fn case(number: u32, calls: usize) -> Self {
         let number = number as usize;
         Self { call: number / TIMEOUTS.len() % calls, timeout: TIMEOUTS[number % TIMEOUTS.len()] }
     }
 
-    /// Makes `call` on another thread. It returns whether it has succeeded, which it can only after
-    /// `allow`. With a short timeout it must fail, and not early. With a long one it must wait
-    /// until `allow` has run, and then succeed. Returns the number of calls, which is 1.
+    /// Runs `call` on another thread. `call` returns whether it succeeded, which is possible only
+    /// after `allow`. With a short timeout it must fail, but not early. With a long one it must
+    /// block until `allow` has run, and then succeed. Returns the number of calls, which is 1.
     pub(crate) fn check<T: Send + Sync + 'static>(
         self,
         name: &str,

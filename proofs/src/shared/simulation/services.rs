@@ -40,7 +40,7 @@ pub fn read_at_deposed_leader() -> Mutant {
     simulated::<Service<_>>(bug, "not linearizable")
 }
 
-/// A voter grants every pre-vote, also while it hears its leader.
+/// Returns a mutant whose voters grant pre-votes although they still hear from a leader.
 pub(crate) fn pre_vote_beside_leader() -> Mutant {
     let bug = NodeMutation::<Member<MultiPaxos, Table>>::on_effects(|member, event, effects, _| {
         if let Event::Message { from, message } = event
@@ -56,7 +56,7 @@ pub(crate) fn pre_vote_beside_leader() -> Mutant {
     simulated::<Service<_>>(bug, "beside a live leader")
 }
 
-/// A leader takes the status of any member for that of each node that a change adds.
+/// Returns a mutant whose leader credits any member's status to each node that is about to join.
 pub(crate) fn stop_before_catching_up() -> Mutant {
     let bug = Bug::on_event(|member, event| match &event {
         Event::Message { message, .. } if matches!(message.body, Body::Status(_)) => {

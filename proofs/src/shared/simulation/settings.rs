@@ -18,7 +18,7 @@ pub struct ReplicaSettings {
 }
 
 impl ReplicaSettings {
-    /// Draws limits that a run of some seconds often reaches.
+    /// Draws random settings, often small enough that a run of a few seconds reaches their limits.
     pub(crate) fn draw(rng: &mut Rng) -> Self {
         type Usual = Replica<(), Store>;
         let snapshot_every = rng.one_of([1, 4, 30, Usual::SNAPSHOT_EVERY]);

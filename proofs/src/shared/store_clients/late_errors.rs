@@ -1,8 +1,8 @@
-//! A fault of the store: it applies a request, and then answers with an error.
+//! Injects *late errors*: the store applies a request, and then responds with an error.
 //!
 //! etcd does so when a write crosses its quota or times out. A driver must treat such an error as
-//! an unknown outcome, and ask again. The fault and that rule sit between the shipped nodes and
-//! the network, so the nodes and their mappings are those of the other evidence.
+//! an unknown outcome, and retry. The fault and the retry are injected between the nodes and the
+//! network, so the nodes and their refinement mappings are the same as in the other checks.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -25,27 +25,27 @@ use crate::report::{Replayed, TraceError, TraceFile};
 use crate::sampling::Sampling;
 use crate::simulation::{Simulated, Simulation, Summary, shipped, simulate};
 
-/// Stands for a late error in messages. The store itself never gives this one.
+/// The error that is injected after an applied write. The store itself never returns this one.
 const LATE: Error = Error::TooLarge;
 const SYSTEM: &str = "nodes with late errors";
 const FAULT: &str = "errors after applied writes";
 
-/// The clients of a store, with what their driver needs after a late error.
+/// The checks of a store's clients when the store applies a write but responds with an error.
 pub(crate) trait LateErrors:
     NodeMapping<Node = Role<Self::Client, Server>, Scope = Bounds>
 {
     type Client: Checked + Protocol<Message = Message>;
 
-    /// The timer that makes a client ask again.
+    /// The timer that makes a client resend its request.
     const RETRY: <Self::Client as Protocol>::Timer;
-    /// The clusters that are explored with the fault. A quick run takes the first one.
+    /// The bounds of the clusters to explore with injected errors. A quick run uses only the first.
     const WITH_ERRORS: &'static [Bounds];
 
-    /// The fault, with a driver that gives the error to its client. The store sends both the error
-    /// and its answer, so the network decides which one the client gets.
+    /// Returns the mutation that injects errors after writes, and passes them to the client. The
+    /// store sends both the error and its real response, so the network decides which arrives.
     fn passing_on() -> NodeMutation<Self::Node> {
         NodeMutation::on_effects(|_, event, effects, _| {
-            // A lease could expire and be granted again without end. It changes no key.
+            // Exempt lease grants: they change no key, so no bound would limit their repetition.
             if let Event::Message { message: Message::Request { request, .. }, .. } = event
                 && !matches!(request, Request::LeaseGrant { .. })
                 && effects.iter().any(|effect| matches!(effect, Effect::Write { .. }))
@@ -58,7 +58,7 @@ pub(crate) trait LateErrors:
         })
     }
 
-    /// The fault, with a driver that asks again.
+    /// Returns the mutation that injects errors after writes, and makes the client retry on each.
     fn asking_again() -> NodeMutation<Self::Node> {
         let events = |_: &Self::Node, event| match is_late_error(&event) {
             true => vec![Event::Fired(Role::Client(Self::RETRY))],
@@ -67,7 +67,7 @@ pub(crate) trait LateErrors:
         NodeMutation { events, ..Self::passing_on() }
     }
 
-    /// The explored and the sampled mutant of a driver whose user hears that nothing has changed.
+    /// Returns an explored and a sampled mutant for a `bug` that reports applied writes as failed.
     fn misinforming(bug: NodeMutation<Self::Node>) -> [Mutant; 2] {
         let (scope, check) = (Self::WITH_ERRORS[0], Failure::Property(REPLIES));
         let explored = Edges::<Nodes<Self>>::mutant(bug, Some(scope.params()), check);
@@ -91,7 +91,7 @@ pub(crate) trait LateErrors:
         summary
     }
 
-    /// The target of the nodes, with their evidence under the fault.
+    /// Returns the target of these nodes, extended by the checks with errors after applied writes.
     fn target(folder: &'static str) -> Target {
         let mut target = Nodes::<Self>::target(folder);
         target.systems.push(Box::new(AskingAgain::<Self>(PhantomData)));
@@ -103,7 +103,7 @@ pub(crate) fn is_late_error<P: Protocol<Message = Message>>(event: &Event<P>) ->
     matches!(event, Event::Message { message: Message::Response { result: Err(LATE), .. }, .. })
 }
 
-/// The shipped nodes under [`LateErrors::asking_again`].
+/// The refinement check of the implementation under [`LateErrors::asking_again`].
 struct AskingAgain<M>(PhantomData<M>);
 
 impl<M: LateErrors> AskingAgain<M> {

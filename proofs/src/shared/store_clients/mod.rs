@@ -1,4 +1,4 @@
-//! The evidence that the lock, the counter and the queue on a store share.
+//! The checks that the distributed lock, counter and queue share as clients of a store.
 
 mod late_errors;
 pub(crate) mod recovery;

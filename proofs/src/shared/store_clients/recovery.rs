@@ -1,4 +1,4 @@
-//! Clients with leases that must recover: each alone with the store, and all together.
+//! The recovery check of clients with leases: each alone with the store, and all together.
 
 use bisim::protocol::NodeId;
 use bisim::store::{LeaseId, Message, Server, Timer};
@@ -20,7 +20,7 @@ type Nodes<C, T> = Cluster<Role<C, Server>, NotedBag<Message, T>>;
 type Claim<C, T> = Recovery<Role<C, Server>, NotedBag<Message, T>>;
 
 impl Clients {
-    /// Returns the claim about clients whose users make `requests`, given an unused lease.
+    /// Builds the recovery check. `requests` returns a user's requests, given an unused lease id.
     pub(crate) fn recovery<C: Leaseholder, T: Note<Message>>(
         self,
         client: &C,
@@ -58,7 +58,7 @@ impl Clients {
     }
 }
 
-/// Returns an unused lease. Its digits are the client's calls, the crashes so far, and the client.
+/// Returns an unused lease id, whose decimal digits encode the call count, `crashes` and the node.
 fn lease(NodeId(id): NodeId, crashes: u64, client: &impl Leaseholder) -> LeaseId {
     LeaseId(100 * client.calls().count() + 10 * crashes + u64::from(id) + 1)
 }
@@ -74,9 +74,9 @@ fn has_no_stale_calls<C: Leaseholder, T>(
     all.all(|Envelope { from, to, .. }| !is_gone(*from) && !is_gone(*to))
 }
 
-/// Runs one calm round, which lasts as long as a lease. The clients repeat their calls, renew their
-/// leases and look at the store. Each user makes requests while `user` returns one; it is given an
-/// unused lease. Then the leases that were not renewed end.
+/// Runs one fault-free round, which lasts as long as a lease. The clients retry their calls, renew
+/// their leases and poll the store. Each client then gets requests for as long as `user`, given an
+/// unused lease id, returns one. Finally the leases that were not renewed expire.
 pub(crate) fn round<C: Leaseholder>(
     calm: &mut Calm<'_, Role<C, Server>>,
     user: impl Fn(&Calm<'_, Role<C, Server>>, NodeId, &C, LeaseId) -> Option<C::Request>,

@@ -1,4 +1,4 @@
-//! A theorem, and the search that ties its specification to a model and to code.
+//! Theorems, and the *tie*: the check that a specification simulates its model and its code.
 
 mod quorums;
 mod report;
@@ -18,7 +18,7 @@ use search::Search;
 use tie::UntypedTie;
 pub(crate) use tie::{Checked, Exhausted, Settings, Tie, elements};
 
-/// Follows the run of the implementation that a seed decides. Returns the number of its steps.
+/// Checks one seeded run of the implementation against a specification. Returns its step count.
 type Run = fn(&Specification, u64) -> Result<u64, Divergence>;
 
 /// A target's safety theorem: a first-order specification that z3 can prove, with a bounded check
@@ -28,12 +28,12 @@ pub struct Theorem {
     text: &'static str,
     model: TargetModel,
     tie: UntypedTie,
-    /// The tie of the target's own model, which `model` may extend.
+    /// The simulation relation for the target's own model, of which `model` may be an extension.
     own_tie: UntypedTie,
     run: Run,
 }
 
-/// The factor by which the walks may exceed their length, while a transition has not fired.
+/// The maximum number of batches of random walks. They repeat until every transition has fired.
 const PATIENCE: u64 = 50;
 
 impl Theorem {
@@ -42,7 +42,7 @@ impl Theorem {
         Self { text, model: TargetModel::of::<T>(), tie, own_tie: tie, run }
     }
 
-    /// Names the target's own model, if the theorem is about an extension of it.
+    /// Sets `T` as the target's own model, for a theorem about an extension of `T`.
     pub(crate) fn extending<T: Tie>(self) -> Self {
         Self { own_tie: UntypedTie::of::<T>(), ..self }
     }

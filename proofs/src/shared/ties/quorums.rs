@@ -1,4 +1,4 @@
-//! The sort of quorums: all sets of nodes of one size.
+//! The elements of a specification's quorum sort: all sets of nodes of one size.
 
 use bisim_models::common::SmallSet;
 
@@ -22,7 +22,7 @@ impl Quorums {
         self.0[quorum].contains(node)
     }
 
-    /// The first quorum whose members all satisfy a condition.
+    /// Returns the index of the first quorum whose members all satisfy `counts`.
     pub(crate) fn of(&self, counts: &dyn Fn(usize) -> bool) -> Result<usize, String> {
         let quorum = self.0.iter().position(|quorum| quorum.iter().all(counts));
         quorum.ok_or_else(|| {

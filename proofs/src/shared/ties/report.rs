@@ -1,4 +1,4 @@
-//! The result of a tie.
+//! The result of checking that a specification simulates its model and its code.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Debug};
@@ -24,7 +24,7 @@ impl Divergence {
         Self { steps: steps.iter().map(|step| format!("{step:?}")).collect(), reason }
     }
 
-    /// A divergence without its run.
+    /// Creates a divergence that has a reason but no trace.
     pub(crate) fn of(reason: String) -> Self {
         Self { steps: Vec::new(), reason }
     }

@@ -1,4 +1,4 @@
-//! Follows sampled runs of the implementations through their models to the specifications.
+//! Maps random runs of an implementation to its model, and checks them against the specification.
 
 use std::sync::Arc;
 
@@ -17,14 +17,14 @@ use crate::sampling::{Scheduled, Walk};
 use crate::simulation::Rng;
 use crate::threads::{self, Algorithm, Choices, Lockstep, model_of};
 
-/// The value of a strategy that a seed decides.
+/// Generates one value of `strategy`, deterministically from `seed`.
 pub(crate) fn draw<S: Strategy>(strategy: &S, seed: u64) -> S::Value {
     let rng = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
     let tree = strategy.new_tree(&mut TestRunner::new_with_rng(Config::default(), rng));
     tree.expect("the strategy has values").current()
 }
 
-/// Follows a path of a model. Returns its length.
+/// Checks that `spec` simulates the model's run of `actions` from `initial`. Returns its length.
 pub(crate) fn path<T: Tie>(
     spec: &Specification,
     model: &T,
@@ -45,7 +45,7 @@ pub(crate) fn path<T: Tie>(
     Ok(actions.len() as u64)
 }
 
-/// Runs the nodes of a protocol on a random schedule with faults, in lockstep with their model.
+/// Runs protocol nodes on a random schedule with faults, and checks the mapped run against `spec`.
 pub(crate) fn of_nodes<I>(spec: &Specification, seed: u64) -> Result<u64, Divergence>
 where
     I: Scheduled<Abstract: Tie>,
@@ -72,7 +72,7 @@ where
     path(spec, nodes.specification(), initial, &steps)
 }
 
-/// Runs threads on a random schedule of shuttle, in lockstep with their model.
+/// Runs threads on a random schedule of shuttle, and checks the mapped run against `spec`.
 pub(crate) fn of_threads<A>(spec: &Specification, seed: u64) -> Result<u64, Divergence>
 where
     A: Algorithm<Model: Tie>,
@@ -91,7 +91,7 @@ where
         Divergence { steps: steps.collect(), reason }
     })?;
 
-    // The lockstep reports the edges of the run as a set, which is connected to the initial state.
+    // `edges` is an unordered set of the run's model steps, so traverse it from the initial state.
     let initial = A::initial(&model, &scenario).expect("the run has begun");
     let mut open = vec![(begin(&*model, spec, &initial).map_err(Divergence::of)?, initial)];
     let mut followed = 0;

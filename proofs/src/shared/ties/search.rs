@@ -1,4 +1,4 @@
-//! Carries a shadow along the edges of a model: breadth-first, and on random walks.
+//! Runs a specification in lockstep with its model: breadth-first, and on random walks.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -11,17 +11,17 @@ use super::{Checked, Divergence, Theorem, TieReport};
 use crate::checker::{Instance, Untyped, UntypedAction, UntypedModel, Verdict, fingerprint};
 use crate::simulation::Rng;
 
-/// The length of the longest walk.
+/// The maximum number of steps in one random walk.
 const LONGEST: usize = 400;
-/// The invariants follow from proof and tie. As a cross-check they are evaluated on one edge in so
-/// many.
+/// The number of steps between evaluations of the specification's invariants. The proof and the
+/// simulation check already imply them, so this is only a cross-check.
 const INVARIANTS_EVERY: u64 = 500;
 
-/// The extent of a breadth-first search.
+/// The limits of a breadth-first search, and its way to detect visited states.
 struct Extent {
-    /// The identity of a state.
+    /// Returns the hash by which the search recognizes a visited state.
     key: fn(&UntypedModel, &Untyped) -> u64,
-    /// The most faults on a path, if they are counted.
+    /// The maximum number of faults on a path, or `None` for no limit.
     faults: Option<u8>,
     /// The number of edges after which the search ends.
     limit: u64,
@@ -32,7 +32,7 @@ pub(super) struct Search<'a> {
     spec: &'a Specification,
     interrupt: &'a AtomicBool,
     rng: Rng,
-    /// The edges that were followed, in searches and on walks.
+    /// The number of model steps checked so far, in searches and on random walks.
     edges: u64,
     pub(super) report: TieReport,
 }
@@ -79,7 +79,7 @@ impl<'a> Search<'a> {
         if self.edges.is_multiple_of(INVARIANTS_EVERY) { shadow.check_invariants() } else { Ok(()) }
     }
 
-    /// Checks every edge within the bounds, up to a limit.
+    /// Checks the steps of `instance` breadth-first, and stops after about `limit` steps.
     pub(super) fn explore(&mut self, instance: &Instance, limit: u64) -> Result<(), Divergence> {
         let extent = Extent { key: |_, state| fingerprint(state), faults: None, limit };
         let before = self.edges;
@@ -88,7 +88,7 @@ impl<'a> Search<'a> {
         result.map(|is_complete| self.report.exhaustive = is_complete)
     }
 
-    /// Checks every edge up to bisimulation, on the paths with at most this number of faults.
+    /// Checks every step on the paths with at most `faults` faults, and merges bisimilar states.
     pub(super) fn exhaust(&mut self, instance: &Instance, faults: u8) -> Result<(), Divergence> {
         let extent = Extent { key: self.theorem.tie.key, faults: Some(faults), limit: u64::MAX };
         let before = self.edges;
@@ -98,8 +98,8 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    /// Returns whether the search was complete. A state keeps the first shadow that reaches it,
-    /// because there are far more pairs of state and shadow than states.
+    /// Checks steps breadth-first, and returns whether it checked all. A model state is paired only
+    /// with the first specification state that reaches it, as there are far more pairs than states.
     fn breadth_first(&mut self, model: &UntypedModel, extent: &Extent) -> Result<bool, Divergence> {
         // For each state, the fewest faults with which it was reached.
         let (mut seen, mut queue) = (HashMap::new(), VecDeque::new());
@@ -140,7 +140,7 @@ impl<'a> Search<'a> {
         Ok(true)
     }
 
-    /// Takes random walks with at least this number of edges in all.
+    /// Checks random walks of `instance`, with at least `edges` steps in total.
     pub(super) fn walk(&mut self, instance: &Instance, edges: u64) -> Result<(), Divergence> {
         let model = &instance.prepared().model;
         let (initial, end) = (model.init_states(), self.report.walked + edges);
@@ -180,7 +180,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Follows this number of runs of the implementation.
+    /// Checks `runs` random runs of the implementation against the specification.
     pub(super) fn sample(&mut self, runs: u64) -> Result<(), Divergence> {
         for seed in 0..runs {
             if !self.is_interrupted() {

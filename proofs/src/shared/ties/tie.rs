@@ -11,7 +11,7 @@ pub(crate) type Checked = Result<(), String>;
 /// Values of parameters that replace those of a preset.
 pub(crate) type Settings = &'static [(&'static str, u32)];
 
-/// An instance that a tie searches to its end.
+/// A model instance whose steps are all checked against the specification.
 #[derive(Clone, Copy)]
 pub(crate) struct Exhausted {
     /// The values that replace those of the standard preset.
@@ -28,23 +28,23 @@ pub(crate) use elements;
 
 /// A model whose steps are transitions of a specification.
 pub(crate) trait Tie: Spec {
-    /// The instance that is explored breadth-first.
+    /// The parameters of the model instance that is explored breadth-first.
     const EXPLORED: Settings = &[];
     /// Instances of the variant that the code refines, if [`EXPLORED`](Self::EXPLORED) is another
     /// variant or too small. The standard preset searches the first, and the deep one all.
     const REFINED: &'static [Exhausted] = &[];
-    /// The larger instances that are walked at random.
+    /// The parameters of the larger model instances that are checked on random walks.
     const WALKED: &'static [Settings];
-    /// The number of choices in a schedule of the implementation. The sorts grow with the run, and
-    /// the tables of the shadow with a power of the sorts.
+    /// The number of choices in a random schedule of the implementation. Keep it small: the
+    /// specification's sorts grow with the run, and its relations grow polynomially with the sorts.
     const CHOICES: usize = 500;
 
-    /// Returns the shadow of an initial state, with sorts that hold all states within the bounds.
+    /// Returns the specification's state for an initial `state`, with sorts that fit the bounds.
     fn start<'a>(&self, spec: &'a Specification, state: &Self::State)
     -> Result<Shadow<'a>, String>;
 
-    /// Fires the transitions that an edge names; none for a stutter. The edge alone decides them.
-    /// The shadow supplies only arguments that the model does not keep.
+    /// Fires on `shadow` the specification's transitions for one model step; none for a stuttering
+    /// step. The step alone selects them. `shadow` supplies only arguments that the model lacks.
     fn label(
         &self,
         state: &Self::State,
@@ -53,7 +53,7 @@ pub(crate) trait Tie: Spec {
         shadow: &mut Shadow<'_>,
     ) -> Checked;
 
-    /// Compares the variables of the model with those of the shadow.
+    /// Compares the model's variables with those of `shadow`, the specification's state.
     fn compare(&self, state: &Self::State, shadow: &Shadow<'_>) -> Checked;
 
     /// The relative frequency of an action in a random walk.
@@ -66,12 +66,12 @@ pub(crate) trait Tie: Spec {
         false
     }
 
-    /// Returns the state that stands for all that are bisimilar to this one, in such an instance.
+    /// Returns a canonical state that is bisimilar to `state`, to shorten exhaustive searches.
     fn representative(&self, state: &Self::State) -> Self::State {
         state.clone()
     }
 
-    /// Returns the first shadow for a run of the implementation, with sorts that fit this run.
+    /// Returns the specification's initial state for `run`, with sorts that fit all of its states.
     fn start_run<'a>(
         &self,
         spec: &'a Specification,
@@ -87,7 +87,7 @@ pub(super) fn begin<'a, T: Tie>(
     state: &T::State,
 ) -> Result<Shadow<'a>, String> {
     let mut shadow = model.start(spec, state)?;
-    // Only the steps of the model count as having fired a transition.
+    // Discard the transitions that `start` fired: only the model's steps count for coverage.
     shadow.take_fired();
     model.compare(state, &shadow).map(|()| shadow)
 }
@@ -104,7 +104,7 @@ pub(super) fn follow<T: Tie>(
 pub(super) type Edge<'a> = (&'a Untyped, &'a UntypedAction, &'a Untyped);
 type Begin = for<'a> fn(&UntypedModel, &'a Specification, &Untyped) -> Result<Shadow<'a>, String>;
 
-/// A tie without its types, so that the searches are compiled once and also run on mutants.
+/// A type-erased `Tie`, so that the searches are compiled once and also run on mutants.
 #[derive(Clone, Copy)]
 pub(super) struct UntypedTie {
     pub(super) explored: Settings,

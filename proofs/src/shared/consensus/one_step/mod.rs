@@ -27,7 +27,7 @@ pub(crate) fn convert<T: DeserializeOwned>(from: &impl Serialize) -> T {
     converted.expect("both types have the same fields").0
 }
 
-/// Returns the last index that a majority stores, given each member's. The leader has `own`.
+/// Returns the last index that a majority of `members` stores, with `own` as the leader's index.
 pub(crate) fn stored(
     members: impl Iterator<Item = LogIndex> + Clone,
     leader: NodeId,
@@ -37,13 +37,12 @@ pub(crate) fn stored(
     quorum::stored_by_majority(members).unwrap_or_default()
 }
 
-/// Requires a condition.
 pub(crate) fn require(holds: bool, otherwise: impl FnOnce() -> String) -> Checked {
     if holds { Ok(()) } else { Err(otherwise()) }
 }
 
-/// Requires that a node still knows the decisions that it knew, unless it has restarted. The models
-/// of Zab and Multi-Paxos only bound that knowledge from above.
+/// Checks that a node's decided index does not fall, except at a restart. The models of Zab and
+/// Multi-Paxos would miss that, because they only bound the index from above.
 pub(crate) fn keeps_decisions<P: Consensus + cluster::Checked>(outcome: &Outcome<P>) -> Checked {
     let (before, after) = (outcome.before.node.decided(), outcome.after.node.decided());
     require(before <= after || matches!(outcome.input, Input::Restart), || {
@@ -51,7 +50,7 @@ pub(crate) fn keeps_decisions<P: Consensus + cluster::Checked>(outcome: &Outcome
     })
 }
 
-/// Requires that a value of the model equals the image of the node's.
+/// Checks that a value of the model equals the node's value under the refinement mapping.
 pub(crate) fn same<T: PartialEq + Serialize>(model: &T, node: &T) -> Checked {
     require(model == node, || {
         let changes = changes(&to_value(model), &to_value(node));
@@ -60,7 +59,7 @@ pub(crate) fn same<T: PartialEq + Serialize>(model: &T, node: &T) -> Checked {
     })
 }
 
-/// A theorem's specification, with one initial shadow for each number of nodes.
+/// A theorem's lazily parsed specification, with its initial state cached for each cluster size.
 pub(crate) struct Specified {
     theorem: fn() -> Theorem,
     specification: OnceLock<Specification>,
@@ -81,8 +80,8 @@ impl Specified {
         self.specification().transitions().collect()
     }
 
-    /// Starts a run of a model, whose constants must depend on the number of nodes alone. The
-    /// shadow is initial: the caller assumes the facts of the state.
+    /// Starts a run of `model` from `state`. The model's constants must depend only on `nodes`. The
+    /// specification starts in its initial state, so the caller must add the facts of `state`.
     pub(crate) fn run<T: Tie>(
         &'static self,
         model: T,

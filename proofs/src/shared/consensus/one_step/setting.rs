@@ -1,8 +1,8 @@
-//! The size of a drawn case, and its large numbers.
+//! The bounds of a generated single-step case, and the offsets that test large terms and indices.
 //!
-//! A draw chooses small terms and indices. Some cases add a large base to each of them but 0, and
-//! the node runs on those numbers. The check subtracts the bases again, because models and
-//! specifications have small sorts.
+//! The generator chooses *small* terms and indices. Some cases add a large *base* to each nonzero
+//! one, and the node runs on those numbers. The check subtracts the bases again, because models and
+//! specifications hold only small numbers.
 
 use std::borrow::Cow;
 use std::ops::RangeInclusive;
@@ -15,28 +15,28 @@ use serde_json::Value;
 use crate::cluster::Checked;
 use crate::report::to_value;
 
-/// The largest cluster.
+/// The maximum number of nodes in a generated case.
 pub(crate) const MOST_NODES: usize = 7;
 
-/// A number within this distance of a base is made of it.
+/// The maximum distance from a base at which `lower` treats a number as that base plus an offset.
 const NEAR: u64 = 100;
 
-/// The largest numbers of a protocol's cases: in an enumeration, and in a sample.
+/// The upper bounds of a protocol's generated cases, each as `[enumerated, sampled]`.
 pub(crate) struct Limits {
     pub(crate) nodes: [u64; 2],
     pub(crate) terms: [u64; 2],
     pub(crate) length: [u64; 2],
-    /// The number of terms that must exist above the drawn ones.
+    /// The number of terms that must fit between the highest generated term and an overflow.
     pub(crate) spare_terms: u64,
 }
 
-/// The size of one case.
+/// The bounds of one generated case, and the offsets that it adds to terms and indices.
 #[derive(Clone, Copy)]
 pub(crate) struct Setting {
     pub(crate) nodes: u32,
-    /// The largest small term.
+    /// The highest term, before `term_base` is added.
     pub(crate) terms: u64,
-    /// The largest small index.
+    /// The highest log index, before `index_base` is added.
     pub(crate) length: u64,
     term_base: u64,
     index_base: u64,
@@ -55,12 +55,12 @@ impl Setting {
         Self { nodes: choices.mostly(3, 2..=nodes) as u32, terms, length, term_base, index_base }
     }
 
-    /// Chooses a node. An enumeration takes the first.
+    /// Chooses a random node, or always node 0 in an exhaustive enumeration.
     pub(crate) fn node(&self, choices: &mut Choices) -> NodeId {
         NodeId(choices.detail(0..=u64::from(self.nodes) - 1) as u32)
     }
 
-    /// Chooses another node. An enumeration takes the next.
+    /// Chooses a random node other than `me`, or always the next one in an exhaustive enumeration.
     pub(crate) fn other(&self, choices: &mut Choices, me: NodeId) -> NodeId {
         NodeId((me.0 + choices.detail(1..=u64::from(self.nodes) - 1) as u32) % self.nodes)
     }
@@ -69,7 +69,7 @@ impl Setting {
         (0..self.nodes).map(NodeId)
     }
 
-    /// Returns the number of a ballot of single-decree Paxos, where 0 is one like any other.
+    /// Adds the term base to a ballot of single-decree Paxos. Unlike `term`, it also shifts 0.
     pub(crate) fn ballot(&self, small: u64) -> u64 {
         self.term_base.saturating_add(small)
     }
@@ -86,19 +86,19 @@ impl Setting {
         index.0.saturating_sub(self.index_base)
     }
 
-    /// Returns the first small index that entries may follow. With a base, every log has discarded
-    /// the entries up to it, and at least one more.
+    /// Returns the minimum number of generated entries that a log has discarded. It is 1 with an
+    /// index base, because the log cannot hold the entries below that base, and 0 otherwise.
     pub(crate) fn least(&self) -> u64 {
         u64::from(self.index_base > 0)
     }
 
-    /// Returns the term at a small index of some entries, and 0 before the first.
+    /// Returns the term, with its base added, of entry `index` (from 1), or 0 if `index` is 0.
     pub(crate) fn term_at(&self, entries: &[Entry<u64>], index: u64) -> Term {
         self.term(entries[..index as usize].last().map_or(0, |entry| entry.term.0))
     }
 
-    /// Adds entries up to a length, with ascending small terms and commands of these ranges. Fails
-    /// if no term is left for them.
+    /// Extends `entries` to `length`, with non-decreasing terms from `terms` and commands from
+    /// `commands`. Returns `None` if no term in `terms` is high enough.
     pub(crate) fn extend(
         choices: &mut Choices,
         entries: &mut Vec<Entry<u64>>,
@@ -129,7 +129,7 @@ impl Setting {
         Some(())
     }
 
-    /// Returns an outcome with small numbers.
+    /// Returns `outcome` with the bases subtracted from its terms and indices.
     pub(crate) fn lowered<'o, P: Checked>(&self, outcome: &'o Outcome<P>) -> Cow<'o, Outcome<P>> {
         if self.term_base == 0 {
             return Cow::Borrowed(outcome);

@@ -1,4 +1,4 @@
-//! Drawn logs: on the disk, in writes behind, and in memory.
+//! Generates a node's log for a single-step case: on disk, in background writes, and in memory.
 
 use std::sync::Arc;
 
@@ -13,16 +13,16 @@ use crate::cluster::Checked;
 use crate::shared::consensus::Core;
 use crate::shared::consensus::snapshots::included;
 
-/// The commands of a drawn log.
+/// A type of command that a generated log can hold.
 pub(crate) trait Command: Clone {
-    /// Returns the command with a small number.
+    /// Creates the command that `number` identifies.
     fn of(number: u64) -> Self;
 
     /// Returns the state of a snapshot of these entries.
     fn state(entries: &[Entry<Self>]) -> Vec<Self>;
 }
 
-/// The state is what [`whole`](crate::shared::consensus::snapshots::whole) reads.
+/// Snapshots list each term and command, for [`whole`](crate::shared::consensus::snapshots::whole).
 impl Command for u64 {
     fn of(number: u64) -> Self {
         number
@@ -33,20 +33,20 @@ impl Command for u64 {
     }
 }
 
-/// A node's log in small numbers, with the entries that it may have discarded.
+/// The description of a log to generate. It includes discarded entries, and has no bases added.
 pub(crate) struct Plan<'a> {
     pub(crate) entries: &'a [Entry<u64>],
     /// The last entry that a snapshot may include.
     pub(crate) committed: u64,
-    /// The number of these entries that are on the disk.
+    /// The length of the prefix of `entries` that is on the disk.
     pub(crate) stored: u64,
-    /// The entries that follow them on the disk. The first write behind replaces them.
+    /// Outdated entries after the stored prefix on disk. The first background write replaces them.
     pub(crate) stale: &'a [Entry<u64>],
-    /// The first write behind reaches at least this entry.
+    /// The lowest index at which the first background write may end.
     pub(crate) reaches: u64,
 }
 
-/// A disk, the records in flight, and the result of both.
+/// A node's disk, its pending background writes, and the state in memory, which includes them.
 pub(crate) struct Storage<C, H> {
     disk: Durable<C, H>,
     records: Vec<Record<C, H>>,
@@ -93,7 +93,7 @@ impl<C: Command, H: Copy> Storage<C, H> {
         self.records.push(record);
     }
 
-    /// Returns the state of a node with this memory. `steps` gives those that wait for a record.
+    /// Builds the state of `node` on this storage. `steps` gives the steps that wait for a record.
     pub(crate) fn state<P>(
         self,
         node: P,
@@ -114,14 +114,14 @@ impl<C: Command, H: Copy> Storage<C, H> {
 }
 
 impl Setting {
-    /// Returns entries with their real terms and commands.
+    /// Converts generated entries to the node's form: adds the term base and builds the commands.
     pub(crate) fn entries<C: Command>(&self, small: &[Entry<u64>]) -> Entries<C> {
         let real =
             |of: &Entry<u64>| Entry { term: self.term(of.term.0), command: C::of(of.command) };
         small.iter().map(real).collect()
     }
 
-    /// Returns the snapshot of the first entries.
+    /// Returns a snapshot of the first `last` entries of `small`.
     pub(crate) fn snapshot<C: Command>(&self, small: &[Entry<u64>], last: u64) -> Arc<Snapshot<C>> {
         Arc::new(Snapshot {
             last_included_index: self.index(last),
@@ -130,7 +130,7 @@ impl Setting {
         })
     }
 
-    /// Returns a log with a snapshot, unless that index is 0.
+    /// Builds a log with a snapshot up to `snapshot` (0 for none), compacted up to `discarded`.
     pub(crate) fn log<C: Command>(
         &self,
         small: &[Entry<u64>],
@@ -148,8 +148,8 @@ impl Setting {
         log
     }
 
-    /// Chooses a restart, or a write that becomes durable. A write before the last one that the
-    /// node waits for ends at any small index up to `earlier`.
+    /// Chooses a restart or the completion of a write as the input. If the write precedes the last
+    /// foreground write, its last index is at most `earlier`, before the base is added.
     pub(crate) fn disk_input<P, C, H>(
         &self,
         choices: &mut Choices,
@@ -183,7 +183,7 @@ impl Setting {
     }
 }
 
-/// Lets a core take the snapshot of [`Command::state`].
+/// Compacts the log of `core` up to `last`, with a snapshot in the format of [`Command::state`].
 pub(crate) fn compact<C: Core<Command = u64>>(
     core: &mut C,
     last: u64,
@@ -197,7 +197,7 @@ pub(crate) fn compact<C: Core<Command = u64>>(
     core.compact(last, state, kept, out);
 }
 
-/// Returns whether the terms of a log ascend, from 1 up to a term.
+/// Returns whether the terms in `log` never decrease, and all lie in `1..=last`.
 pub(crate) fn is_sorted_up_to<C>(log: &Log<C>, last: Term) -> bool {
     let discarded = log.term_at(log.discarded()).filter(|_| log.discarded() > LogIndex(0));
     let mut terms = discarded.into_iter().chain(log.entries().iter().map(|entry| entry.term));

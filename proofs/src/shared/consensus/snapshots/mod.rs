@@ -1,7 +1,7 @@
 //! Snapshots for Zab and Multi-Paxos, whose published models have none.
 //!
-//! [`WithSnapshots`] adds one step to a model, and the model's theorem is tied to the result.
-//! [`Compacting`] runs the shipped cores against it: any node compacts any decided prefix at any
+//! [`WithSnapshots`] adds a snapshot action to a model, and the theorem covers the extended model.
+//! [`Compacting`] checks the implementation against it: any node compacts any decided prefix at any
 //! time, and peers install these snapshots from the cores' own messages.
 
 mod model;

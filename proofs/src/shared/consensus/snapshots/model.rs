@@ -17,7 +17,7 @@ pub(crate) trait Snapshots: Tie {
     /// Returns the number of nodes, and the length of the longest log.
     fn extent(&self) -> (u8, u8);
 
-    /// Takes a step of the model among nodes with snapshots.
+    /// Takes an action of the base model in a state with snapshots.
     fn take(
         &self,
         state: &Extended<Self>,
@@ -32,7 +32,7 @@ pub(crate) trait Snapshots: Tie {
         length: u8,
     ) -> Result<Self::State, Disabled>;
 
-    /// Fires the transitions of [`take`](Self::take).
+    /// Fires the specification's transitions that correspond to [`take`](Self::take).
     fn label_take(
         &self,
         state: &Extended<Self>,
@@ -43,7 +43,7 @@ pub(crate) trait Snapshots: Tie {
         self.label(&state.base, action, next, shadow)
     }
 
-    /// Fires the transitions of [`install`](Self::install).
+    /// Fires the specification's transitions that correspond to [`install`](Self::install).
     fn label_install(
         &self,
         state: &Extended<Self>,
@@ -52,11 +52,11 @@ pub(crate) trait Snapshots: Tie {
         shadow: &mut Shadow<'_>,
     ) -> Checked;
 
-    /// Compares the snapshots with those of the shadow.
+    /// Compares the model's snapshots with those in `shadow`, the specification's state.
     fn compare_snapshots(state: &Extended<Self>, shadow: &Shadow<'_>) -> Checked;
 }
 
-/// A model with snapshots.
+/// The model `M`, extended by an action that takes or installs a snapshot.
 #[derive(Clone)]
 pub(crate) struct WithSnapshots<M>(pub(crate) M);
 
@@ -72,7 +72,7 @@ pub(crate) struct State<S, R> {
 }
 
 impl<S, R: Clone> State<S, R> {
-    /// Returns the same snapshots beside other values of the model's variables.
+    /// Returns a copy of this state in which `base` replaces the base model's state.
     pub(crate) fn with(&self, base: S) -> Self {
         Self { base, snapshots: self.snapshots.clone(), reports: self.reports.clone() }
     }
@@ -130,7 +130,7 @@ impl<M: Snapshots> Spec for WithSnapshots<M> {
         }
     }
 
-    /// None: the theorem states them, and the tie evaluates them on the shadow.
+    /// Returns no properties. The theorem's invariants are checked on the specification instead.
     fn state_properties(&self) -> Vec<StateProperty<Self>> {
         Vec::new()
     }
@@ -183,7 +183,7 @@ impl<M: Snapshots> Tie for WithSnapshots<M> {
         matches!(action, Action::Step(step) if M::is_fault(&state.base, step))
     }
 
-    /// Nodes can take each other's names only while their snapshots are equal.
+    /// Applies the base model's symmetry reduction only if all snapshots are equal and unreported.
     fn representative(&self, state: &Extended<M>) -> Extended<M> {
         let are_equal = state.snapshots.windows(2).all(|pair| pair[0] == pair[1]);
         match are_equal && state.reports == M::Reports::default() {

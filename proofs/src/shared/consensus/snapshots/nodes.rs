@@ -1,4 +1,4 @@
-//! A cluster of shipped cores that compact their logs, as a refinement of a model with snapshots.
+//! Checks that consensus nodes which compact their logs refine a model with snapshots.
 
 use bisim::consensus::{Consensus as _, Log, LogIndex};
 use bisim::protocol::{Effect, Effects, NodeId, WriteId};
@@ -18,11 +18,11 @@ use crate::refinement::{AbstractAction, LabelledEnd, Mismatch, Refinement};
 use crate::sampling::Scheduled;
 use crate::shared::consensus::Core;
 
-/// The part of a map that concerns snapshots.
+/// The part of a refinement mapping that concerns snapshots.
 pub(crate) trait SnapshotMapping:
     NodeMapping<Node: Core<Command = u64>, Model: Snapshots, Scope = Bounds>
 {
-    /// True if a node installs a snapshot before the other steps of the same write.
+    /// Whether a write's `Snapshot` action precedes the other model actions of that write.
     const INSTALLS_FIRST: bool;
 
     /// Returns the length of the model's snapshot for a log on a disk.
@@ -31,7 +31,7 @@ pub(crate) trait SnapshotMapping:
     /// Returns the snapshots that messages have reported.
     fn reports(state: &StateOf<Self>) -> <Self::Model as Snapshots>::Reports;
 
-    /// Returns a change of the nodes that stands for large commands, which no sample has.
+    /// Returns a mutation that makes nodes act as if commands were large. Sampled ones are small.
     fn large_commands() -> Option<NodeMutation<Self::Node>> {
         None
     }
@@ -40,7 +40,7 @@ pub(crate) trait SnapshotMapping:
     fn snapshot_situations() -> Vec<Situation<Self::Node>>;
 }
 
-/// The nodes of a mapping, with one more action.
+/// The cluster of the refinement mapping `M`, extended by an action that compacts a node's log.
 // With the bound `SnapshotMapping` here, rustdoc 1.95 crashes as it derives the auto traits.
 pub(crate) struct Compacting<M: NodeMapping> {
     nodes: Nodes<M>,
@@ -76,7 +76,7 @@ impl<M: SnapshotMapping> Compacting<M> {
         }
         let mut state = state.clone();
         state.sites[id.0 as usize] = Shared::new(site);
-        // The clusters that have links write at once.
+        // Clusters with ordered links make all writes durable at once, so complete this one too.
         match M::Network::ARE_LINKS {
             true => self.nodes.concrete().next_state(&state, ClusterAction::Durable { node: id }),
             false => Some(state),
@@ -142,7 +142,7 @@ impl<M: SnapshotMapping> Refinement for Compacting<M> {
         self.edge(before, action).map_or_else(Vec::new, |(_, label)| label)
     }
 
-    /// The cores record no step for a snapshot. An edge names one when a disk's snapshot changes.
+    /// Takes a step. Nodes do not report snapshots, so a changed one on disk maps to `Snapshot`.
     fn edge(&self, before: &StateOf<M>, action: &Action<M::Node>) -> Option<LabelledEnd<Self>> {
         let (after, steps) = match *action {
             Action::Cluster(ref action) => self.nodes.edge(before, action)?,

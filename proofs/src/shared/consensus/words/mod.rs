@@ -23,7 +23,7 @@ pub(crate) struct Words {
     pub(crate) noun: &'static str,
     /// The notation that the sentences use, if it needs an explanation.
     pub(crate) legend: Option<&'static str>,
-    /// The template for a node of the model, if a search may start from a prepared state.
+    /// The template that describes a model's node, for searches whose nodes start out different.
     pub(crate) prepared: Option<&'static str>,
     /// The pattern of each action of the model, with the templates of its subject and predicate.
     /// The predicate is empty if the step's changes and messages say enough.
@@ -58,8 +58,8 @@ const COMMON_ACTIONS: &[(&str, &str, &str)] = &[
 impl Words {
     /// Returns a trace that prints as sentences, with the same steps as `trace` but without states.
     ///
-    /// Returns `None` for the step of a single node from an arbitrary state, which only that state
-    /// explains.
+    /// Returns `None` for a trace of the one-step check, which cannot be understood without its
+    /// generated initial state.
     pub(crate) fn reword(&self, trace: &Trace) -> Option<Trace> {
         if trace.initial.get("node").is_some() {
             return None;
@@ -74,7 +74,7 @@ impl Words {
         Some(Trace { lanes: Vec::new(), initial, stem, cycle, stays: trace.stays })
     }
 
-    /// Describes the initial state. It stays raw if it is prepared and the template does not fit.
+    /// Describes the initial state. Returns `None` if the nodes differ and `prepared` does not fit.
     fn start(&self, trace: &Trace) -> Option<String> {
         let nodes = nodes(&trace.initial);
         let first = nodes.first()?;

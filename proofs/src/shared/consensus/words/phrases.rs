@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::Words;
 use crate::report::brief;
 
-/// The wrappers of requests and commands.
+/// The patterns and templates of the request and command variants that all algorithms share.
 const COMMON_VALUES: &[(&str, &str)] = &[
     ("Propose", "{}"),
     ("ProposeAll", "{}"),
@@ -65,9 +65,9 @@ impl Words {
         Some(text + rest)
     }
 
-    /// Describes a value. One without a pattern keeps its raw form.
+    /// Formats `value` with the first template that fits, or in its raw form if none does.
     pub(super) fn show(&self, value: &Value) -> String {
-        /// The structs of the four algorithms, which JSON does not name.
+        /// Templates for the algorithms' structs. JSON has no struct names, so fields select one.
         const SHAPES: [&str; 8] = [
             "{command}@{term}",
             "{command}",
