@@ -102,7 +102,7 @@ pub(crate) fn checks<'a>(targets: impl Iterator<Item = &'a Target>) -> String {
     }
     let head = "| target | [tests](../property-tests.md) | [proved](../proofs.md) |\n|---|---|---|";
     if rows.contains("one_step") || rows.contains("recovers") {
-        rows += "\n[From any state](../any-state.md) explains the further tests of the code.\n";
+        rows += "\n[Further checks](../further-checks.md) explains the tests from any state.\n";
     }
     format!("\n{head}\n{rows}\n```sh\n{commands}```\n")
 }
