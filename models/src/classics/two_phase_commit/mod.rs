@@ -230,7 +230,7 @@ mod tests {
     #[test]
     fn candidates_leave_out_no_action() {
         // The candidates of a state are those that are enabled, and none is missing: every action
-        // that is not proposed is disabled, in every state within four steps.
+        // that is not proposed is disabled, in every state within five steps.
         let params = Params::preset(super::TwoPhaseCommit::PARAMETERS, Default::default());
         let spec = super::TwoPhaseCommit::new(&params.with("managers", 2)).unwrap();
         let mut level: Vec<State> = spec.initial();
