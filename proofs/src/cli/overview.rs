@@ -139,7 +139,8 @@ impl Entry {
         let evidence = report.evidence;
         let column = COLUMNS.iter().find(|(kind, ..)| *kind == evidence);
         let amount = match evidence {
-            // The figure "pairs" includes the excused ones.
+            // Count only the covered pairs of a state and an action. The report's total, "pairs",
+            // also includes those that an `Exception` exempts from coverage.
             Evidence::Covered => sum("covered"),
             _ => column.map_or(0, |(_, unit, _)| sum(unit)),
         };
@@ -187,7 +188,7 @@ fn row(entries: &[Entry]) -> String {
     }
 }
 
-/// Aligns the cells of a line, with the excused pairs after the covered ones.
+/// Formats one row of the table, with `excused` as an extra column after the `Covered` column.
 fn line(family: &str, cells: [String; COLUMNS.len()], excused: &str) -> String {
     let cells = cells.iter().zip(COLUMNS).map(|(cell, (kind, _, width))| match kind {
         Evidence::Covered => format!("{cell:>width$}{excused:>9}"),

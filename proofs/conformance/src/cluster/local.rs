@@ -152,8 +152,8 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
             None => Vec::new(),
         };
         let envelope = Envelope { from, to: at.id, message: message.clone() };
-        // The first step tells which write the message waits for. An event's other steps wait for
-        // the same one, except for the steps of background writes.
+        // `taken` has, for each step that the message caused, the disk write that the step awaits.
+        // Record the message with the first one. All are the same, except for background writes.
         let waits = taken.first().and_then(|after| at.waiting(*after));
         match waits.and_then(|pending| pending.before.as_mut()) {
             Some(before) => before.arrived.push(envelope),

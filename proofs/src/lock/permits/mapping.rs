@@ -69,7 +69,8 @@ impl Mapping<PermitsAlgorithm> for PermitsMapping {
             (MUTEX, Swap { new: 0, .. }) => match (take(&mut self.has_written), call) {
                 (false, _) if self.expired.remove(&thread) => Action::Resume { thread },
                 (false, Call::Try(_)) => Action::Fail { thread, count },
-                // An earlier write in this critical section was its action, or the thread retries.
+                // This unlock maps to no model action: either a write under the lock was already
+                // mapped to one, or the thread will retry.
                 _ => return Ok(Vec::new()),
             },
             (MUTEX, _) => return Ok(Vec::new()),

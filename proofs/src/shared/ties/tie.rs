@@ -44,7 +44,7 @@ pub(crate) trait Tie: Spec {
     -> Result<Shadow<'a>, String>;
 
     /// Fires on `shadow` the specification's transitions for one model step; none for a stuttering
-    /// step. The step alone selects them. `shadow` supplies only arguments that the model lacks.
+    /// step. The step alone selects them, but their arguments may be read from `shadow`.
     fn label(
         &self,
         state: &Self::State,

@@ -48,7 +48,8 @@ impl Implementation {
         Some(pending.iter().flat_map(|pending| &pending.steps).cloned().collect())
     }
 
-    /// Returns whether the next heartbeat takes `action`, but sends to another follower first.
+    /// Returns whether `action` is an `AppendEntries` that the leader would send on its next
+    /// heartbeat, but only after sending to a different follower.
     pub(super) fn another_follower_first(&self, state: &RaftState, action: &Action) -> bool {
         let Action::AppendEntries { i, j, .. } = *action else { return false };
         if j == first_follower(i) || self.is_busy(state, action) {
