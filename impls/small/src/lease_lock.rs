@@ -10,7 +10,7 @@
 //!
 //! | when | call |
 //! |---|---|
-//! | you want the lock | [`Client::new`] |
+//! | you want the lock, or your client [has ended](Client::has_ended) | [`Client::new`] |
 //! | at once, and then about ten times per lease | [`Client::poll`] |
 //! | a message arrives | [`Server::receive`] or [`Client::receive`] |
 //! | you use the data | [`Client::token`], and then [`Fenced::read`] or [`Fenced::write`] |
@@ -172,6 +172,11 @@ impl Client {
             Phase::Holding { token, until } if now < until => Some(token),
             _ => None,
         }
+    }
+
+    /// Returns whether this client has lost or released the lock, and will never hold it again.
+    pub fn has_ended(&self, now: Time) -> bool {
+        !matches!(self.phase, Phase::Waiting) && self.token(now).is_none()
     }
 
     /// Stops holding or waiting. If the request is lost or overtakes an `Acquire`, the lock stays

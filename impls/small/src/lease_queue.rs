@@ -2,12 +2,13 @@
 //!
 //! A worker claims a task for a limited time, and keeps it as long as it renews that lease in time.
 //! If the worker fails or its lease expires, the task is retried after a growing delay, until no
-//! attempt is left. The first worker may only have been slow, so **a task may run twice, but it
+//! attempt is left. The first worker may only have been slow, so **a task may run again, but it
 //! completes at most once**.
 //!
 //! The [`Queue`] has no socket, disk or clock. Each call is one transaction: **save the queue
 //! before you respond**. `now` is the queue's clock, never a worker's, and it must continue across
-//! restarts. The network may lose, duplicate and reorder the calls.
+//! restarts. The network may lose, duplicate and reorder the calls. A claim that reaches no worker
+//! still uses up an attempt, so a task can become a dead letter without having run.
 //!
 //! | when | call |
 //! |---|---|
@@ -115,6 +116,7 @@ impl<T> Queue<T> {
     }
 
     /// Completes a task. Only if this returns true, apply its effect in the same transaction.
+    /// A repeated call returns false, so ask [`Queue::status`] whether the task is done.
     #[must_use]
     pub fn complete(&mut self, claim: Claim) -> bool {
         self.running(claim).map(|task| task.status = Status::Done).is_some()

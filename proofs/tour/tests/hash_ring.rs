@@ -164,6 +164,12 @@ fn the_code_follows_the_model() {
         cases.set(cases.get() + 1);
         collisions.set(collisions.get() + u32::from(has_collided));
     });
+    // Each point needs a label of its own, even if names have digits and nodes have many points.
+    let mut ring = Ring::new(code::hash);
+    ["A", "A1", "1A"].into_iter().for_each(|name| ring.insert(name, 300));
+    let positions: BTreeSet<_> = ring.points().map(|(position, _)| position).collect();
+    assert_eq!(positions.len(), 900, "the test expects 900 points to have different hashes");
+
     let (cases, collisions) = (cases.get(), collisions.get());
     assert!(collisions > 0, "the sample is vacuous: no two nodes have collided");
     println!("{cases} runs of 3 nodes on 8 positions; two nodes collide in {collisions} of them");

@@ -185,7 +185,9 @@ impl Mapping {
             }
             let is_in_time = client.token(now).is_some() || now < start + 2 * ttl;
             expect(is_in_time, "the new client gets the lock within two leases, and keeps it")?;
+            expect(!client.has_ended(now), "a client that waits or holds has not ended")?;
         }
+        expect(client.has_ended(start + 5 * ttl), "a pause of a whole lease would end the client")?;
         _ = self.server.receive(start + 4 * ttl, client.release());
         expect(self.server.durable.lease.is_none(), "the new client's release frees the lock")
     }

@@ -15,10 +15,7 @@ use crate::checker::fingerprint;
 #[derive(Hash)]
 pub(super) enum Local<'a, P: Checked> {
     /// A message arrives.
-    Arrives {
-        from: NodeId,
-        message: &'a P::Message,
-    },
+    Arrives { from: NodeId, message: &'a P::Message },
     /// The link to a node is broken.
     Disconnected(NodeId),
     /// The oldest write becomes durable.
