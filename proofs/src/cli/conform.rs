@@ -26,11 +26,7 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     // Leak the targets, because detached threads borrow them until the process exits.
     let chosen: &'static [Target] = select(&args.targets, Folders::Always)?.leak();
     applies(args, chosen)?;
-    for target in chosen.iter().filter(|target| target.systems.is_empty()) {
-        if args.targets.iter().any(|word| word == target.name()) {
-            say(&format!("skipped {}: it is a model without an implementation", target.name()));
-        }
-    }
+    name_skipped(args, chosen);
     let options = ConformOptions {
         exhaustive: args.exhaustive,
         weaken: args.weaken,
@@ -87,6 +83,15 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     }
     pages::save(args.html.as_deref(), &args.targets.join(" "), &pictures)?;
     Ok(exit)
+}
+
+/// Says which of the targets that the user has named have no implementation.
+fn name_skipped(args: &ConformArgs, chosen: &[Target]) {
+    for target in chosen.iter().filter(|target| target.systems.is_empty()) {
+        if args.targets.iter().any(|word| word == target.name()) {
+            say(&format!("skipped {}: it is a model without an implementation", target.name()));
+        }
+    }
 }
 
 /// Checks that the options make sense for at least one of the chosen targets.

@@ -140,7 +140,7 @@ fn event(before: &State, action: Action) -> Option<(Option<u8>, String)> {
             (Some(it.to), format!("receives {}, but not its entries", message(it)?))
         }
         Action::Drop(it) => (None, format!("the network loses {} to {}", message(it)?, it.to)),
-        Action::WidenGap(id) => (None, format!("the gap above server {id}'s term may be wider")),
+        Action::WidenGap(id) => (None, format!("suppose that server {id} is more terms behind")),
         _ => return None,
     })
 }
