@@ -70,7 +70,8 @@ fn each_bug_shows_its_harm(name: &str, is_slow: bool) {
             let verb = if has_run { "violates" } else { "reaches" };
             let harm = format!("run {verb} \"{}\"", mutant.check);
             let rest = after(&text, &[" bug ", " source ", &harm, " rule ", " chapter "]);
-            let chapter = fs::read_to_string(root.join(rest.split(' ').next().unwrap())).unwrap();
+            let path = root.join(rest.split(' ').next().unwrap_or_default());
+            let chapter = fs::read_to_string(path).expect(&text);
             assert!(chapter.contains(bug.slug), "the chapter lacks the bug: {text}");
             assert!(!text.ends_with("(outside the boundary)"), "{text}");
 
