@@ -25,8 +25,11 @@ use case::{Case, Expected, case};
 const TABLES: &[&[Case]] =
     &[model_bugs::CASES, pair_bugs::CASES, lease_bugs::CASES, variants::CASES];
 
-/// The settings with which the workspace builds the tour. They make a rebuild quick.
-const TOUR_PROFILE: &str = "[profile.release.package]
+/// The settings with which the workspace builds the tour. They make a rebuild quick. With LTO, an
+/// incremental build may fail to link.
+const TOUR_PROFILE: &str = "[profile.release]
+lto = 'off'
+[profile.release.package]
 triples = { opt-level = 1, incremental = true, debug-assertions = true, overflow-checks = true }
 ";
 
