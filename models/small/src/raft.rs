@@ -109,8 +109,11 @@ impl Model for Raft {
     type Action = (Id, Step);
 
     fn init_states(&self) -> Vec<State> {
-        let servers = self.servers.clone();
-        vec![State { servers, sent: BTreeSet::new(), history: History::default() }]
+        let mut history = History::default();
+        for (id, server) in self.servers.iter().enumerate() {
+            history.record(id, server, server);
+        }
+        vec![State { servers: self.servers.clone(), sent: BTreeSet::new(), history }]
     }
 
     /// Lists the steps within the bounds. `next_state` decides which of them are allowed.

@@ -15,9 +15,10 @@ pub(crate) type Verdict = Result<String, String>;
 /// second. A search has no such limit, because a reader may have raised its bounds.
 const SAMPLE_LIMIT: Duration = Duration::from_secs(60);
 
-/// Returns the number in an environment variable of proptest, if it is set.
+/// Returns the number in an environment variable of proptest, unless it is unset or empty.
 fn variable(name: &str, range: RangeInclusive<u64>) -> io::Result<Option<u64>> {
-    env::var_os(name).map(|text| parse(name, &text.to_string_lossy(), range)).transpose()
+    let text = env::var_os(name).filter(|text| !text.is_empty());
+    text.map(|text| parse(name, &text.to_string_lossy(), range)).transpose()
 }
 
 /// Refuses a wrong value, which proptest itself would replace by its default.

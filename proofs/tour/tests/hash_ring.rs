@@ -1,7 +1,8 @@
 //! The hash ring: Stateright searches the model, and proptest runs the code beside that model.
 //!
 //! The test gives the ring a hash function with only eight results. It cannot run a ring that mixes
-//! those results further, and it does not measure how evenly `code::hash` spreads the keys.
+//! or cuts those results, and it does not measure how evenly `code::hash` spreads the keys. It runs
+//! in one process, so it cannot show that another process places the points in the same way.
 
 #[path = "../../../impls/small/src/hash_ring.rs"]
 pub mod code;
@@ -89,7 +90,8 @@ fn step(ring: &mut Ring<impl Fn(&[u8]) -> u64>, call: Call, salt: u8, state: &St
     }
     let mut points = Vec::new();
     for (hash, name) in ring.points() {
-        let at = HASHES.binary_search(&hash).map_err(|_| format!("nothing hashes to {hash}"))?;
+        let altered = |_| format!("the test expects unaltered hashes, but a point has {hash:#x}");
+        let at = HASHES.binary_search(&hash).map_err(altered)?;
         points.push((at as Position, name));
     }
     points.dedup(); // Two points of one node at one position count as one.

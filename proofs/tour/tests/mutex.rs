@@ -1,8 +1,9 @@
 //! The mutex: Stateright searches the model. Then proptest draws programs, loom explores their
 //! schedules, and the model follows each step of the code.
 //!
-//! The stand-ins for `std` cannot run a second atomic, a write by `fetch_sub` and its like, a
-//! timeout, or a spin of more than 1,000 loads. In `try_lock`, a weak exchange is a strong one.
+//! The stand-ins for `std` cannot run a write of the word by `fetch_sub` and its like, a timeout,
+//! or a spin of more than 1,000 loads. A spin sees no change after its second load. In `try_lock`,
+//! a weak exchange is a strong one. The word is the first atomic that `lock` loads or exchanges.
 
 // The code is compiled unchanged. It finds this crate under the names `std` and `atomic_wait`, and
 // so gets the atomic and the futex below, with the rest of the real `std`.
@@ -28,6 +29,7 @@ use proptest::test_runner::{Config, RngSeed};
 use real::cell::{Cell, RefCell};
 use real::collections::VecDeque;
 use real::mem::ManuallyDrop;
+use real::panic::Location;
 use real::sync::atomic::Ordering::{self, Relaxed};
 use real::sync::{Arc, OnceLock};
 use stateright::{Checker, HasDiscoveries, Model};
@@ -50,6 +52,8 @@ fn the_model_is_safe() {
 thread_local! {
     static STATE: RefCell<State> = RefCell::new(MODEL.init_states().remove(0));
     static TRACE: RefCell<Vec<String>> = RefCell::default();
+    /// The atomic that stands for the model's word. Any other one takes no steps.
+    static WORD: Cell<Option<*const AtomicU32>> = Cell::default();
     /// The threads that sleep on the futex, oldest first.
     static SLEEPERS: RefCell<VecDeque<(Id, loom::thread::Thread)>> = RefCell::default();
     /// Whether the next sleep ends without a wake-up, as it may on a real futex.
@@ -61,8 +65,15 @@ thread_local! {
 }
 loom::thread_local! {
     static ID: Cell<Id> = Cell::new(0);
-    /// The number of loads that the thread has made in a row, and the result of the last one.
-    static SPIN: Cell<(u32, u32)> = Cell::default();
+    static SPIN: Cell<Option<Spin>> = Cell::default();
+}
+
+/// The loads that a thread has just made in a row, all at one place in the code.
+#[derive(Clone, Copy)]
+struct Spin {
+    place: &'static Location<'static>,
+    loads: u32,
+    last_word: u32,
 }
 
 const DIFFER: &str = "code and model differ. Either may be wrong.";
@@ -135,12 +146,27 @@ impl AtomicU32 {
         Self(value, OnceLock::new())
     }
 
-    /// A spin has too many schedules. So after two loads in a row, the next ones repeat the result.
+    /// Returns whether this atomic is the word. The first one that asks becomes the word.
+    fn is_word(&self) -> bool {
+        WORD.set(WORD.get().or(Some(self)));
+        WORD.get() == Some(self)
+    }
+
+    /// A spin has too many schedules. So after its second load, the next ones repeat the result.
+    #[track_caller]
     pub fn load(&self, order: Ordering) -> u32 {
-        let (loads, last) = SPIN.with(Cell::get);
-        let word = if (2..1_000).contains(&loads) { last } else { (**self).load(order) };
+        if !self.is_word() {
+            return (**self).load(order);
+        }
+        let place = Location::caller();
+        let spin = SPIN.with(Cell::get).filter(|spin| spin.place == place);
+        let word = match spin {
+            Some(Spin { loads: 2..1_000, last_word, .. }) => last_word,
+            _ => (**self).load(order),
+        };
         record(&format!("reads the word {word}"));
-        SPIN.with(|spin| spin.set((loads + 1, word)));
+        let loads = spin.map_or(0, |spin| spin.loads) + 1;
+        SPIN.with(|spin| spin.set(Some(Spin { place, loads, last_word: word })));
         word
     }
 
@@ -150,13 +176,16 @@ impl AtomicU32 {
 
     pub fn swap(&self, new: u32, order: Ordering) -> u32 {
         let old = (**self).swap(new, order);
-        follow_write(old, new);
+        if self.is_word() {
+            follow_write(old, new);
+        }
         old
     }
 
     pub fn compare_exchange(&self, old: u32, new: u32, ok: Ordering, err: Ordering) -> Found {
         let result = (**self).compare_exchange(old, new, ok, err);
         match result {
+            _ if !self.is_word() => {}
             Ok(_) => follow_write(old, new),
             Err(found) => record(&format!("expects the word {old}, but finds {found}")),
         }
@@ -245,6 +274,7 @@ fn make(mutex: &Subject, call: Call, inside: impl FnOnce()) {
 fn run(program: &[Vec<Call>], has_spurious_events: bool) {
     STATE.set(MODEL.init_states().remove(0));
     TRACE.take();
+    WORD.take();
     SLEEPERS.take();
     WAKES_SPURIOUSLY.set(has_spurious_events);
     FAILS_SPURIOUSLY.set(has_spurious_events);

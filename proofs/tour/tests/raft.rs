@@ -244,18 +244,24 @@ fn check_output(
         }
         _ => {}
     }
+    // Only a timer makes a server ask for votes. A candidate may ask again (section 5.1).
+    let may_ask_for_votes = match input {
+        Input::Timeout => !had_led,
+        Input::Heartbeat => me.role == model::Role::Candidate,
+        _ => false,
+    };
     for message in &output.messages {
         let (last_term, last_index) = me.last_entry();
         let body = match (&reply, &new.role, &message.body) {
             (Some(reply), ..) => reply.clone(),
-            (None, Role::Candidate { .. } | Role::Leader { .. }, Body::RequestVote { .. }) => {
+            (None, _, Body::RequestVote { .. }) if may_ask_for_votes => {
                 Body::RequestVote { last_term, last_index }
             }
             (None, Role::Leader { followers }, Body::AppendEntries { entries, .. }) => {
                 let follower = followers.get(&message.to).ok_or("the receiver is no follower")?;
                 let prev_index = follower.next_index - 1;
                 // The leader chooses the size of a batch, but must send a lacking entry.
-                let size = entries.len().clamp(1, code::MAX_ENTRIES);
+                let size = entries.len().clamp(1, code::MAX_ENTRIES.max(1));
                 let entries = new.durable.log.iter().skip(prev_index).take(size).cloned().collect();
                 let (prev_term, commit) = (me.term_at(prev_index), me.commit_index);
                 Body::AppendEntries { prev_index, prev_term, entries, commit }

@@ -18,7 +18,8 @@ pub(crate) struct Case {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Expected {
-    /// The code follows the model. If the model has changed, its search passes too.
+    /// The code follows the model. The search passes too, which is tested unless the case changes
+    /// the code and not the model.
     Passes,
     /// The search of the model prints `"PROPERTY" counterexample` for this property.
     Violates(&'static str),
@@ -39,5 +40,9 @@ impl Case {
 
     pub(crate) const fn code(self, code: Replacements) -> Self {
         Self { code, ..self }
+    }
+
+    pub(crate) const fn test(self, test: Replacements) -> Self {
+        Self { test, ..self }
     }
 }

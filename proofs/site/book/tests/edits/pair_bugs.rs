@@ -7,6 +7,8 @@ const MODEL_TIMEOUT: &str = "require(!me.leads())?;";
 const CODE_TIMEOUT: &str = "if matches!(self.role, Role::Leader { .. }) {";
 const EXCHANGE: &str = "self.count.compare_exchange_weak(old, new, SeqCst, SeqCst)";
 const LOAD_THEN_STORE: Replacements = &[(EXCHANGE, "Ok(self.count.store(new, SeqCst))")];
+const FIRST_HEARTBEAT: &str = "        self.heartbeat().messages\n";
+const IGNORED: &str = "Body::Vote { .. } | Body::Appended { .. } => Vec::new(),";
 
 #[rustfmt::skip]
 pub(crate) const CASES: &[Case] = &[
@@ -35,6 +37,18 @@ pub(crate) const CASES: &[Case] = &[
         ]),
     case("raft", "a panic", Fails("this step panics: attempt to subtract"))
         .code(&[("old_next.saturating_sub(step)", "(old_next - step - 1)")]),
+    case("raft", "a new leader asks for votes", Fails("code and test differ in a message"))
+        .code(&[(FIRST_HEARTBEAT, "let (last_term, last_index) = self.last_entry();
+            let request = Body::RequestVote { last_term, last_index };
+            self.others().map(|to| self.message(to, request.clone())).collect()")]),
+    case("raft", "each refusal causes a request", Fails("code and test differ in a message"))
+        .code(&[(IGNORED, "Body::Vote { .. } if matches!(self.role, Role::Candidate { .. }) => {
+            let (last_term, last_index) = self.last_entry();
+            vec![self.message(from, Body::RequestVote { last_term, last_index })]
+        }
+        Body::Vote { .. } | Body::Appended { .. } => Vec::new(),")]),
+    case("raft", "empty batches", Fails("code and test differ in a message"))
+        .code(&[("MAX_ENTRIES: usize = 2", "MAX_ENTRIES: usize = 0")]),
 
     case("paxos", "half is a quorum", Fails("both violate \"at most one value is chosen\""))
         .model(&[("count > self.acceptors / 2", "count * 2 >= self.acceptors")])
@@ -66,6 +80,10 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("(self.hash)(key)", "(self.hash)(key) as u32 as u64")]),
     case("hash_ring", "one label for all points", Fails("a hash of its own"))
         .code(&[("&index.to_le_bytes()", "&[]")]),
+    case("hash_ring", "points of 32 bits", Fails("the test expects unaltered hashes")).code(&[
+        ("(self.hash)(&label)", "(self.hash)(&label) as u32 as u64"),
+        ("(self.hash)(key)", "(self.hash)(key) as u32 as u64"),
+    ]),
 
     case("counter", "writes without comparing", Violates("no update is lost"))
         .model(&[(" if old == count", "")])
@@ -81,6 +99,14 @@ pub(crate) const CASES: &[Case] = &[
     case("mutex", "repeats a step", Fails("(2 times)"))
         .code(&[("atomic_wait::wait(&self.state, CONTENDED);",
             "for _ in 0..2 { self.state.swap(CONTENDED, Acquire); } break;")]),
+    case("mutex", "trusts a load after its spin", Fails("gets a guard")).code(&[
+        ("// The swap tells", "if (0..10).all(|_| self.state.load(Relaxed) == LOCKED)
+            && self.state.load(Acquire) == UNLOCKED
+        {
+            return Guard { mutex: self, access: PhantomData };
+        }
+        // The swap tells"),
+    ]),
     case("mutex", "trusts a weak exchange", Fails("fails spuriously")).code(&[
         ("compare_exchange(UNLOCKED, LOCKED, Acquire, Relaxed).ok()?;",
             "compare_exchange_weak(UNLOCKED, LOCKED, Acquire, Relaxed)

@@ -175,7 +175,9 @@ fn check_case(folder: &Path, case: &Case) -> Result<(), String> {
         if is_right { Ok(()) } else { Err(text) }
     };
     match case.expected {
-        Expected::Passes if case.model.is_empty() => expect(CODE_TEST, 0, true, &["1 passed"]),
+        Expected::Passes if case.model.is_empty() && !case.code.is_empty() => {
+            expect(CODE_TEST, 0, true, &["1 passed"])
+        }
         Expected::Passes => expect("", 0, true, &["2 passed"]),
         Expected::Violates(property) => {
             expect(MODEL_TEST, 0, false, &[&format!("\"{property}\" counterexample")])

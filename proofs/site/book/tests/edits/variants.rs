@@ -1,4 +1,4 @@
-//! Correct changes that a reader may make to the code. The tour must accept them.
+//! Correct changes that a reader may make to a pair. The tour must accept them.
 
 use crate::case::Expected::{Fails, Passes};
 use crate::case::{Case, Replacements, case};
@@ -27,9 +27,19 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("= self.try_lock()", "= (0..3).find_map(|_| self.try_lock())")]),
     case("mutex", "a weak exchange", Passes).code(&[("compare_exchange", "compare_exchange_weak")]),
     case("mutex", "wakes all", Passes).code(&[("wake_one", "wake_all")]),
+    case("mutex", "a second atomic", Passes).code(&[
+        ("    state: AtomicU32,", "state: AtomicU32, was_tried: AtomicU32,"),
+        ("AtomicU32::new(UNLOCKED),", "AtomicU32::new(UNLOCKED), was_tried: AtomicU32::new(0),"),
+        (".ok()?;", ".ok()?; self.was_tried.store(1, Relaxed);"),
+    ]),
 
     case("counter", "loads again after a failure", Passes)
         .code(&[("Err(current) => old = current", "Err(_) => old = self.get()")]),
+    case("counter", "a second atomic", Passes).code(&[
+        ("    limit: u64,\n}", "limit: u64, calls: AtomicU64 }"),
+        ("AtomicU64::new(0),", "AtomicU64::new(0), calls: AtomicU64::new(0),"),
+        ("let mut old =", "self.calls.fetch_add(1, SeqCst); let mut old ="),
+    ]),
 
     case("thread_pool", "counts its tasks", Passes).code(&[
         (CONDVAR, "changed: Condvar, started: std::sync::atomic::AtomicUsize,"),
@@ -58,6 +68,17 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("(0..self.servers)", "(0..self.servers).rev()")]),
     case("raft", "probes with one entry", Passes).code(&[(".take(MAX_ENTRIES)",
         ".take(if followers[&to].match_index < prev_index { 1 } else { MAX_ENTRIES })")]),
+    case("raft", "a candidate asks again", Passes).code(&[("self.send_entries(to)).collect();", "{
+        let (last_term, last_index) = self.last_entry();
+        let request = self.message(to, Body::RequestVote { last_term, last_index });
+        let is_candidate = matches!(self.role, Role::Candidate { .. });
+        self.send_entries(to).or(is_candidate.then_some(request))
+    }).collect();")]),
+    case("raft", "a search starts with a committed entry", Passes).test(&[(
+        "for raft in searches {",
+        "let server = Server { term: 1, log: vec![1], commit_index: 1, ..Server::default() };
+        for raft in [Raft { servers: vec![server; 3], candidates: 2, max_term: 3, max_index: 2 }] {",
+    )]),
 
     case("hash_ring", "labels its points with text", Passes)
         .code(&[("&index.to_le_bytes()", "format!(\"#{index}\").as_bytes()")]),
@@ -73,7 +94,7 @@ pub(crate) fn worked_extension(page: &'static str) -> [Case; 2] {
     let why = failure.lines().find(|line| line.contains("differ")).expect("it is a difference");
     [
         case("raft", "a no-op entry without its mapping", Fails(why)).code(code),
-        Case { test, ..case("raft", "a no-op entry", Passes).code(code) },
+        case("raft", "a no-op entry", Passes).code(code).test(test),
     ]
 }
 
