@@ -1,8 +1,8 @@
 //! The hash ring: Stateright searches the model, and proptest runs the code beside that model.
 //!
 //! The test gives the ring a hash function with only eight results. It cannot run a ring that mixes
-//! or cuts those results, and it does not measure how evenly `code::hash` spreads the keys. It runs
-//! in one process, so it cannot show that another process places the points in the same way.
+//! those results further or drops their low 32 bits. It does not measure how evenly `code::hash`
+//! spreads the keys, and it cannot show that another process places the points in the same way.
 
 #[path = "../../../impls/small/src/hash_ring.rs"]
 pub mod code;
@@ -32,9 +32,10 @@ fn the_model_is_safe() {
 
 /// The circle is this small so that points often collide.
 const RING: HashRing = HashRing { nodes: 3, max_points: 3, circle: 8 };
-/// The code's hash for each position. Only their order matters, and it needs the high and low bits.
+/// The code's hash for each position. Their low 32 bits have the same order as the whole numbers.
+/// So a ring may cut all hashes to 32 bits, but it fails if it cuts only some.
 const HASHES: [u64; RING.circle as usize] =
-    [0, 1, 1 << 31, 1 << 32, (1 << 32) + 1, 1 << 63, u64::MAX - 1, u64::MAX];
+    [0, 1, 1 << 31, 0x1_8000_0001, 0x1_8000_0002, 0x8000_0000_8000_0003, u64::MAX - 1, u64::MAX];
 /// The name of each node, in the order of the model's ids. One name is a prefix of another.
 const NAMES: [&str; RING.nodes] = ["A", "AB", "B"];
 
@@ -91,7 +92,7 @@ fn step(ring: &mut Ring<impl Fn(&[u8]) -> u64>, call: Call, salt: u8, state: &St
     let mut points = Vec::new();
     for (hash, name) in ring.points() {
         let altered = |_| format!("the test expects unaltered hashes, but a point has {hash:#x}");
-        let at = HASHES.binary_search(&hash).map_err(altered)?;
+        let at = HASHES.binary_search_by_key(&(hash as u32), |&it| it as u32).map_err(altered)?;
         points.push((at as Position, name));
     }
     points.dedup(); // Two points of one node at one position count as one.

@@ -80,10 +80,8 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("(self.hash)(key)", "(self.hash)(key) as u32 as u64")]),
     case("hash_ring", "one label for all points", Fails("a hash of its own"))
         .code(&[("&index.to_le_bytes()", "&[]")]),
-    case("hash_ring", "points of 32 bits", Fails("the test expects unaltered hashes")).code(&[
-        ("(self.hash)(&label)", "(self.hash)(&label) as u32 as u64"),
-        ("(self.hash)(key)", "(self.hash)(key) as u32 as u64"),
-    ]),
+    case("hash_ring", "points of 32 bits", Fails("the owner of position"))
+        .code(&[("(self.hash)(&label)", "(self.hash)(&label) as u32 as u64")]),
 
     case("counter", "writes without comparing", Violates("no update is lost"))
         .model(&[(" if old == count", "")])

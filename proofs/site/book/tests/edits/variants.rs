@@ -82,6 +82,10 @@ pub(crate) const CASES: &[Case] = &[
 
     case("hash_ring", "labels its points with text", Passes)
         .code(&[("&index.to_le_bytes()", "format!(\"#{index}\").as_bytes()")]),
+    case("hash_ring", "cuts all hashes to 32 bits", Passes).code(&[
+        ("(self.hash)(&label)", "(self.hash)(&label) as u32 as u64"),
+        ("(self.hash)(key)", "(self.hash)(key) as u32 as u64"),
+    ]),
 ];
 
 /// Returns the two stages of the extension in `docs/one-pair.md`, which has a diff of the code, the
