@@ -76,7 +76,8 @@ fn order(events: &[(usize, Option<&Atomic>)]) -> Option<Vec<usize>> {
     let (mut threads, mut words) = (BTreeMap::new(), BTreeMap::new());
     let mut written: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     let mut woken: BTreeMap<usize, usize> = BTreeMap::new();
-    let mut asleep = BTreeSet::new();
+    // The atomic on which each sleeping thread waits.
+    let mut asleep: BTreeMap<usize, usize> = BTreeMap::new();
     for (place, &(thread, atomic)) in events.iter().enumerate() {
         if let Some(last) = threads.insert(thread, place) {
             before.edge(last, place);
@@ -94,13 +95,15 @@ fn order(events: &[(usize, Option<&Atomic>)]) -> Option<Vec<usize>> {
             }
         }
         match operation {
-            Operation::Sleep { .. } => _ = asleep.insert(thread),
+            Operation::Sleep { .. } => _ = asleep.insert(thread, *object),
+            Operation::Expire => _ = asleep.remove(&thread),
             Operation::Wake { woken: Some(thread) } => {
                 asleep.remove(thread);
                 woken.insert(*thread, place);
             }
             Operation::WakeAll { .. } => {
-                woken.extend(std::mem::take(&mut asleep).into_iter().map(|thread| (thread, place)));
+                let sleepers = asleep.extract_if(.., |_, awaited| awaited == object);
+                woken.extend(sleepers.map(|(thread, _)| (thread, place)));
             }
             _ => {}
         }
@@ -163,5 +166,22 @@ mod tests {
         let steps = |last| [(0, sleep.clone()), (1, write(1)), (1, wake.clone()), (0, last)];
         assert_eq!(order_of(&steps(look(1, 1))), Some(vec![0, 1, 2, 3]));
         assert_eq!(order_of(&steps(look(1, 0))), None, "the load would come before the wake-up");
+    }
+
+    #[test]
+    fn waking_all_orders_only_the_threads_that_sleep_on_that_atomic() {
+        let sleep = (0, atomic(0, Operation::Sleep { word: 0, timed: true }));
+        let expire = (0, atomic(0, Operation::Expire));
+        let wake_all = |object, woken| (1, atomic(object, Operation::WakeAll { woken }));
+        let (store, stale_load) = ((1, write(2)), (0, look(2, 0)));
+
+        let timed_out = [&sleep, &expire, &store, &wake_all(0, 0), &stale_load].map(Clone::clone);
+        assert_eq!(order_of(&timed_out), Some(vec![0, 1, 4, 2, 3]));
+
+        let elsewhere = [&sleep, &store, &wake_all(1, 0), &expire, &stale_load].map(Clone::clone);
+        assert_eq!(order_of(&elsewhere), Some(vec![0, 3, 4, 1, 2]));
+
+        let woken = [sleep, wake_all(1, 0), store, wake_all(0, 1), stale_load];
+        assert_eq!(order_of(&woken), None, "the load would come before the wake-up");
     }
 }
