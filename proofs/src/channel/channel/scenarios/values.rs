@@ -148,8 +148,8 @@ pub struct Values<C: Adapter> {
     capacity: Option<u8>,
     /// For each thread, the number of calls that it has begun and of sends that it has completed.
     begun: Vec<[AtomicUsize; 2]>,
-    /// For each thread, the number of its last sending call. `receives` counts its other calls.
-    /// Only the channel synchronizes access to these cells.
+    /// For each thread, the number of its last sending call. `receives` counts its receiving
+    /// calls. Only the channel synchronizes access to these cells.
     sends: Vec<<C::Runtime as Runtime>::Plain>,
     receives: Vec<<C::Runtime as Runtime>::Plain>,
 }
@@ -202,7 +202,7 @@ impl<M: Buffered, C: Adapter> System<ChannelAlgorithm<M>> for Values<C> {
         let round = self.begun[thread][0].fetch_add(1, Relaxed);
         if call.sends() {
             self.sends[thread].set(round as u32 + 1);
-        } else {
+        } else if call != Call::Close {
             self.receives[thread].set(self.receives[thread].get() + 1);
         }
         let value = u8::try_from(self.value(thread, round)).expect("a scenario is small");
