@@ -187,6 +187,12 @@ fn exclusive_reader() -> Bug {
                 next.word.writer = true;
             })
         }
+        // That reader is not counted, so its release subtracts nothing and leaves the writer's bit.
+        Action::ReleaseRead { .. } if state.word.readers == 0 => {
+            let mut counted = state.clone();
+            counted.word.readers = 1;
+            step_with(model, &counted, action, |_| ())
+        }
         _ => None,
     });
     known("lock/exclusive-reader", "R11")
