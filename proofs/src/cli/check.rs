@@ -140,7 +140,9 @@ fn search(
         findings.include(&mut report, harm);
     }
     let mut document = document(&report, &findings);
-    document["harm"] = json!(harm.map(|harm| harm.document(&plan.subject)));
+    if args.json {
+        document["harm"] = json!(harm.map(|harm| harm.document(&plan.subject)));
+    }
     Ok(Checked { exit: findings.exit, verdict: report.verdict.to_string(), document, pictures })
 }
 

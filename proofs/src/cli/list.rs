@@ -198,7 +198,8 @@ fn tests(target: &Target) -> Vec<String> {
         .collect()
 }
 
-fn is_proved(target: &Target) -> bool {
+/// Returns whether `bisim prove` has a theorem about `target`.
+pub(super) fn is_proved(target: &Target) -> bool {
     theorems().iter().any(|theorem| theorem.target() == target.name())
 }
 

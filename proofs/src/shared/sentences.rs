@@ -33,7 +33,15 @@ pub(crate) fn named(noun: &str, ids: impl IntoIterator<Item: Display>) -> String
     match &ids.into_iter().map(|id| id.to_string()).collect::<Vec<_>>()[..] {
         [] => format!("no {noun}"),
         [only] => format!("{noun} {only}"),
-        [others @ .., last] => format!("{noun}s {} and {last}", others.join(", ")),
+        several => format!("{noun}s {}", listed(several)),
+    }
+}
+
+/// Joins names as in "1, 2 and 3".
+pub(crate) fn listed(names: &[String]) -> String {
+    match names {
+        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => names.concat(),
     }
 }
 

@@ -12,11 +12,11 @@ use super::situations::Situations;
 use crate::checker::{Cut, Engine, Options, PropertyVerdict, Verdict};
 use crate::cli::baseline::{self, Baseline};
 use crate::cli::exit::Exit;
+use crate::cli::list::is_proved;
 use crate::cli::select::Subject;
 use crate::cli::{shown, write};
 use crate::evidence::{CheckReport, Instance};
 use crate::report::{count, line};
-use crate::theorems::theorems;
 
 /// The largest state count that is cross-checked with Stateright's own search.
 const SECOND_OPINION: u64 = 100_000;
@@ -166,8 +166,12 @@ pub(super) fn print(
         return println!("\n{}", line(&harm.report.conclusion()));
     }
     let mut printed = report.clone();
-    for trace in printed.properties.iter_mut().filter_map(|property| property.trace.as_mut()) {
-        *trace = shown(report.target, trace, verbose);
+    for property in &mut printed.properties {
+        let is_printed = harm.map(Harm::property).is_some_and(|above| {
+            above.info.name == property.info.name && above.trace == property.trace
+        });
+        let trace = property.trace.take().filter(|_| !is_printed);
+        property.trace = trace.map(|trace| shown(report.target, &trace, verbose));
     }
     let traces = traces(subject, &printed, findings);
     traces.iter().for_each(|trace| print!("\n{trace}"));
@@ -191,7 +195,7 @@ fn ways_to_finish(plan: &Plan<'_>, engine: Engine) -> String {
     if has_symmetry && !plan.reduced && engine == Engine::Bisim {
         advice += "; to search fewer states, run it with --safety --symmetry";
     }
-    if theorems().iter().any(|theorem| theorem.target() == target) {
+    if is_proved(plan.subject.target) {
         advice += &format!("; for safety at any size, run bisim prove {target}");
     }
     advice

@@ -115,6 +115,16 @@ fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
 }
 
 #[test]
+fn keep_going_adds_only_the_other_counterexamples() {
+    let args = "peterson --bug classics/turn-before-flag --keep-going";
+    let text = report(&folder("harm-keep-going"), args);
+    let rest =
+        after(&text, &[" counterexample: ", "run violates \"mutual exclusion\"", " chapter "]);
+    assert!(rest.contains("trace that violates flags"), "{text}");
+    assert!(!rest.contains("trace that violates mutual exclusion"), "{text}");
+}
+
+#[test]
 fn json_has_both_violations_and_the_book_has_the_same_counterexample() {
     let folder = folder("harm-json");
     let result = |args| {

@@ -11,7 +11,7 @@ use bisim_models::common::Params;
 use serde_json::Value;
 
 use crate::report::{Trace, TraceStep, counted};
-use crate::shared::sentences::{joined, printable};
+use crate::shared::sentences::{joined, listed, printable};
 
 /// The vocabulary of one algorithm.
 ///
@@ -153,8 +153,7 @@ impl Words {
         }
         let describe = |(message, receivers): (String, Vec<String>)| match &receivers[..] {
             [] => message,
-            [only] => format!("{message} to {only}"),
-            [others @ .., last] => format!("{message} to {} and {last}", others.join(", ")),
+            some => format!("{message} to {}", listed(some)),
         };
         sent.into_iter().filter(|(message, _)| !message.is_empty()).map(describe).collect()
     }
