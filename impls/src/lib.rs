@@ -38,11 +38,12 @@
 //! |---|---|
 //! | `mutex.lock().unwrap()` | `lock` returns the guard and no `Result`: a panic poisons nothing |
 //! | `mutex.try_lock()` returns a `Result` | it returns an `Option` |
-//! | `guard = condvar.wait(guard).unwrap()`, `wait_timeout` | `condvar.wait(&mut guard)`, `wait_for` |
+//! | `guard = condvar.wait(guard)?`, `wait_timeout` | `condvar.wait(&mut guard)`, `wait_for` |
 //! | `TryRecvError::Disconnected`, `RecvError` | `TryRecvError::Closed`, [`channel::Closed`] |
 //! | a scoped thread returns a value | a scoped task returns nothing: let it write to a variable |
 //! | `ring.get(&42)` | a key is bytes, and never a number: `ring.node(42_u64.to_be_bytes())` |
-//! | `ring.add(node)` | `ring.insert(name, 1)?`, which never adds a name twice; for many nodes, `HashRing::of(names)?` |
+//! | `ring.add(node)` | `ring.insert(name, 1)?`, which never adds a name twice |
+//! | `ring.batch_add(nodes)` on a new ring | `HashRing::of(names)?`, far faster than many inserts |
 //! | `ring.get_with_replicas(&key, n)` | `ring.replicas(key).take(n + 1)` |
 //!
 //! Keys get other owners than under hashring. So switch all processes together, and move the data
