@@ -77,7 +77,8 @@ pub(crate) const CASES: &[Case] = &[
     case("raft", "a search starts with a committed entry", Passes).test(&[(
         "for raft in searches {",
         "let server = Server { term: 1, log: vec![1], commit_index: 1, ..Server::default() };
-        for raft in [Raft { servers: vec![server; 3], candidates: 2, max_term: 3, max_index: 2 }] {",
+        let servers = vec![server; 3];
+        for raft in [Raft { servers, candidates: 2, max_term: 3, max_index: 2 }] {",
     )]),
 
     case("hash_ring", "labels its points with text", Passes)
