@@ -2,8 +2,9 @@
 //! schedules, and the model follows each step of the code.
 //!
 //! The stand-ins for `std` cannot run a write of the word by `fetch_sub` and its like, a timeout,
-//! or a spin of more than 1,000 loads. A spin sees no change after its second load. In `try_lock`,
-//! a weak exchange is a strong one. The word is the first atomic that `lock` loads or exchanges.
+//! or a spin of more than 1,000 loads. A spin sees no change after its second round. In `try_lock`,
+//! a weak exchange is a strong one. The word is the first atomic that `lock` loads, stores or
+//! exchanges.
 
 // The code is compiled unchanged. It finds this crate under the names `std` and `atomic_wait`, and
 // so gets the atomic and the futex below, with the rest of the real `std`.
@@ -27,7 +28,7 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 use real::cell::{Cell, RefCell};
-use real::collections::VecDeque;
+use real::collections::{BTreeMap, VecDeque};
 use real::mem::ManuallyDrop;
 use real::panic::Location;
 use real::sync::atomic::Ordering::{self, Relaxed};
@@ -65,21 +66,21 @@ thread_local! {
 }
 loom::thread_local! {
     static ID: Cell<Id> = Cell::new(0);
-    static SPIN: Cell<Option<Spin>> = Cell::default();
+    static SPIN: RefCell<Spin> = RefCell::default();
 }
 
-/// The loads that a thread has just made in a row, all at one place in the code.
-#[derive(Clone, Copy)]
+/// The loads that a thread has just made in a row.
+#[derive(Default)]
 struct Spin {
-    place: &'static Location<'static>,
-    loads: u32,
+    /// The number of those loads at each place in the code.
+    loads: BTreeMap<&'static Location<'static>, u32>,
     last_word: u32,
 }
 
 const DIFFER: &str = "code and model differ. Either may be wrong.";
 
 fn record(what: &str) {
-    SPIN.with(Cell::take);
+    SPIN.with(RefCell::take);
     TRACE.with_borrow_mut(|trace| trace.push(format!("thread {} {what}", ID.with(Cell::get))));
 }
 
@@ -152,21 +153,18 @@ impl AtomicU32 {
         WORD.get() == Some(self)
     }
 
-    /// A spin has too many schedules. So after its second load, the next ones repeat the result.
+    /// A spin has too many schedules. So a place that has loaded twice repeats the last result.
     #[track_caller]
     pub fn load(&self, order: Ordering) -> u32 {
         if !self.is_word() {
             return (**self).load(order);
         }
-        let place = Location::caller();
-        let spin = SPIN.with(Cell::get).filter(|spin| spin.place == place);
-        let word = match spin {
-            Some(Spin { loads: 2..1_000, last_word, .. }) => last_word,
-            _ => (**self).load(order),
-        };
+        let mut spin = SPIN.with(RefCell::take);
+        let loads = spin.loads.entry(Location::caller()).or_default();
+        let word = if (2..1_000).contains(loads) { spin.last_word } else { (**self).load(order) };
+        *loads += 1;
         record(&format!("reads the word {word}"));
-        let loads = spin.map_or(0, |spin| spin.loads) + 1;
-        SPIN.with(|spin| spin.set(Some(Spin { place, loads, last_word: word })));
+        SPIN.with(|own| own.replace(Spin { last_word: word, ..spin }));
         word
     }
 

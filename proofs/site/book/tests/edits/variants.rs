@@ -23,6 +23,10 @@ pub(crate) const CASES: &[Case] = &[
         while state == CONTENDED || self.state.swap(CONTENDED, Acquire) != UNLOCKED {"),
         ("wait(&self.state, CONTENDED);", "wait(&self.state, CONTENDED); state = spin();"),
     ]),
+    case("mutex", "spins with two loads", Passes).code(&[("// The swap tells", "for _ in 0..40 {
+        if self.state.load(Relaxed) == UNLOCKED || self.state.load(Relaxed) == CONTENDED { break; }
+    }
+    // The swap tells")]),
     case("mutex", "tries three times", Passes)
         .code(&[("= self.try_lock()", "= (0..3).find_map(|_| self.try_lock())")]),
     case("mutex", "a weak exchange", Passes).code(&[("compare_exchange", "compare_exchange_weak")]),
