@@ -15,6 +15,9 @@ const BATCH: usize = 32;
 
 /// A FIFO queue of jobs, protected by a mutex. Workers poll it when their own deques are empty, and
 /// occasionally before that, so that no job starves.
+///
+/// It has its own cache lines, so that a push does not evict what workers read in each search.
+#[repr(align(128))]
 pub(super) struct Injector {
     queue: Mutex<Queue>,
     /// The length of the queue, for reading without the lock. Relaxed access is enough: a pusher

@@ -57,17 +57,23 @@ impl Worker {
     {
         let is_back = match self.subtasks.take() {
             Some(newest) if newest.is(job) => true,
-            // The first closure has left other jobs on top of this one.
-            Some(newest) => {
-                self.subtasks.push(newest);
-                self.get_from_below(|taken| taken.is(job))
-            }
-            None => false,
+            newest => self.find_or_await(job, newest),
         };
+        guard.disarm();
+        is_back
+    }
+
+    /// Continues `get_back` after it has taken `newest` from the deque, which is not `job`.
+    #[cold]
+    fn find_or_await<F, R>(&self, job: &StackJob<F, R>, newest: Option<JobRef>) -> bool {
+        // The first closure may have left other jobs on top of this one.
+        let is_back = newest.is_some_and(|newest| {
+            self.subtasks.push(newest);
+            self.get_from_below(|taken| taken.is(job))
+        });
         if !is_back {
             self.work_until(&job.latch);
         }
-        guard.disarm();
         is_back
     }
 
