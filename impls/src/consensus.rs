@@ -121,6 +121,7 @@ pub trait Size: Data {
 macro_rules! size {
     ($($of:ty: $size:expr),* $(,)?) => {
         $(impl Size for $of {
+            #[inline]
             fn size(&self) -> usize {
                 let size: fn(&Self) -> usize = $size;
                 size_of::<Self>() + size(self)

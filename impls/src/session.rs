@@ -155,8 +155,9 @@ impl<O> Sessions<O> {
 
     /// Replaces the greatest command of a client by a greater one. Returns false, and does nothing,
     /// if it is not greater, or the client has no session.
+    #[inline]
     pub fn advance(&mut self, client: ClientId, sequence: SequenceNumber, output: O) -> bool {
-        let slot = self.last.entry(client).ok().filter(|(last, _)| *last < sequence);
+        let slot = self.last.get_mut(client).filter(|(last, _)| *last < sequence);
         let Some(slot) = slot else { return false };
         self.limits.go_on(&mut self.earlier, client, slot, (sequence, output));
         true

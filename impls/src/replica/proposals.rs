@@ -51,6 +51,7 @@ impl Proposals {
     }
 
     /// Returns whether the command's client has asked this node.
+    #[inline]
     pub(crate) fn contains(&self, (client, sequence): Name) -> bool {
         self.0.seen(client, sequence) == Seen::Answered(&())
     }

@@ -34,6 +34,10 @@ impl<V> Clients<V> {
         self.values.get(&client)
     }
 
+    pub(super) fn get_mut(&mut self, client: ClientId) -> Option<&mut V> {
+        self.values.get_mut(&client)
+    }
+
     /// The value of a client, or the place for it if the client is new.
     pub(super) fn entry(&mut self, client: ClientId) -> Result<&mut V, New<'_, V>> {
         match self.values.entry(client) {
