@@ -109,16 +109,12 @@ impl CheckArgs {
 
     /// Returns whether no option is given but `--workers` and those of the output.
     pub(crate) fn is_plain(&self) -> bool {
-        let flags = [self.mutants, self.keep_going, self.safety, self.symmetry, self.bless];
-        let numbers = [self.walks, self.seed, self.max_states, self.seconds];
-        self.set.is_empty()
-            && self.scope.is_empty()
-            && !flags.contains(&true)
-            && numbers == [None; 4]
-            && self.preset.is_none()
-            && self.engine.is_none()
-            && self.max_depth.is_none()
-            && self.hosts.is_none()
-            && self.bug.is_none()
+        // The pattern names every field, so that a new option cannot count as plain by oversight.
+        matches!(self, Self {
+            set, scope, preset: None, walks: None, seed: None, mutants: false, engine: None,
+            max_states: None, max_depth: None, seconds: None, keep_going: false, safety: false,
+            symmetry: false, hosts: None, bug: None, bless: false,
+            targets: _, workers: _, process: _, html: _, verbose: _, stats: _, json: _,
+        } if set.is_empty() && scope.is_empty())
     }
 }
