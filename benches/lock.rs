@@ -56,6 +56,7 @@ lock!(Mutex<()>, lock);
 lock!(TicketLock<()>, lock);
 lock!(std::sync::Mutex<()>, lock);
 lock!(parking_lot::Mutex<()>, lock);
+lock!(parking_lot::FairMutex<()>, lock);
 lock!(RwLock<()>, write, read);
 lock!(std::sync::RwLock<()>, write, read);
 lock!(parking_lot::RwLock<()>, write, read);
@@ -73,6 +74,19 @@ impl Lock for Permits {
 
     fn shared(&self) -> impl Sized {
         self.acquire(1)
+    }
+}
+
+/// A FIFO mutex whose waiters sleep, for comparison with `TicketLock`.
+struct OnePermit(Permits);
+
+impl Lock for OnePermit {
+    fn create() -> Self {
+        Self(Permits::new(1))
+    }
+
+    fn exclusive(&self) -> impl Sized {
+        self.0.acquire(1)
     }
 }
 
@@ -186,6 +200,8 @@ fn main() {
             refused::<parking_lot::Mutex<()>>(bencher, |it| it.try_lock_for(ZERO).is_some())
         }),
         exclusive::<TicketLock<()>>("TicketLock"),
+        exclusive::<parking_lot::FairMutex<()>>("FairMutex"),
+        exclusive::<OnePermit>("one permit"),
     ];
     compare("Mutex", &mutexes);
 

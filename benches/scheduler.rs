@@ -5,6 +5,7 @@
 //!
 //! - *Batches*: a thread that is no worker spawns 32 tasks, and waits for them. The wait is the
 //!   duration of a batch.
+//! - *Empty tasks*: the same with 1,000 tasks that do no work, so only the pool's own cost counts.
 //! - *Fork-join*: nested joins split a job into 256 tasks. The wait is the duration of a job. tokio
 //!   has no such call.
 //! - *Mostly idle workers*: a thread sleeps for 200 µs before it spawns each task. The wait lasts
@@ -139,6 +140,7 @@ fn mostly_idle<P: Pool>() -> Figures {
 fn cases<P: Pool>(name: &'static str) -> Subject {
     Subject::new(name)
         .load("batches", || jobs::<P>(32, |pool| pool.batch(32, || work(WORK))))
+        .load("empty tasks", || jobs::<P>(1_000, |pool| pool.batch(1_000, || ())))
         .load("mostly idle workers", mostly_idle::<P>)
         .overhead("a batch of 10000 empty tasks", |bencher| {
             let pool = P::start();

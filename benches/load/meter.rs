@@ -46,6 +46,8 @@ pub struct Figures {
     pub median_wait: f64,
     /// The 99th percentile of the waits.
     pub tail_wait: f64,
+    /// The 99.9th percentile of the waits.
+    pub far_tail_wait: f64,
 }
 
 /// One thread's record of its operations and waits.
@@ -114,12 +116,13 @@ pub fn run(threads: Vec<Thread<'_>>) -> Figures {
     let operations = meters.iter().map(|meter| meter.operations).sum::<u64>() as f64;
     let mut waits: Vec<_> = meters.into_iter().flat_map(|meter| meter.waits).collect();
     waits.sort_unstable();
-    let percentile = |rank| waits.get(waits.len() * rank / 100).copied().map_or(f64::NAN, micros);
+    let per_mille = |rank| waits.get(waits.len() * rank / 1_000).copied().map_or(f64::NAN, micros);
     Figures {
         throughput: 1e3 * operations / micros(elapsed),
         cpu: micros(cpu) / operations,
-        median_wait: percentile(50),
-        tail_wait: percentile(99),
+        median_wait: per_mille(500),
+        tail_wait: per_mille(990),
+        far_tail_wait: per_mille(999),
     }
 }
 

@@ -9,8 +9,8 @@
 //!
 //! A *load* does a few microseconds of [`work`] in each operation, as programs do. It runs on idle
 //! cores, on one core, and beside one busy process for each core. Its row has the throughput, the
-//! CPU time of the whole process for one operation (work included), and the median and the 99th
-//! percentile of the wait. Each benchmark says which wait it measures.
+//! CPU time of the whole process for one operation (work included), and the median, the 99th and
+//! the 99.9th percentile of the wait. Each benchmark says which wait it measures.
 //!
 //! The subjects take turns, and each figure is the median of three rounds. A cell lists the figures
 //! of all subjects. Contended figures vary from run to run, so compare them within one run.
@@ -100,7 +100,14 @@ fn compare_loads(title: &str, ours: &Subject, subjects: &[Subject]) {
 
     let loads = ours.loads.iter().flat_map(|(name, _)| Machine::ALL.iter().map(move |m| (name, m)));
     let loads = loads.filter(|(name, machine)| is_selected(&[title, name, machine.name()]));
-    let columns = ["cores", "operations a ms", "CPU, µs", "median wait, µs", "99th percentile, µs"];
+    let columns = [
+        "cores",
+        "operations a ms",
+        "CPU, µs",
+        "median wait, µs",
+        "99th percentile, µs",
+        "99.9th percentile, µs",
+    ];
     let rows = loads.map(|(name, machine)| {
         let cases = subjects.iter().map(|subject| find(&subject.loads, name));
         let rounds = machine.run(|| take_turns(cases.collect()));
@@ -109,6 +116,7 @@ fn compare_loads(title: &str, ours: &Subject, subjects: &[Subject]) {
             cell(&rounds, |figures| figures.cpu),
             cell(&rounds, |figures| figures.median_wait),
             cell(&rounds, |figures| figures.tail_wait),
+            cell(&rounds, |figures| figures.far_tail_wait),
         ];
         format!("{name} | {} | {}", machine.name(), cells.join(" | "))
     });

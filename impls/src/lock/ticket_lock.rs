@@ -114,8 +114,9 @@ impl Default for RawTicketLock {
 /// Use it if threads must be served in FIFO order and there are no more of them than cores. With
 /// more threads than cores, the next thread in line may not be running, and no other thread may
 /// overtake it. The others waste CPU time until it is scheduled. Beside other busy processes,
-/// each turn can then take a whole time slice. `benches/lock.rs` compares this lock with
-/// [`Mutex`](super::Mutex).
+/// each turn can then take a whole time slice. On such a machine, use
+/// [`Permits::new(1)`](super::Permits::new), which keeps the same order but lets its waiters sleep.
+/// It holds no data, so lock a [`Mutex`](super::Mutex) while you hold the permit.
 ///
 /// To limit that cost, waiting threads yield, and only the next in line spins briefly first. A
 /// thread that sleeps or is preempted while it holds the lock stalls all the others.
