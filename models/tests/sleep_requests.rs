@@ -125,7 +125,7 @@ fn no_wake_up_is_lost() {
 }
 
 #[test]
-#[ignore = "searches two million states"]
+#[ignore = "deep: .ci/deep runs it"]
 fn deep_no_wake_up_is_lost_among_three_workers() {
     search([3, 1, 2], as_shipped).assert_properties();
 }

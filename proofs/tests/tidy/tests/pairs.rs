@@ -1,4 +1,4 @@
-//! The three files of each pair of the tour stand alone, and README gives their lengths.
+//! The three files of each pair of the tour stand alone, and README describes them as they are.
 
 use super::{files, text};
 
@@ -20,6 +20,23 @@ fn the_readme_gives_the_lines_of_each_file() {
         let cells = cells.join(" | ");
         assert!(readme.contains(&cells), "README.md must have the cells {cells}");
     }
+}
+
+/// A quotation is an `rs` block whose first line names its file.
+#[test]
+fn the_readme_quotes_a_model_and_its_code() {
+    let readme = text("README.md");
+    let mut quoted_files = Vec::new();
+    for block in readme.split("```rs\n// ").skip(1) {
+        let mut lines = block.lines().map(str::trim).take_while(|line| *line != "```");
+        let path = lines.next().unwrap();
+        let (quotation, source) = (Vec::from_iter(lines), text(path));
+        let source = Vec::from_iter(source.lines().map(str::trim));
+        let is_quoted = source.windows(quotation.len()).any(|lines| lines == quotation);
+        assert!(is_quoted, "README.md quotes lines that {path} does not have: {quotation:#?}");
+        quoted_files.push(path);
+    }
+    assert_eq!(quoted_files, ["models/small/src/raft.rs", "impls/small/src/raft.rs"]);
 }
 
 #[test]
