@@ -80,11 +80,17 @@ impl Sleep {
     /// task that the pusher runs itself if no worker steals it.
     #[inline]
     pub fn hint_one(&self) -> bool {
-        let idle = self.idle.load(Relaxed) > 0;
+        let idle = self.has_idle();
         if idle {
             self.wake_one();
         }
         idle
+    }
+
+    /// Returns whether a worker has announced itself, and has not yet retired.
+    #[inline]
+    pub(super) fn has_idle(&self) -> bool {
+        self.idle.load(Relaxed) > 0
     }
 
     #[cold]
@@ -97,7 +103,7 @@ impl Sleep {
     pub fn notify_all(&self) {
         // SeqCst: pairs with the fence in `announce`.
         fence(SeqCst);
-        if self.idle.load(Relaxed) > 0 {
+        if self.has_idle() {
             self.raise();
             sync::wake_all(&self.epoch);
         }

@@ -82,8 +82,10 @@ fn an_idle_worker_is_notified_only_once() {
         let idlers = Idlers::new();
         idlers.sleep_if(|| {
             assert!(idlers.notify_one());
-            assert!(!idlers.notify_one());
+            assert!(!idlers.hint_one());
+            assert!(idlers.notify_one(), "a pusher can rely on this worker, and wakes no other");
             true
         });
+        assert!(!idlers.notify_one());
     });
 }
