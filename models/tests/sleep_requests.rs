@@ -108,7 +108,8 @@ fn search(bounds: [u32; 3], requests_at: fn(Worker) -> bool) -> impl Checker<Wit
     let params = Params::preset(SleepProtocol::PARAMETERS, Preset::Quick);
     let params =
         params.with("workers", workers).with("producers", producers).with("rounds", rounds);
-    let model = WithRequests { protocol: SleepProtocol::new(&params).unwrap(), requests_at };
+    let protocol = SleepProtocol::new(&params).expect("the bounds are in range");
+    let model = WithRequests { protocol, requests_at };
     model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join()
 }
 
