@@ -22,6 +22,7 @@ mod ledger;
 mod observer;
 mod operator;
 mod limits;
+mod pipelined;
 mod restarts;
 mod situations;
 mod table;
@@ -43,6 +44,8 @@ use crate::simulator::{Hardware, Healed, Micros, Observer, Simulated};
 use ledger::SharedLedger;
 
 pub use observer::Checks;
+#[doc(hidden)]
+pub use pipelined::Pipelined;
 pub use table::Table;
 pub use users::Users;
 
@@ -89,9 +92,7 @@ impl<C: Core<Hard: crate::spec::Value> + Checked> Driver for Member<C, Table> {
 }
 
 /// The simulated replicated service: its initial members, and spare nodes that may join later.
-///
-/// A session has up to `IN_FLIGHT` commands without a reply.
-pub struct Service<D, const IN_FLIGHT: u64 = 1> {
+pub struct Service<D> {
     founders: Membership,
     spares: u32,
     settings: Settings,
@@ -109,7 +110,7 @@ pub struct Service<D, const IN_FLIGHT: u64 = 1> {
     driver: PhantomData<D>,
 }
 
-impl<D: Driver, const IN_FLIGHT: u64> Simulated for Service<D, IN_FLIGHT> {
+impl<D: Driver> Simulated for Service<D> {
     type Node = D;
     type Workload = Users;
     type Invariants = Checks;
@@ -127,7 +128,6 @@ impl<D: Driver, const IN_FLIGHT: u64> Simulated for Service<D, IN_FLIGHT> {
         settings.undecided_bytes = rng.one_of([1, 400, 4_000]);
         settings.snapshot_bytes = rng.one_of([1, 2_000, 20_000]);
         settings.sessions.clients = rng.one_of([6, 1_000]);
-        settings.sessions.in_flight = IN_FLIGHT;
         settings.answer_bytes = rng.one_of([32, 10_000, 10_000]);
         let mut founders = Membership::of((0..nodes).map(NodeId));
         for learner in nodes.min(rng.one_of([3, nodes]))..nodes {
@@ -183,7 +183,7 @@ impl<D: Driver, const IN_FLIGHT: u64> Simulated for Service<D, IN_FLIGHT> {
     fn workload(&self, nodes: u32) -> Users {
         let has_spares = nodes as usize > self.founders.iter().count();
         let operator = operator::Operator::new(self.ledger.clone(), nodes, has_spares, self.pace);
-        Users::new(operator, IN_FLIGHT)
+        Users::new(operator, self.settings.sessions.in_flight)
     }
 
     fn invariants(&self) -> Checks {

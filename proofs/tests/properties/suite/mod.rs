@@ -30,7 +30,7 @@ use bisim::service::{Member, MultiPaxos, Raft, Zab};
 use bisim_models::common::Preset;
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{Evidence, Target};
-use bisim_proofs::simulation::service::{Service, Table};
+use bisim_proofs::simulation::service::{Pipelined, Table};
 use bisim_proofs::simulation::{services, shipped};
 use bisim_proofs::targets::{scoped, targets};
 use bisim_proofs::theorems::{Theorem, theorems};
@@ -78,7 +78,7 @@ pub(crate) fn run(command: Command) -> ExitCode {
         }
         // Each session has two commands in flight. Sessions do not depend on the core.
         suite.add("service", "raft-service", "pipelined", move || {
-            implemented::simulated(shipped::<Service<Member<Raft, Table>, 2>>, sampling)
+            implemented::simulated(shipped::<Pipelined<Member<Raft, Table>>>, sampling)
         });
         suite.add_progress::<Raft>();
         suite.add_progress::<Zab>();

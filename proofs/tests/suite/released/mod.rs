@@ -17,6 +17,7 @@ mod elections;
 mod engines;
 mod features;
 mod history;
+mod inference;
 mod library;
 mod models;
 mod moved;
