@@ -28,8 +28,11 @@ pub(crate) fn edited_files(root: &Path, edits: &[NamedEdit]) -> BTreeMap<String,
     }
     let edited = by_file.iter().map(|(&path, edits)| (path.clone(), edited(&read(path), edits)));
     let mut files: BTreeMap<_, _> = edited.collect();
-    let library = read("impls/src/lib.rs").replacen("#![", "#![allow(warnings)] #![", 1);
-    files.insert("impls/src/lib.rs".to_owned(), library + SWITCH);
+    // Three crates compile the edited source, and each has a root of its own.
+    for path in ["impls/src/lib.rs", "proofs/loom/lib.rs", "proofs/shuttle/lib.rs"] {
+        let library = read(path).replacen("#![", "#![allow(warnings)] #![", 1);
+        files.insert(path.to_owned(), library + SWITCH);
+    }
     files
 }
 
