@@ -224,7 +224,7 @@ impl Spec for Paxos {
         if self.constants.max_ballot > 0 {
             properties.push(StateProperty::sometimes(
                 "a value is chosen above an earlier vote",
-                "Paxos Made Simple 2.2, phase 2 (a)",
+                "Paxos Made Simple 2.2",
                 Self::chosen_above_a_vote,
             ));
         }

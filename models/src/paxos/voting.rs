@@ -194,7 +194,7 @@ impl Spec for Voting {
         if self.constants.max_ballot > 0 {
             properties.push(StateProperty::sometimes(
                 "a value is chosen above an earlier vote",
-                "Voting.tla, ShowsSafeAt",
+                "Voting.tla, ChosenAt",
                 Self::chosen_above_a_vote,
             ));
         }

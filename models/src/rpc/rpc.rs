@@ -194,8 +194,9 @@ impl Spec for Rpc {
     }
 
     fn state_properties(&self) -> Vec<StateProperty<Self>> {
+        let source = "under at-most-once and exactly-once semantics (Lee et al. 2015, section 3)";
         let mut properties = vec![
-            StateProperty::always("a call has its effect at most once", RIFL, |_, s: &State| {
+            StateProperty::always("a call has its effect at most once", source, |_, s: &State| {
                 s.semantics == Semantics::AtLeastOnce || !s.has_double_effect()
             }),
             StateProperty::always("no answer without its effect", RIFL, |_, s: &State| {
@@ -205,7 +206,8 @@ impl Spec for Rpc {
         if self.allows(Semantics::AtLeastOnce) {
             let twice = "a call has its effect twice";
             let has = |_: &Self, s: &State| s.has_double_effect();
-            properties.push(StateProperty::sometimes(twice, CALLS, has));
+            let source = "expected under at-least-once semantics, which executes every duplicate";
+            properties.push(StateProperty::sometimes(twice, source, has));
         }
         properties
     }

@@ -86,3 +86,19 @@ fn witnesses_are_the_runs_to_the_reached_properties() {
     }
     assert!(run("semaphore --set threads=1 --witnesses").contains("no witness"));
 }
+
+#[test]
+fn a_surprising_witness_is_explained() {
+    for (target, says) in [
+        ("raft", "it may vote for a rival"),
+        ("paxos", "need not adopt"),
+        ("lease-lock", "is still in flight"),
+        ("hash-ring", "a key after the last point"),
+        ("rpc", "at most once · no violation · under at-most-once and exactly-once"),
+        ("rpc", "expected under at-least-once"),
+    ] {
+        let args = format!("check {target} --preset quick --witnesses");
+        let text = stdout(&bisim(&folder("surprising"), &args));
+        assert!(text.split_whitespace().collect::<Vec<_>>().join(" ").contains(says), "{text}");
+    }
+}
