@@ -13,6 +13,7 @@ mod oracle;
 mod outcomes;
 mod recorded;
 mod records;
+mod sets;
 mod synthetic;
 mod timeouts;
 mod workloads;

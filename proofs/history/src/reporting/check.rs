@@ -4,9 +4,10 @@
 //! and explains any violation. It rejects an operation that the object cannot apply before the
 //! search, which would report it as a violation.
 //!
-//! For counters with unfinished adds and queues of distinct elements, the check first tries a
+//! For sets, counters with unfinished adds and queues of distinct elements, the check first tries a
 //! faster method that may give up. A violation always comes from a search, although for a counter
-//! that search may use a relaxed specification. A debug build replays each order found.
+//! that search may use a relaxed specification. A debug build replays each order found, except that
+//! of a large set.
 
 use std::collections::BTreeSet;
 use std::fs::File;

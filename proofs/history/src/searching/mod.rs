@@ -11,3 +11,4 @@ mod queue;
 mod rules;
 pub(crate) mod search;
 mod seen;
+pub(crate) mod set;

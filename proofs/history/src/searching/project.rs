@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use crate::interpreting::plan::Subhistory;
 use crate::object::{Call, Function, Object, Output};
+use crate::searching::set::anomaly::{Anomaly, anomaly};
 use crate::specification::{Operation, Specification};
 use crate::value::Value;
 
@@ -39,7 +40,7 @@ pub(crate) fn projections<'h>(
     history: &'h [Operation<Call>],
     last: &Operation<Call>,
 ) -> impl Iterator<Item = Projection> + use<'h> {
-    let suspects = suspects(key.object, history, last).into_iter().map(Some).chain([None]);
+    let suspects = suspects(key, history, last).into_iter().map(Some).chain([None]);
     suspects.map(move |kept| {
         let restrict = |(id, operation): (usize, &Operation<Call>)| {
             let call = match &kept {
@@ -59,27 +60,23 @@ pub(crate) fn projections<'h>(
 }
 
 fn suspects(
-    object: Object,
+    key: &Subhistory,
     history: &[Operation<Call>],
     last: &Operation<Call>,
 ) -> Vec<BTreeSet<Value>> {
     let Output::Value(answer) = &last.call.output else { return Vec::new() };
     let of = |function| history.iter().filter(move |one| one.call.function == function);
     let alone = |value: &Value| BTreeSet::from([value.clone()]);
-    match object {
-        Object::Set => {
-            let before = history.iter().filter(|one| one.end.is_some_and(|end| end < last.begin));
-            let mut present = before.flat_map(|one| match &one.call.output {
-                Output::Value(read) => read.list(),
-                _ if one.call.function == Function::Add => std::slice::from_ref(&one.call.input),
-                _ => &[],
-            });
-            let lost = present.rfind(|element| answer.list().binary_search(element).is_err());
-            let added: BTreeSet<_> = of(Function::Add).map(|add| &add.call.input).collect();
-            let invented = answer.list().iter().find(|element| !added.contains(element));
-            let twice = answer.list().windows(2).find(|two| two[0] == two[1]).map(|two| &two[0]);
-            [lost, invented, twice].into_iter().flatten().map(alone).collect()
-        }
+    match key.object {
+        Object::Set => match anomaly(key, last) {
+            Some(Anomaly::Lost(it) | Anomaly::Invented(it) | Anomaly::Duplicate(it)) => {
+                vec![alone(it)]
+            }
+            Some(Anomaly::Reordered { earlier, later }) => {
+                vec![[earlier.clone(), later.clone()].into()]
+            }
+            None => Vec::new(),
+        },
         Object::Queue => {
             let taken: BTreeSet<_> =
                 of(Function::Dequeue).filter_map(|one| one.call.expects()).collect();
