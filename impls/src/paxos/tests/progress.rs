@@ -15,7 +15,11 @@ fn cluster(members: Members, disk: impl Fn(u32) -> Durable<u8>) -> Nodes {
     let last = roles.into_iter().flatten().max().unwrap().0;
     let members = Arc::new(members);
     let node = |id| (Node::new(NodeId(id), Arc::clone(&members)), disk(id));
-    Cluster::start((0..=last).map(node), |_, _| ())
+    Cluster::start((0..=last).map(node), |site, _| {
+        // A busy proposer starts no ballot for a further request, so only its timer can move it on.
+        let is_busy = site.node.proposer().is_some_and(|proposer| proposer.wanted().is_some());
+        assert!(!is_busy || site.armed.contains(&Timer::Retry), "a busy proposer needs its timer");
+    })
 }
 
 /// Nodes of all roles; or two proposers and three acceptors, and learners beside them, among them,
@@ -64,7 +68,11 @@ fn disturb(nodes: &mut Nodes, kind: u8, which: usize) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig {
+        rng_seed: proptest::test_runner::RngSeed::Fixed(0),
+        failure_persistence: None,
+        ..ProptestConfig::default()
+    })]
 
     /// Whatever was lost before: if any acceptor has voted, then all learners learn.
     #[test]
