@@ -303,6 +303,8 @@ fn the_code_follows_the_model() {
         cases.set(cases.get() + 1);
         hits.set(hits.get() + u32::from(is_hit));
     });
+    // In a lease of a few ticks, rounding can hide that renewals come too late.
+    run(Settings { ttl: 100, margin: 22 }, &[]).unwrap_or_else(|why| panic!("{why}"));
     let (cases, hits) = (cases.get(), hits.get());
     assert!(hits > 0, "the sample is vacuous: no two clients have updated the counter");
     println!(

@@ -125,6 +125,8 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[(" && until > old", "")]),
     case(LOCK, "one lost renewal loses the lock", Fails("every second renewal is lost"))
         .code(&[(") / 3", ") / 2")]),
+    case(LOCK, "the margin delays the renewals", Fails("every second renewal is lost"))
+        .code(&[("ttl - self.settings.margin) / 3", "ttl + self.settings.margin) / 3")]),
     case(QUEUE, "the delay barely grows", Fails("claims the task"))
         .code(&[("backoff.saturating_mul(", "backoff.saturating_add(")]),
     case(QUEUE, "the newest task goes first", Fails("due for longest"))
