@@ -25,7 +25,8 @@ use crate::sync::{self, UnsafeCell};
 /// The lock prefers writers. A writer that finds the lock held counts itself as waiting, before it
 /// spins or sleeps. From that moment no reader acquires the lock until the writer has had it or has
 /// timed out, so a stream of readers cannot starve it. In exchange, a stream of writers can starve
-/// readers. There is no order among writers or among readers.
+/// readers. There is no order among writers or among readers, so a writer that keeps locking again
+/// can also starve another writer.
 ///
 /// So the lock is not linearizable while a writer waits: [`try_read`](Self::try_read) can fail
 /// because of a writer that then times out, and never holds the lock.

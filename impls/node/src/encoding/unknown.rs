@@ -11,6 +11,12 @@
 //!
 //! The search tests conditions 2 to 4 by trials, which decode edited copies of the value. If the
 //! trials are inconclusive or use up their budget, it may report `Unknown::Suspected` instead.
+//! They can be inconclusive in two cases:
+//!
+//! - The user's own code picks the fields from a map. Such code accepts any field, so a trial
+//!   cannot tell which ones it knows.
+//! - The field lies within another field, which is missing too or has an alias. The trials may then
+//!   not tell whether the type drops the contents on purpose.
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
