@@ -24,7 +24,7 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn releases() -> [Released; 9] {
+fn releases() -> [Released; 10] {
     let records = [
         include_str!("command.json"),
         include_str!("command-dadb819.json"),
@@ -35,6 +35,7 @@ fn releases() -> [Released; 9] {
         include_str!("command-97485cc0.json"),
         include_str!("command-30c319b0.json"),
         include_str!("command-40cfcade.json"),
+        include_str!("command-e83092f9.json"),
     ];
     records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
 }
