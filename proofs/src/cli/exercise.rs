@@ -31,8 +31,24 @@ pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Ex
     let bugs = targets.iter().flat_map(|target| target.bugs.iter().map(move |bug| (target, bug)));
     let mut bugs: Vec<_> = bugs.filter(|(_, bug)| bug.model().is_some()).collect();
     bugs.sort_by_cached_key(|(_, bug)| fingerprint(&(seed, bug.slug)));
-    let found = bugs.iter().find_map(|(target, bug)| Some((*target, *bug, hidden(bug)?)));
-    let Some((target, bug, (trace, file))) = found else {
+    let mut found = None;
+    for &(target, bug) in &bugs {
+        let Some((trace, file)) = hidden(bug) else { continue };
+        let others = bugs.iter().filter(|(of, _)| of.name() == target.name()).map(|(_, bug)| *bug);
+        let is_wrong = |it: &&Bug| it.slug != bug.slug && !explains(target, it, &trace, &file);
+        let mut answers: Vec<_> = others.filter(is_wrong).take(ANSWERS - 1).collect();
+        if answers.is_empty() {
+            // A list of one answer would give the bug away. Unless a later bug offers a choice,
+            // the question comes without a list.
+            found.get_or_insert((target, bug, trace, file, answers));
+            continue;
+        }
+        answers.push(bug);
+        answers.sort_by_key(|answer| answer.title);
+        found = Some((target, bug, trace, file, answers));
+        break;
+    }
+    let Some((target, bug, trace, file, answers)) = found else {
         return Err(format!(
             "{}: these models have no known bug; name another target",
             args.targets.join(" ")
@@ -42,11 +58,6 @@ pub(super) fn run(args: &ExerciseArgs, interrupt: &Arc<AtomicBool>) -> Result<Ex
     let demand = meaning(&file.property).map(|it| format!(" ({it})")).unwrap_or_default();
     println!("  violated: {}{demand} · {}", file.property, trace.extent());
     print!("{}", render(&super::shown(target.name(), &trace, args.verbose), "✗"));
-    let others = bugs.iter().filter(|(of, _)| of.name() == target.name()).map(|(_, bug)| *bug);
-    let is_wrong = |other: &&Bug| other.slug != bug.slug && !explains(target, other, &trace, &file);
-    let mut answers: Vec<_> = others.filter(is_wrong).take(ANSWERS - 1).collect();
-    answers.push(bug);
-    answers.sort_by_key(|answer| answer.title);
     println!("\nWhich bug causes this counterexample?");
     for (number, answer) in (1..).zip(&answers) {
         println!("{}", fold(&format!("  {number}  {}", answer.title), 5));
@@ -90,8 +101,12 @@ fn explains(target: &Target, bug: &Bug, trace: &Trace, file: &TraceFile) -> bool
 /// Reads answers until one is right, or the reader gives up.
 fn ask(answers: &[&Bug], right: &Bug, hints: &[String]) -> Result<(), String> {
     let mut hints = hints.iter();
+    let numbers = match answers.len() {
+        0 => String::new(),
+        last => format!("1 to {last} to name the bug, "),
+    };
     loop {
-        print!("type 1 to {} to name the bug, h for a hint, q for the answer: ", answers.len());
+        print!("type {numbers}h for a hint, q for the answer: ");
         std::io::stdout().flush().map_err(|why| why.to_string())?;
         let mut line = String::new();
         let read = std::io::stdin().read_line(&mut line).map_err(|why| why.to_string())?;
@@ -111,7 +126,7 @@ fn ask(answers: &[&Bug], right: &Bug, hints: &[String]) -> Result<(), String> {
                 return Ok(());
             }
             (_, Some(_)) => println!("  wrong: the model does not have that bug"),
-            (_, None) => println!("  type one of the listed numbers, h or q"),
+            (_, None) => println!("  that is not one of the choices"),
         }
     }
 }

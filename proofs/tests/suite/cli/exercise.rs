@@ -41,3 +41,14 @@ fn no_other_answer_has_the_same_counterexample() {
     assert!(text.ends_with("lock/refuses-only-the-last\n") && text.contains("1 to 4"), "{text}");
     assert!(!text.contains("does not check the fencing token"), "{text}");
 }
+
+#[test]
+fn no_list_has_only_the_right_answer() {
+    for seed in 0..8 {
+        let text = answered(&format!("exercise classics --seed {seed}"), "");
+        assert!(text.contains("type 1 to ") && !text.contains("type 1 to 1 "), "{text}");
+    }
+    // This model has only one bug.
+    let text = answered("exercise abstract-lock --seed 0", "");
+    assert!(text.contains("counterexample?\ntype h for a hint"), "{text}");
+}
