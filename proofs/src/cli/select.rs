@@ -157,6 +157,11 @@ fn unknown_target_or_folder(word: &str, all: &[Target], folders: Folders) -> Str
     if let Some(hint) = bug_named(word, all, folders).or_else(|| file_named(word, all)) {
         return hint;
     }
+    if word.contains('=') {
+        return format!(
+            "{word} is not a target: in `bisim check`, repeat --set before each NAME=VALUE"
+        );
+    }
     let mut names: Vec<_> = all.iter().map(|target| target.name().to_owned()).collect();
     let mut folders: Vec<_> = all.iter().map(|target| target.folder.replace('_', "-")).collect();
     folders.dedup();

@@ -110,6 +110,7 @@ fn the_report_suggests_btree_set_only_if_the_search_formats_states() {
     for options in searches() {
         let slow = moving(1).always(|_, _| true).report(&options).to_string();
         assert!(slow.contains("formatted every state") && slow.contains("BTreeSet"), "{slow}");
+        assert!(slow.contains("Check::of_actors"), "{slow}");
         let fast = super::counter(3).always(|_, _| true).report(&options).to_string();
         assert!(!fast.contains("formatted"), "{fast}");
     }

@@ -136,6 +136,7 @@ fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
         ),
         ("--bug hash_ring/collision-overwrites", &["all keys move from node 0 to node 1"]),
         ("--bug rpc/no-table", &["neither a call's epoch nor its table", "▶"]),
+        ("--bug counter/changed-since", &["would erase that add", "▶"]),
         ("--bug lock/late-look", &["sleeps although it could take the lock"]),
         ("--bug channel/room-unannounced", &["waits although the buffer has room"]),
         ("--bug rpc/same-bit", &["LoseMsg", "violates \"SentLeadsToRcvd\""]),
@@ -151,6 +152,12 @@ fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
             &[parts, &[" rule ", " actions "]].concat(),
         );
     }
+}
+
+#[test]
+fn an_unlock_by_another_thread_breaks_the_rule_for_unlocking() {
+    let text = report(&folder("harm-rule"), "--bug lock/unlock-by-non-owner");
+    after(&text, &[" rule ", "Only the holder unlocks"]);
 }
 
 #[test]
