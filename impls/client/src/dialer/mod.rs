@@ -141,9 +141,10 @@ impl Dialer {
     }
 }
 
-/// Returns whether a lookup has found that there is no such name.
+/// Returns whether a lookup has found that there is no such name, or that it has no address.
+/// Resolvers report a deleted member in either way, and another cluster may have got its address.
 pub(crate) fn is_gone(why: &LookupError) -> bool {
-    matches!(why.kind(), LookupErrorKind::NoName)
+    matches!(why.kind(), LookupErrorKind::NoName | LookupErrorKind::NoData)
 }
 
 pub(crate) async fn resolve(uri: &Uri) -> Result<Vec<SocketAddr>, LookupError> {

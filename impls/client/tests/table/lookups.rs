@@ -20,12 +20,13 @@ use tokio::time::sleep;
 
 use super::{TTL_SECONDS, assert_kept, check_all, run_in_child, try_read};
 use crate::block_on;
-use crate::server::{filled, soon, write};
+use crate::server::{Server, filled, soon, write};
 
 tests! {
     [ETCD]:
         deep_no_request_times_out_after_any_lookup,
         deep_queued_requests_share_a_failed_lookup,
+        deep_a_lock_is_not_taken_in_another_cluster,
         deep_a_lock_is_kept_after_any_lookup;
 }
 
@@ -46,6 +47,8 @@ enum Lookup {
     Gone,
     /// Fails with `EAI_NONAME` after 0.8 seconds.
     SlowlyGone,
+    /// Fails with `EAI_NODATA`.
+    NoData,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -251,6 +254,29 @@ async fn deep_queued_requests_share_a_failed_lookup() {
             for read in JoinSet::from_iter(reads).join_all().await {
                 read.unwrap();
             }
+        });
+    });
+    table.await;
+}
+
+/// The member in use is deleted, and a member of another cluster gets its address.
+async fn deep_a_lock_is_not_taken_in_another_cluster() {
+    let others = Others::Two(Address::Healthy);
+    let cells = [Lookup::Gone, Lookup::NoData].map(|it| (it, Address::Refusing, others)).to_vec();
+    let table = check_with_resolver("taken_in_another_cluster", cells, |cell, endpoint, key| {
+        block_on(async {
+            let (stranger, stranger_client) = Server::start().await;
+            // The client would notice a cluster whose revision is lower than that of its own.
+            for _ in 0..10 {
+                write(&stranger_client, filled(key, 1)).await;
+            }
+            let (mut members, etcd) = connect(cell.2, endpoint).await;
+            inject_faults(cell, &mut members).await;
+            members[0].etcd = stranger.endpoint.trim_start_matches("http://").parse().unwrap();
+            members[0].serve(Member::OLD_IP);
+
+            let guard = Lock::new(&etcd, key, TTL_SECONDS).acquire().await.unwrap();
+            assert_kept(&guard, endpoint, key).await;
         });
     });
     table.await;

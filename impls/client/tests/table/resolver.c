@@ -20,6 +20,7 @@ int getaddrinfo(const char *name, const char *port, const struct addrinfo *hints
     fclose(file);
     if (strcmp(lookup, "SlowlyGone") == 0) usleep(800 * 1000);
     if (strstr(lookup, "Gone")) return EAI_NONAME;
+    if (strcmp(lookup, "NoData") == 0) return EAI_NODATA;
     if (strcmp(lookup, "Failing") == 0) return EAI_AGAIN;
     if (strcmp(lookup, "Slow") == 0) usleep(1500 * 1000);
     __typeof__(getaddrinfo) *original = dlsym(RTLD_NEXT, "getaddrinfo");
