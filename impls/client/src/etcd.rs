@@ -82,6 +82,14 @@ impl Etcd {
     /// Each item of `endpoints` is `host:port`, an `http` or `https` URL, or a comma-separated list
     /// of these. A host name with several addresses counts as a list of them.
     ///
+    /// # Signals and forks
+    /// The first call in a process starts the thread that runs all connections. That thread
+    /// inherits the caller's signal mask, so block the signals for `sigwait` before you connect.
+    ///
+    /// A forked child can use an inherited client on a new runtime, and then opens connections of
+    /// its own. But a fork is safe only while that thread is idle: no request may be in flight, and
+    /// no watch, guard or worker may exist. If you can, fork before you connect.
+    ///
     /// # Errors
     /// [`Error::Address`] if an endpoint is malformed, [`Error::Unanswered`] if none responds, or
     /// [`Error::Refused`] if etcd requires a login or the thread for the connections cannot start.

@@ -9,18 +9,17 @@ use std::{io, process, thread};
 
 use tokio::runtime::{Builder, Handle};
 
-use crate::Error;
-
-/// Returns the thread's runtime. Starts the thread unless an earlier call has succeeded.
-pub(crate) fn handle() -> Result<Handle, Error> {
+/// Returns the thread's runtime. Starts the thread unless an earlier call in this process has
+/// succeeded. The error is a message for the user.
+pub(crate) fn handle() -> Result<Handle, String> {
     static STARTED: Mutex<Option<(u32, Handle)>> = Mutex::new(None);
     let mut started = STARTED.lock().unwrap_or_else(PoisonError::into_inner);
     // A forked child inherits the handle, but not the thread.
     let own = started.clone().filter(|(process, _)| *process == process::id());
     let handle = own.map_or_else(start, |(_, handle)| Ok(handle)).map_err(|why| {
-        Error::Refused(format!(
+        format!(
             "cannot start the client's thread: {why}; check the limits on threads and open files"
-        ))
+        )
     })?;
     *started = Some((process::id(), handle.clone()));
     Ok(handle)

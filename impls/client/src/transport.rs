@@ -56,8 +56,11 @@ impl Transport {
             return Err(Error::Address(format!("***@{host} (see Options::with_user)")));
         }
         let addresses = endpoints.iter().flat_map(|list| list.split(','));
-        let hosts = addresses
-            .map(|it| Ok(Host::new(options.endpoint(it.trim())?, runtime::handle()?).into()));
+        let hosts = addresses.map(|it| {
+            let endpoint = options.endpoint(it.trim())?;
+            runtime::handle().map_err(Error::Refused)?;
+            Ok(Host::new(endpoint).into())
+        });
         Ok(Self {
             hosts: hosts.collect::<Result<_, Error>>()?,
             turns: watch::Sender::default(),
@@ -166,6 +169,10 @@ impl Transport {
 
     /// Sends a message to endpoint `turn`. If its dial ends with [`Unresolved`], fails over to an
     /// endpoint that serves, and returns that error. If none serves, dials the known addresses.
+    ///
+    /// A temporary failure of the lookup also leads here, if the known addresses stay silent. The
+    /// member may have been deleted, and a timeout at each such address could cost a lock its
+    /// lease.
     async fn send_or_fail_over<Q, R>(
         &self,
         turn: usize,
@@ -207,12 +214,13 @@ impl Transport {
     /// Probes all endpoints except that of `turn` at once. Returns the next turn of the first one
     /// that serves, or `None` if all fail.
     async fn find_serving_turn(&self, turn: usize) -> Option<usize> {
+        let runtime = runtime::handle().ok()?;
         let (sender, mut serving) = mpsc::unbounded_channel();
         for other in (1..self.hosts.len()).map(|offset| turn.wrapping_add(offset)) {
             let link = self.link(other, Lane::Requests);
             let (sender, token) = (sender.clone(), self.token.borrow().clone());
             // Each probe runs to its end. An abandoned dial would fail the link's next request.
-            link.runtime.clone().spawn(async move {
+            runtime.spawn(async move {
                 if is_serving(&link, token).await {
                     _ = sender.send(other);
                 }
@@ -286,8 +294,7 @@ where
     Q: Message + 'static,
     R: Message + Default + 'static,
 {
-    let channel = link.channel().await;
-    let channel = channel.map_err(|why| Status::unavailable(why.to_string()))?;
+    let channel = link.channel().await.map_err(Status::unavailable)?;
     let mut grpc = Grpc::new(channel).max_decoding_message_size(usize::MAX);
     let (requests, rest) = mpsc::channel(1);
     let requests = (lane != Lane::Requests).then_some(requests);

@@ -76,6 +76,8 @@ fn main() -> std::process::ExitCode {
         #[cfg(target_os = "linux")]
         table::lookups::tests(),
         #[cfg(target_os = "linux")]
+        table::reopening::tests(),
+        #[cfg(target_os = "linux")]
         table::runtimes::tests(),
     ];
     bisim_test_support::run(modules.into_iter().flatten())

@@ -5,6 +5,7 @@
 //! interface, so they also run on earlier releases.
 
 pub(crate) mod lookups;
+pub(crate) mod reopening;
 pub(crate) mod runtimes;
 
 use std::fmt::Debug;
