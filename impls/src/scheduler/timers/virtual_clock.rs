@@ -47,6 +47,7 @@ impl Clock {
 
     /// Sleeps if `word` is 0, until woken or until the time `until`. A timeout advances the clock
     /// to `until`. A time beyond the horizon counts as no deadline.
+    #[track_caller]
     pub fn wait(&self, word: &AtomicU32, until: Option<Duration>) {
         let until = until.filter(|until| *until <= self.state().horizon);
         let waited = sync::wait(word, 0, until.map_or(Deadline::NEVER, Deadline::after));
@@ -55,9 +56,10 @@ impl Clock {
         }
     }
 
+    #[track_caller]
     pub(super) fn note(&self, step: TimerStep) {
         if let Some(observer) = &self.state().observer {
-            observer(step);
+            sync::probe::with_location(|| observer(step));
         }
     }
 
