@@ -5,6 +5,7 @@
 //
 // - `progress`, `panics`: progress lines that bypass the capture of a test's output; panics of the
 //   code under test as failures.
+// - `annotations`: the source lines and the model's steps of a counterexample.
 // - `cases`, `rng`, `evidence`: seeded random cases; the types `Bug` and `Mutant`.
 // - `refinement`: refinement and coverage, edge by edge.
 // - `sequences`, `threads`: operations on a data structure: by one thread, and under loom, shuttle
@@ -27,6 +28,8 @@ pub use testing::{
     Calls, Lockstep, Operations, PanicWatch, PlainModel, Refines, Report, Step, Test,
 };
 
+#[doc(hidden)]
+pub mod annotations;
 mod cases;
 pub mod cluster;
 pub mod evidence;

@@ -5,12 +5,12 @@ use std::collections::HashSet;
 use stateright::Model;
 
 use super::edge::{allowed, check_edge, names};
-use super::report::property;
+use super::report::{annotated_trace, property};
 use super::{AbstractAction, ConcreteState, Failure, Mismatch, RefinedPath, Refinement};
 use crate::checker::Verdict;
 use crate::evidence::{replay_path, stale, verdict_of};
 use crate::panics::guarded;
-use crate::report::{Replayed, Trace, TraceError, TraceFile, taken, to_value};
+use crate::report::{Replayed, TraceError, TraceFile, to_value};
 
 /// Replays a trace file on the concrete system of `refinement`. The verdict is `Violated` if the
 /// steps still end in the recorded failure, and `Holds` otherwise.
@@ -65,9 +65,7 @@ fn replay_panic<R: Refinement>(refinement: &R, file: &TraceFile) -> Result<Repla
 /// Builds the result of replaying `path`: `Violated` if `why` describes a failure, or else `Holds`.
 fn ended<R: Refinement>(refinement: &R, path: &RefinedPath<R>, why: Option<String>) -> Replayed {
     let verdict = if why.is_some() { Verdict::Violated } else { Verdict::Holds };
-    let steps = taken(&path.steps, |action| refinement.lane_of(action));
-    let trace = Trace::new(refinement.lanes(), to_value(&path.initial), steps);
-    Replayed { why, ..Replayed::new(verdict, trace) }
+    Replayed { verdict, trace: annotated_trace(refinement, path), why }
 }
 
 /// Checks the output of the last step of `path` against the model, and returns any mismatch.

@@ -3,15 +3,17 @@
 
 use std::collections::BTreeMap;
 
-use bisim_models::common::Params;
+use bisim_models::common::{Params, Spec};
 use stateright::Model;
 
 use super::{
     BoundedRefinement, ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, RefinedOf,
-    Refinement, refine,
+    RefinedPath, Refinement, refine,
 };
+use crate::annotations::{self, Annotation, Kind, model_step};
 use crate::checker::{Cut, Options, Verdict};
 use crate::evidence::{ConformReport, Evidence, Fate};
+use crate::panics::guarded;
 use crate::report::{Trace, TraceFile, count, taken, to_value};
 
 /// A refinement at fixed bounds, with the names needed to write its reports and trace files.
@@ -131,9 +133,7 @@ impl<R: Refinement> Claim<'_, R> {
 
     fn trace(&self, failed: &Found<R>) -> Option<Trace> {
         let lane_of = |action: &_| self.refinement.lane_of(action);
-        let path = failed.path.as_ref()?;
-        let steps = taken(&path.steps, lane_of);
-        let trace = Trace::new(self.refinement.lanes(), to_value(&path.initial), steps);
+        let trace = annotated_trace(self.refinement, failed.path.as_ref()?);
         let endless = !failed.cycle.is_empty();
         Some(if endless { trace.repeating(taken(&failed.cycle, lane_of)) } else { trace })
     }
@@ -155,6 +155,29 @@ impl<R: Refinement> Claim<'_, R> {
             cycle: None,
         })
     }
+}
+
+/// Converts `path` to a trace, and annotates each step with the model's actions that it maps to.
+pub(super) fn annotated_trace<R: Refinement>(refinement: &R, path: &RefinedPath<R>) -> Trace {
+    let steps = taken(&path.steps, |action| refinement.lane_of(action));
+    let trace = Trace::new(refinement.lanes(), to_value(&path.initial), steps);
+    annotations::attach(&trace, &|| {
+        let (mut before, mut steps) = (&path.initial, Vec::new());
+        for (action, after) in &path.steps {
+            // The last step may panic, or map to an action that is disabled.
+            let label = guarded(|| refinement.label(before, action, after)).unwrap_or_default();
+            let (mut state, mut model) = (refinement.map(before), Vec::new());
+            for action in label {
+                let Ok(next) = refinement.specification().step(&state, &action) else { break };
+                model.push(model_step(&state, &action, &next));
+                state = next;
+            }
+            steps.push(Annotation { model, ..Annotation::default() });
+            before = after;
+        }
+        (Kind::Nodes, steps)
+    });
+    trace
 }
 
 /// Returns a copy of `options` with one worker thread for each core.

@@ -7,7 +7,7 @@ use std::sync::atomic::AtomicBool;
 use bisim::consensus::{Log, Term};
 use serde::Serialize;
 
-use super::{FAULTY, Micros, Simulate, Simulation, Summary};
+use super::{FAULTY, Failed, Micros, Simulate, Simulation, Summary};
 
 thread_local! {
     /// The timeline being recorded. It is thread-local because a [`Simulate`] cannot pass it.
@@ -58,6 +58,32 @@ impl Sketch {
     /// Adds `base` to the log's indices, for a log that begins after an earlier configuration.
     pub(crate) fn shift_log(&mut self, base: u64) {
         self.log.iter_mut().for_each(|log| log.discarded += base);
+    }
+}
+
+impl Failed {
+    /// Returns whether the cluster has made no progress, for which no single event may be at fault.
+    #[doc(hidden)]
+    pub fn is_stall(&self) -> bool {
+        self.why.starts_with("no progress")
+    }
+
+    /// Describes the last state of each node after a stall, for which it runs the seed of the
+    /// simulation `of` again. Returns nothing for any other failure.
+    #[doc(hidden)]
+    pub fn last_states(&self, simulate: Simulate, of: &Simulation) -> Vec<String> {
+        if !self.is_stall() {
+            return Vec::new();
+        }
+        let again = Simulation { first: self.seed, lines: 1, ..*of };
+        let (_, timeline) = Timeline::record(simulate, &again, &AtomicBool::new(false));
+        let describe = |(id, Sketch { role, term, decided, .. }): (usize, &Sketch)| {
+            let mut text = format!("node {id} at the end: {role}");
+            text.extend(term.map(|term| format!(", term or ballot {}", term.0)));
+            text.extend(decided.map(|index| format!(", decided up to index {index}")));
+            text
+        };
+        timeline.nodes.iter().enumerate().map(describe).collect()
     }
 }
 

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use bisim_loom::sync::probe::Weakening;
 
-use super::counterexample::trace_to;
+use super::counterexample::as_recorded;
 use super::recorded::{compare, lockstep, read};
 use super::sample::sampled_for;
 use super::{
@@ -111,7 +111,7 @@ impl<A: Algorithm> Seeded for CodeMutant<A> {
         let Some(failure) = seen.failure else {
             return Fate::survived(format!("{} executions of {scenario}", seen.executions));
         };
-        let trace = trace_to::<A>(&scenario, &failure);
+        let (_, trace) = as_recorded::<A>(&scenario, &failure);
         let (execution, compared) = (failure.execution, self.compared);
         let schedule = Schedule::Explored { preemptions, execution, compared };
         let file = Recorded { scenario, schedule }.file::<A>(Some(slug), &failure);
@@ -152,7 +152,7 @@ impl<A: Algorithm, S: System<A, Runtime = Shuttle>> Seeded for SampledMutant<A, 
             let seen = sampled_for::<A, S, A::Mapping>(self.0, scenarios, 1, 1_000, interrupt);
             cases += seen.cases;
             if let Some((scenario, choices, failure)) = seen.failure {
-                let trace = trace_to::<A>(&scenario, &failure);
+                let (_, trace) = as_recorded::<A>(&scenario, &failure);
                 let recorded = Recorded { scenario, schedule: Schedule::Chosen(choices) };
                 let file = recorded.file::<A>(Some(slug), &failure);
                 return Fate::killed(failure.what, Some(trace), Some(file));

@@ -3,7 +3,8 @@
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use super::failure::{latest_panic, note_events};
+use super::counterexample::annotate;
+use super::failure::{LOCATIONS, Source, latest_panic, note_events};
 use super::{ActionOf, Algorithm, Event, EventOf, ScenarioOf, StateOf, What, trace_of};
 use crate::heartbeat::{self, Running};
 
@@ -69,6 +70,8 @@ pub(super) struct Recorder<A: Algorithm> {
     observer: Box<dyn Observer<A>>,
     executions: u64,
     events: Vec<EventOf<A>>,
+    /// The source line of each of the `events`.
+    locations: Vec<Source>,
     wrong: Option<String>,
 }
 
@@ -94,8 +97,8 @@ pub(super) struct Record<A: Algorithm> {
 
 impl<A: Algorithm> Shared<A> {
     pub(super) fn new(observer: Box<dyn Observer<A>>) -> Self {
-        let (events, wrong) = (Vec::new(), None);
-        Self(Arc::new(Mutex::new(Recorder { observer, executions: 0, events, wrong })))
+        let (events, locations, wrong) = (Vec::new(), Vec::new(), None);
+        Self(Arc::new(Mutex::new(Recorder { observer, executions: 0, events, locations, wrong })))
     }
 
     fn lock(&self) -> MutexGuard<'_, Recorder<A>> {
@@ -113,7 +116,10 @@ impl<A: Algorithm> Shared<A> {
                 let causes = recorder.wrong.iter().cloned().chain(panic);
                 let mut remarks: Vec<_> = causes.map(|why| format!("before that: {why}")).collect();
                 remarks.push(format!("the scenario is {scenario}"));
-                Some((remarks.join("\n"), trace_of::<A>(&scenario, &recorder.events)))
+                let Recorder { events, locations, wrong, .. } = &*recorder;
+                let trace = trace_of::<A>(&scenario, events);
+                annotate::<A>(&trace, &scenario, events, locations, wrong.is_some());
+                Some((remarks.join("\n"), trace))
             })
         })
     }
@@ -129,6 +135,7 @@ impl<A: Algorithm> Shared<A> {
         let mut recorder = self.lock();
         recorder.executions += 1;
         recorder.events.clear();
+        recorder.locations.clear();
         recorder.observer.begin();
     }
 
@@ -139,6 +146,8 @@ impl<A: Algorithm> Shared<A> {
             let event = Event { thread, what };
             recorder.wrong = recorder.observer.event(&event).err();
             recorder.events.push(event);
+            let location = bisim_loom::sync::probe::location();
+            recorder.locations.push(location.or_else(bisim_shuttle::sync::probe::location));
             note_events(recorder.events.len());
         }
     }
@@ -170,6 +179,7 @@ impl<A: Algorithm> Shared<A> {
         let mut recorder = self.lock();
         let (tally, taken) = recorder.observer.take();
         let events = std::mem::take(&mut recorder.events);
+        LOCATIONS.set(std::mem::take(&mut recorder.locations));
         let (executions, wrong) = (recorder.executions, recorder.wrong.take());
         Record { executions, events, wrong, tally, taken }
     }
