@@ -178,7 +178,10 @@ impl Sequential for Compatible {
         let hash = program.hash(&key);
         let nearest = |unit: &[Point]| unit.iter().map(|point| point.0.wrapping_sub(hash)).min();
         let slots = points.chunks(POINTS).filter_map(nearest).map(u64::from).collect();
-        Some(Self { program, search, key, ring: OneKey::new(program.heaviest(), slots) })
+        let name = if nginx == 1 { "nginx" } else { "ketama" };
+        let file = format!("impls/src/hash_ring/compat/{name}.rs");
+        let subject = format!("{name}'s ring ({file}), key \"{}\"", key.escape_ascii());
+        Some(Self { program, search, key, ring: OneKey::new(subject, program.heaviest(), slots) })
     }
 
     fn state(&self) -> &State {

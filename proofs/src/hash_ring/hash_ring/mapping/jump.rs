@@ -79,7 +79,9 @@ impl Sequential for Jump {
         for node in reached.take_while(|node| *node < u64::from(BLOCKS)) {
             ranks[node as usize] = u64::from(BLOCKS) - node;
         }
-        let (bucket, ring) = (bug.unwrap_or(jump_hash), OneKey::new(1, ranks));
+        let subject =
+            format!("jump hash (impls/src/hash_ring/jump.rs), key {key}, {block} buckets a node");
+        let (bucket, ring) = (bug.unwrap_or(jump_hash), OneKey::new(subject, 1, ranks));
         Some(Self { bucket, key, block, blocks: 0, ring })
     }
 

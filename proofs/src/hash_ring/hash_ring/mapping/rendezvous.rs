@@ -105,7 +105,8 @@ impl Sequential for Scores {
         let key: Vec<_> = key.to_le_bytes().into_iter().cycle().take(length as usize).collect();
         let (hash, skipped) = (Truncated::to(bits), skipped_byte(&key));
         let owner = bug.unwrap_or(|nodes, key| nodes.node(key).cloned());
-        let ring = OneKey::new(HEAVIEST, ranks(hash, &key, unit));
+        let subject = format!("rendezvous (impls/src/hash_ring/rendezvous.rs), key {key:?}");
+        let ring = OneKey::new(subject, HEAVIEST, ranks(hash, &key, unit));
         Some(Self { nodes: Rendezvous::with(hash), owner, key, skipped, unit, ring })
     }
 
