@@ -1,6 +1,7 @@
 //! The only list of targets. Targets, theorems, scopes and the named tests are views of it.
 
 mod default_checks;
+mod explanation;
 pub mod targets;
 pub mod theorems;
 

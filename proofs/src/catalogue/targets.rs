@@ -7,6 +7,8 @@ use serde_json::Value;
 #[doc(hidden)]
 pub use super::default_checks::DefaultChecks;
 use super::entries;
+#[doc(hidden)]
+pub use super::explanation::Explanation;
 use crate::checker::scope::ScopedModel;
 use crate::evidence::Target;
 use crate::report::Trace;
@@ -58,12 +60,12 @@ pub(crate) fn corrections(target: &str, wrong: &Value, correct: &Value) -> Vec<S
     both.map(|(wrong, correct)| new_clauses(&wrong, &correct)).unwrap_or_default()
 }
 
-fn described(target: &str, state: &Value) -> Option<String> {
+pub(super) fn described(target: &str, state: &Value) -> Option<String> {
     let alone = Trace::new(Vec::new(), state.clone(), Vec::new());
     in_words(target, &alone)?.initial.as_str().map(str::to_owned)
 }
 
-fn worded(target: &str) -> Option<&'static Entry> {
+pub(super) fn worded(target: &str) -> Option<&'static Entry> {
     let mut worded = entries().filter(|entry| entry.words.is_some() || entry.rewording.is_some());
     worded.find(|entry| (entry.target)().name() == target)
 }

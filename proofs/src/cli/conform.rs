@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use bisim_conformance::annotations;
 use serde_json::{Value, json};
 
 use super::args::ConformArgs;
@@ -12,7 +13,7 @@ use super::exit::Exit;
 use super::labels::{label, labelled};
 use super::select::{Folders, select};
 use super::side_by_side::side_by_side;
-use super::{pages, say, shown, write};
+use super::{explained, pages, say, write};
 use crate::checker::Verdict;
 use crate::cluster::SITUATION;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, Target};
@@ -27,6 +28,7 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     let chosen: &'static [Target] = select(&args.targets, Folders::Always)?.leak();
     applies(args, chosen)?;
     name_skipped(args, chosen);
+    annotations::enable();
     let options = ConformOptions {
         exhaustive: args.exhaustive,
         weaken: args.weaken,
@@ -69,8 +71,7 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
                 result["file"] = json!(file);
                 results.push(result);
             } else {
-                let trace = report.trace.as_ref().map(|trace| shown(name, trace, args.verbose));
-                print(&ConformReport { trace, ..report }, file.as_deref());
+                print(name, &report, file.as_deref(), args.verbose);
             }
         }
     }
@@ -150,7 +151,7 @@ pub(super) fn mark(verdict: Verdict) -> &'static str {
     }
 }
 
-fn print(report: &ConformReport, file: Option<&Path>) {
+fn print(target: &str, report: &ConformReport, file: Option<&Path>, verbose: bool) {
     println!("{} · {} · {}", report.target, report.evidence, report.scope);
     println!("  {}", figures(report));
     let situations = report
@@ -161,7 +162,10 @@ fn print(report: &ConformReport, file: Option<&Path>) {
     for note in &report.notes {
         println!("  {note}");
     }
-    print!("{}", report.counterexample());
+    match (&report.divergence, &report.trace) {
+        (Some(why), Some(trace)) if !verbose => print!("\n{}", explained(target, why, trace, "✗")),
+        _ => print!("{}", report.counterexample()),
+    }
     if let Some(file) = file {
         println!("  replay   bisim replay {}", file.display());
     }

@@ -37,8 +37,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use clap::Parser as _;
 use clap::error::{ContextKind, ErrorKind};
 
-use crate::report::{Trace, TraceFile};
-use crate::targets::in_words;
+use crate::report::{Trace, TraceFile, render};
+use crate::targets::{Explanation, in_words};
 use args::{Args, Command};
 pub use baseline::{Baseline, Known, change as baseline_change};
 pub use exit::Exit;
@@ -127,6 +127,9 @@ fn parameter_as_flag(error: &clap::Error) -> Option<String> {
         return None;
     }
     let flag = error.get(ContextKind::InvalidArg)?.to_string();
+    if !flag.starts_with('-') && flag.contains('=') {
+        return Some(format!("error: unexpected {flag:?}: repeat --set before each NAME=VALUE"));
+    }
     let name = flag.strip_prefix("--")?.replace('-', "_");
     let named = words.chunks(1).flat_map(|word| select::select(word, Folders::WhereNoTarget));
     let mut parameters = named.flatten().flat_map(|target| target.model.parameters);
@@ -161,6 +164,13 @@ fn say(line: &str) {
 /// Returns a trace as it is printed: as plain events if its target has them, unless `verbose`.
 fn shown(target: &str, trace: &Trace, verbose: bool) -> Trace {
     (!verbose).then(|| in_words(target, trace)).flatten().unwrap_or_else(|| trace.clone())
+}
+
+/// Returns the reason for a failure, and below it the run, in sentences if its target has them.
+fn explained(target: &str, why: &str, trace: &Trace, mark: &str) -> String {
+    let mut explanation = Explanation::new(target, why, trace, mark);
+    explanation.run.get_or_insert_with(|| render(trace, mark));
+    explanation.to_string()
 }
 
 /// Saves `trace` in the directory `out`, and returns its path. A failure only prints a warning,

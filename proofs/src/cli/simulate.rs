@@ -54,7 +54,7 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
     if args.json {
         print_json(args, &simulation, &summary, took);
     } else if impossible.is_none() {
-        print(args, &simulation, &summary, took);
+        print(args, simulate, &simulation, &summary, took);
     }
     if let Some(path) = &args.html {
         let seed = summary.failed.as_ref().map_or(first, |failed| failed.seed);
@@ -108,7 +108,13 @@ fn factor(summary: &Summary, took: f64) -> f64 {
     summary.virtual_time as f64 / SECOND as f64 / took.max(f64::MIN_POSITIVE)
 }
 
-fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: f64) {
+fn print(
+    args: &SimulateArgs,
+    simulate: Simulate,
+    simulation: &Simulation,
+    summary: &Summary,
+    took: f64,
+) {
     let Simulation { first, nodes, .. } = simulation;
     let last = first + summary.runs.saturating_sub(1);
     let seeds =
@@ -142,6 +148,7 @@ fn print(args: &SimulateArgs, simulation: &Simulation, summary: &Summary, took: 
     match &summary.failed {
         Some(failed) => {
             print!("{}", failed.counterexample());
+            failed.last_states(simulate, simulation).iter().for_each(|line| println!("  {line}"));
             println!("✗ {}: seed {}: {}", args.protocol, failed.seed, failed.why);
             let healed = args.healed.to_possible_value().expect("each has a name");
             println!(

@@ -22,6 +22,11 @@ pub(crate) struct Entry {
     pub(crate) words: Option<&'static Words>,
     /// Turns a counterexample into sentences, for a target whose steps no vocabulary can describe.
     pub(crate) rewording: Option<fn(&Trace) -> Option<Trace>>,
+    /// Whether the mapping of the target's threads compares, at each step, all that the model's
+    /// sentence says of it. Otherwise a failure of the code marks each sentence as the model's.
+    pub(crate) has_exact_sentences: bool,
+    /// Says how the values of the code differ from the model's, for a failure that shows both.
+    pub(crate) legend_of_code: Option<&'static str>,
     /// Says what is wrong at the end of a counterexample, where the last state alone cannot tell.
     pub(crate) fault: Option<fn(&Params, &Trace) -> Option<String>>,
     /// Lists the assumptions of a check of the model with these parameters.
@@ -36,6 +41,8 @@ impl Entry {
             scopes: None,
             words: None,
             rewording: None,
+            has_exact_sentences: false,
+            legend_of_code: None,
             fault: None,
             assumptions: None,
         }
@@ -51,6 +58,14 @@ impl Entry {
 
     pub(crate) const fn with_rewording(self, rewording: fn(&Trace) -> Option<Trace>) -> Self {
         Self { rewording: Some(rewording), ..self }
+    }
+
+    pub(crate) const fn with_exact_sentences(self) -> Self {
+        Self { has_exact_sentences: true, ..self }
+    }
+
+    pub(crate) const fn with_legend_of_code(self, legend: &'static str) -> Self {
+        Self { legend_of_code: Some(legend), ..self }
     }
 
     pub(crate) const fn with_fault(self, fault: fn(&Params, &Trace) -> Option<String>) -> Self {

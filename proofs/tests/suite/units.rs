@@ -9,7 +9,11 @@ use bisim_proofs::{checker, cli as exit, evidence, lock, report, targets};
 
 #[path = "../../src/cli/example.rs"]
 mod example;
+#[path = "../../src/catalogue/explanation/headline.rs"]
+mod headline;
 #[path = "../../src/cli/overview.rs"]
 mod overview;
 #[path = "../../src/cli/screen.rs"]
 mod screen;
+#[path = "../../src/catalogue/explanation/source.rs"]
+mod source;

@@ -14,8 +14,10 @@ use crate::shared::store_clients::LateErrors as _;
 
 pub use mapping::CounterNodes;
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(tie::theorem)
+    .with_rewording(words::reword)
+    .with_legend_of_code("revisions above 0 are 1 less in the model, and in comparisons with it");
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

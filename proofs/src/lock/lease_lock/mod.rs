@@ -15,8 +15,12 @@ use crate::shared::store_clients::LateErrors as _;
 pub use mapping::LeaseLockNodes;
 pub use scenarios::SimulatedLock;
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(tie::theorem)
+    .with_rewording(words::reword)
+    .with_legend_of_code(
+        "tokens and revisions are 1 less in the model, and in comparisons with it",
+    );
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -15,8 +15,10 @@ use crate::threads::{ShippedConstants, Threads};
 
 pub use mapping::{Call, RwLockAlgorithm, RwLockMapping};
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(tie::theorem)
+    .with_rewording(words::reword)
+    .with_exact_sentences();
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

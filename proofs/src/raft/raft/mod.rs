@@ -22,8 +22,11 @@ pub use scenarios::{
     SimulatedRaft, leader_changes, servers,
 };
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS).with_scopes::<Raft>();
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(tie::theorem)
+    .with_words(&words::WORDS)
+    .with_legend_of_code("a term is 1 more in the model: its mterm=2 is the code's term 1")
+    .with_scopes::<Raft>();
 
 /// Returns the target `raft`: its model, checks and seeded bugs.
 pub fn target() -> Target {

@@ -14,7 +14,8 @@ use crate::threads::Threads;
 use mapping::ForkJoinAlgorithm;
 pub use scenarios::on_real_threads;
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_rewording(words::reword).with_exact_sentences();
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -14,7 +14,8 @@ use crate::threads::Threads;
 pub use mapping::{Call, SleepAlgorithm, SleepMapping};
 pub use scenarios::SleepOnThreads;
 
-pub(crate) const ENTRY: Entry = Entry::new(target).with_rewording(words::reword);
+pub(crate) const ENTRY: Entry =
+    Entry::new(target).with_rewording(words::reword).with_exact_sentences();
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

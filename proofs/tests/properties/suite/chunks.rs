@@ -354,7 +354,7 @@ pub(super) fn hold(searches: &[Bounds]) -> Checked {
             let trace = report.violated().and_then(|property| property.trace.as_ref());
             let verdict = report.conclusion();
             let why = verdict.split_once(": ").map_or(&*verdict, |(_, why)| why);
-            return Err(Failure::from(format!("{why}\nwithin {bounds:?}")).with_trace(trace));
+            return Err(Failure::of_run("", &format!("{why}\nwithin {bounds:?}"), trace));
         }
     }
     Ok(Completion::Completed)

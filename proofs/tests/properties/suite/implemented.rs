@@ -134,7 +134,9 @@ pub(super) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
     let summary = simulate(&simulation, &AtomicBool::new(false));
     match summary.failed {
         Some(failed) => {
-            Err(Failure::of_simulation(&failed).with_variables(variables(failed.seed, 1)))
+            let failure =
+                Failure::of_simulation(&failed, failed.last_states(simulate, &simulation));
+            Err(failure.with_variables(variables(failed.seed, 1)))
         }
         None if summary.runs < seeds => {
             Err(format!("the simulation ran only {} of {seeds} seeds", summary.runs).into())

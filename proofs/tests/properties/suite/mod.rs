@@ -217,6 +217,6 @@ fn tied(theorem: &Theorem) -> Checked {
     let report = theorem.tie(&theorem.specification(), Preset::Quick, &AtomicBool::new(false));
     match report.verdict {
         Verdict::Holds => Ok(Completion::Completed),
-        _ => Err(Failure::of_tie(&report)),
+        _ => Err(Failure::of_tie(theorem.target(), &report)),
     }
 }

@@ -6,7 +6,7 @@ use bisim_models::common::Preset;
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{BugOptions, Mutant, Target};
 use bisim_proofs::report::{TraceFile, render};
-use bisim_proofs::targets::in_words;
+use bisim_proofs::targets::{Explanation, in_words};
 use libtest_mimic::Completion;
 
 use super::Checked;
@@ -80,6 +80,12 @@ fn kill(target: &Target, slug: &'static str, mutant: &Mutant) -> Result<(), Stri
             "replaying the mutant's trace gives a different run, with the verdict {}",
             replayed.verdict
         ));
+    }
+    if mutant.system.model().is_none() {
+        let why = replayed.why.unwrap_or_default();
+        if Explanation::new(target.name(), &why, &trace, "✗").headline.is_empty() {
+            return Err("the replay of the mutant's trace gives no reason".to_owned());
+        }
     }
     match target.replay(&TraceFile { bug: None, ..file }) {
         Ok(right) if right.verdict == Verdict::Violated => {

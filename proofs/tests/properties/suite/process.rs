@@ -9,6 +9,7 @@ use std::process::{self, Command, Stdio};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::{env, thread};
 
+use bisim_conformance::annotations;
 use bisim_proofs::checker::heartbeat;
 use libtest_mimic::Completion;
 
@@ -93,6 +94,11 @@ pub(super) fn wanted() -> Option<String> {
     env::var(CHECKS).ok()
 }
 
+/// Returns the name of the target whose checks this child runs.
+fn target() -> String {
+    wanted().unwrap_or_default().split("::").next().unwrap_or_default().replace('_', "-")
+}
+
 /// Runs the wanted checks in this process, and prints their results.
 pub(super) fn serve(wanted: &str, mut checks: Vec<Check>) {
     let find = |name| {
@@ -101,6 +107,7 @@ pub(super) fn serve(wanted: &str, mut checks: Vec<Check>) {
     };
     let checks: Vec<_> = wanted.split(',').map(find).collect();
     heartbeat::watch();
+    annotations::enable();
     watch(checks[0].limits);
     // Mutants panic on purpose, and a panic of the code is part of its counterexample.
     panic::set_hook(Box::new(|info| {
@@ -142,7 +149,7 @@ fn abandon(why: &str) -> ! {
     // A thread that panics may leave the others waiting for it.
     let panic = latest_panic().map(|panic| format!("before that, a thread {panic}"));
     let lines: Vec<_> = [Some(why.to_owned()), panic, remarks].into_iter().flatten().collect();
-    print(&Err(Failure::from(lines.join("\n")).with_trace(trace.as_ref())));
+    print(&Err(Failure::of_run(&target(), &lines.join("\n"), trace.as_ref())));
     process::exit(1)
 }
 

@@ -22,7 +22,33 @@ use super::{Check, Checked, Suite, implemented};
 const LIMITS: Limits = Limits { cpu_seconds: 1, blocked_seconds: 1, ..Limits::QUICK };
 
 /// Mutants: the target, the bug, the evidence, and the parts that the failure must have, in order.
-const MUTANTS: [(&str, &str, Evidence, &[&str]); 3] = [
+const MUTANTS: [(&str, &str, Evidence, &[&str]); 7] = [
+    (
+        "mutex",
+        "lock/relaxed-unlock",
+        Evidence::Interleaved,
+        &[
+            "last seen at impls/src/lock/raw_mutex.rs:",
+            " in unlock ",
+            " in acquire ",
+            "2  thread 0 takes the lock",
+            "6  in the model, thread 1 takes the lock",
+        ],
+    ),
+    // This code does not fit the mapping, so it shows its own operations.
+    ("mutex", "lock/plain-store", Evidence::Interleaved, &["thread 0 changes word 0 from 0 to 1"]),
+    (
+        "rpc",
+        "rpc/answer-before-effect",
+        Evidence::Sampled,
+        &["in the model, client 0 sends call 1", "server receives from client 0: Call(", "✗\n"],
+    ),
+    (
+        "hash-ring",
+        "hash_ring/strictly-after",
+        Evidence::Sampled,
+        &["impls/src/hash_ring/compat/", "key \"", "code, but node "],
+    ),
     (
         "timing-wheel",
         "scheduler/no-cascade",
@@ -33,7 +59,12 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 3] = [
         "fork-join",
         "scheduler/swallowed-panic",
         Evidence::Interleaved,
-        &["✗ divergence", "rules related to this failure", "docs/algorithms/executor.md#", "✗\n"],
+        &[
+            "✗ code and model differ",
+            "rules related to this failure",
+            "docs/algorithms/executor.md#",
+            "✗\n",
+        ],
     ),
     (
         "paxos",
@@ -92,6 +123,17 @@ pub(super) fn add(suite: &mut Suite, targets: &'static [Target]) {
             has_in_order(&text(outcome, test), parts);
         });
     }
+    if let Some(target) = targets.iter().find(|target| target.name() == "channel") {
+        let check = || kill(target, "channel/capacity-off-by-one", Evidence::Interleaved);
+        let subject = (target.folder, target.name());
+        suite.expect(
+            "the_manual_shows_a_real_failure",
+            subject,
+            Limits::QUICK,
+            check,
+            is_in_manual,
+        );
+    }
 }
 
 impl Suite {
@@ -121,7 +163,7 @@ fn text(outcome: Outcome, test: &Test) -> String {
     let text = outcome.expect_err("the check fails").text(test);
     assert!(text.starts_with("✗ ") && text.lines().count() <= MOST_LINES, "{text}");
     assert!(text.ends_with(&format!("--exact {}", test.name)), "{text}");
-    for path in text.split([' ', '\n', '#', ';', ':']) {
+    for path in text.split([' ', '\n', '#', ';', ':', ',']) {
         let is_path = path.starts_with("docs/") || path.starts_with("impls/");
         assert!(!is_path || test.root.join(path).exists(), "there is no {path}:\n{text}");
     }
@@ -132,6 +174,18 @@ fn has_in_order(text: &str, parts: &[&str]) {
     parts.iter().fold(text, |rest, part| {
         rest.split_once(part).unwrap_or_else(|| panic!("{part:?} is missing in:\n{text}")).1
     });
+}
+
+/// The failure has each part of the manual's example, apart from spaces and the numbers of lines.
+fn is_in_manual(outcome: Outcome, test: &Test) {
+    let words = |text: &str| {
+        let words = text.split_whitespace().filter_map(|word| word.split(".rs:").next());
+        words.collect::<Vec<_>>().join(" ")
+    };
+    let page = fs::read_to_string(test.root.join("docs/property-tests.md")).expect("it exists");
+    let example = page.split("```").find_map(|block| block.strip_prefix("text"));
+    let example = words(example.expect("the page has an example"));
+    has_in_order(&words(&text(outcome, test)), &Vec::from_iter(example.split(" … ")));
 }
 
 fn goes_to_a_file(outcome: Outcome, test: &Test) {

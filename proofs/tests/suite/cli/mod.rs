@@ -59,6 +59,7 @@ fn wrong_usage_is_one_clear_line() {
         ("check paxos --set acceptors=-1", "acceptors is a whole number from 1"),
         ("check paxos --set nosuch=1", "unknown parameter nosuch: paxos has acceptors, values"),
         ("check paxos --set acceptors=3 max_ballot=1", "repeat --set"),
+        ("explore paxos --set acceptors=3 max_ballot=1", "repeat --set"),
         ("check paxos --set acceptors", "write NAME=VALUE"),
         ("check counter --set goroutines=12 --set increments=100", "must be at most 10^8"),
         ("check nosuch", "unknown target nosuch: use `all`, a target ("),

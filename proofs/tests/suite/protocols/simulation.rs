@@ -120,13 +120,18 @@ fn a_log_that_is_not_written_is_found() {
 
 #[test]
 fn nodes_that_never_elect_are_found() {
-    let mute = NodeMutation::on_event(|_, event| match event {
-        Event::Fired(_) => Vec::new(),
-        _ => vec![event],
-    });
-    let summary = run(0, 1, 3, Some(mute));
-    let why = summary.failed.expect("nobody is served").why;
-    assert!(why.contains("no progress"), "{why}");
+    let muted = |plan: &Simulation, stop: &AtomicBool| {
+        let mute = NodeMutation::on_event(|_, event| match event {
+            Event::Fired(_) => Vec::new(),
+            _ => vec![event],
+        });
+        simulate::<SimulatedRaft>(plan, Some(mute), stop)
+    };
+    let plan = Simulation::of(0, 1, 3);
+    let failed = muted(&plan, &AtomicBool::new(false)).failed.expect("nobody is served");
+    assert!(failed.why.contains("no progress"), "{}", failed.why);
+    let states = failed.last_states(muted, &plan).join("\n");
+    assert!(states.matches("follower").count() >= 2 && !states.contains("leader"), "{states}");
 }
 
 type Calls = <SimulatedRpc as Simulated>::Node;

@@ -135,6 +135,31 @@ fn a_lock_without_steps_is_vacuous() {
     }
 }
 
+/// A lock whose panic begins with "count", as the message of one of the checks does.
+struct Miscounts;
+
+impl System<MutexAlgorithm> for Miscounts {
+    type Runtime = Loom;
+
+    fn new(_: &ScenarioOf<MutexAlgorithm>, _: &Tell<MutexAlgorithm>) -> Self {
+        Self
+    }
+
+    fn call(&self, _: usize, _: bisim_models::lock::mutex::Call) -> bool {
+        panic!("counter of holders is zero")
+    }
+
+    fn end(self, _: &[(bisim_models::lock::mutex::Call, bool)]) -> Result<(), String> {
+        Ok(())
+    }
+}
+
+#[test]
+fn a_panic_that_reads_like_a_check_has_its_location() {
+    let text = explored::<_, Miscounts>(&all_pairs()).counterexample();
+    assert!(text.contains(concat!("panicked at ", file!())), "{text}");
+}
+
 #[test]
 fn a_sampled_failure_shrinks() {
     type Forgotten = Counted<Shuttle, Varied<Shuttle, ForgottenSleepers>>;

@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use bisim_proofs::report::fold;
+use bisim_proofs::targets::Explanation;
 use serde::Deserialize;
 
 use super::{Failure, Test};
@@ -46,10 +47,8 @@ struct Rule {
 /// names nothing that a rule has, these are the rules that name the test.
 pub(super) fn governing(test: &Test, failure: &Failure) -> String {
     let rules = candidates(test);
-    let panic = panicking_function(&test.root, failure);
     let guards = |rule: &Rule| rule.tests.contains(&test.name);
-    let mut scored: Vec<_> =
-        rules.iter().map(|rule| (rule.relevance(failure, panic.as_ref()), rule)).collect();
+    let mut scored: Vec<_> = rules.iter().map(|rule| (rule.relevance(failure), rule)).collect();
     scored.sort_by_key(|&(score, rule)| (Reverse(score), !guards(rule)));
     let best = scored.first().map_or(0, |&(score, _)| score);
     let (heading, least) = match best {
@@ -61,6 +60,10 @@ pub(super) fn governing(test: &Test, failure: &Failure) -> String {
         _ => ("rules related to this failure", best.div_ceil(4)),
     };
     scored.retain(|&(score, _)| score >= least);
+    // If the headline names a file, a rule that matches nothing must at least concern that file.
+    let file = failure.what.split([' ', ':', '(', ')']).find(|word| word.starts_with("impls/src/"));
+    scored
+        .retain(|(score, rule)| *score > 0 || file.is_none_or(|it| rule.lines(test).contains(it)));
     let count = match scored.len() {
         0 => return String::new(),
         1..=MOST => String::new(),
@@ -100,18 +103,6 @@ fn candidates(test: &Test) -> Vec<Rule> {
     rules
 }
 
-/// Returns the file of a panic, and the name of the last function that begins above its line.
-fn panicking_function(root: &Path, failure: &Failure) -> Option<(PathBuf, String)> {
-    let mut lines = std::iter::once(&failure.what).chain(&failure.details);
-    let mut location = lines.find_map(|line| line.split_once("panicked at "))?.1.split(':');
-    let file = PathBuf::from(location.next()?);
-    let source = fs::read_to_string(root.join(&file)).ok()?;
-    let above = source.lines().take(location.next()?.parse().ok()?);
-    let above = above.filter(|line| !line.trim_start().starts_with("//"));
-    let name = above.filter_map(|line| words(line.split_once("fn ")?.1).next()).last()?;
-    Some((file, name.to_owned()))
-}
-
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split(|c: char| !c.is_alphanumeric() && c != '_').filter(|word| !word.is_empty())
 }
@@ -127,8 +118,8 @@ fn snake_case(word: &str) -> String {
 
 impl Rule {
     /// Returns how strongly a failure points at this rule; zero if it does not.
-    fn relevance(&self, failure: &Failure, panic: Option<&(PathBuf, String)>) -> u32 {
-        let has_panicked = panic.is_some_and(|(file, function)| {
+    fn relevance(&self, failure: &Failure) -> u32 {
+        let is_suspect = failure.suspects.iter().any(|(file, function)| {
             self.sources.iter().any(|source| file.starts_with(source))
                 && self.code.iter().any(|name| words(name).last() == Some(function))
         });
@@ -139,12 +130,15 @@ impl Rule {
         });
         let has_survived =
             self.bugs.iter().any(|slug| failure.what.split(' ').next() == Some(slug));
+        let reported = Explanation::of_text(&failure.reported);
+        let details = reported.details.iter().filter(|line| !line.starts_with("the scenario is"));
         // The values that differ may be messages, which have names too. The step comes before them.
-        let (step, values) = failure.what.split_once(", but ").unwrap_or((&failure.what, ""));
-        16 * u32::from(has_panicked || is_violated || has_survived)
+        let (step, values) =
+            reported.headline.split_once(", but ").unwrap_or((&reported.headline, ""));
+        16 * u32::from(is_suspect || is_violated || has_survived)
             + 4 * self.mentions(step)
             + 2 * self.mentions(&failure.last_step)
-            + 2 * self.mentions(&failure.details.join("\n"))
+            + 2 * self.mentions(&details.cloned().collect::<Vec<_>>().join("\n"))
             + self.mentions(values)
     }
 

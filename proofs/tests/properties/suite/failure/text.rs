@@ -12,7 +12,7 @@ pub(crate) const MOST_LINES: usize = 46;
 /// The most lines of the first sentence.
 const WHAT_LINES: usize = 5;
 /// The most lines of one further remark, and of all of them.
-const REMARK_LINES: (usize, usize) = (3, 9);
+const REMARK_LINES: (usize, usize) = (3, 11);
 
 /// A named test, and the places that the text of its failure refers to.
 #[derive(Clone)]
@@ -35,7 +35,7 @@ impl Failure {
     /// to a file.
     pub(crate) fn text(&self, test: &Test) -> String {
         let what = fold(&format!("✗ {}", self.what), 2) + "\n";
-        let remarks = self.details.iter().chain(&self.context);
+        let remarks = self.details.iter();
         let remarks: Vec<_> = remarks.map(|line| fold(&format!("  {line}"), 4) + "\n").collect();
         let rules = paragraph(rules::governing(test, self));
         let variables = self.variables.as_ref().unwrap_or(&test.variables);

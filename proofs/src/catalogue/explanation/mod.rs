@@ -1,0 +1,130 @@
+//! The printer of an implementation's failures, for the named tests and for the commands `conform`,
+//! `replay` and `bugs`.
+//!
+//! It shows the code beside its model, from the [`annotations`] of a counterexample. It only rewords
+//! what a check has reported, because stored traces are compared with the checks' own texts.
+
+mod headline;
+mod operations;
+mod source;
+mod threads;
+mod nodes;
+
+use std::fmt;
+
+use bisim_conformance::annotations::{self, Annotated, Kind};
+
+use super::targets::{described, in_words, worded};
+use crate::report::{Trace, escaped, fold, render};
+use crate::shared::sentences::{NEXT_LINE, sentence};
+use source::SourceLine;
+
+/// The words after which a check lists the actions that the model would allow instead.
+const ALTERNATIVES: [&str; 2] = ["; the model allows ", "; these are: "];
+/// The length above which such a list would bury the reason.
+const LONGEST_LIST_BYTES: usize = 160;
+
+/// A failure as it is printed.
+pub struct Explanation {
+    /// One sentence that says what went wrong.
+    pub headline: String,
+    /// The lines that explain the headline.
+    pub details: Vec<String>,
+    /// The source lines that the failure points to.
+    pub suspects: Vec<SourceLine>,
+    /// The run in sentences, or `None` if there is no trace or no wording for it.
+    pub run: Option<String>,
+}
+
+impl Explanation {
+    /// Explains a failure without a trace. The first line of `why` says what went wrong.
+    pub fn of_text(why: &str) -> Self {
+        let why = source::with_plain_locations(why);
+        let mut lines = why.lines().map(str::trim).filter(|line| !line.is_empty()).map(escaped);
+        let mut headline = lines.next().unwrap_or_default();
+        if let Some(start) = ALTERNATIVES.iter().find_map(|words| headline.find(words)) {
+            headline.truncate(start);
+        }
+        let suspects = why.split("panicked at ").skip(1).filter_map(SourceLine::parse).collect();
+        Self { headline, details: lines.collect(), suspects, run: None }
+    }
+
+    /// Explains a failure of the named target, to which `trace` leads. Its last step gets `mark`.
+    pub fn new(target: &str, why: &str, trace: &Trace, mark: &str) -> Self {
+        let mut explanation = Self::of_text(why);
+        let is_of_nodes = ["sites", "node"].iter().any(|key| trace.initial.get(key).is_some());
+        let legend = worded(target).and_then(|entry| entry.legend_of_code).filter(|_| is_of_nodes);
+        explanation.details.extend(legend.map(|legend| format!("legend: {legend}")));
+
+        explanation.run = match (in_words(target, trace), annotations::find(|it| it == trace)) {
+            (Some(sentences), _) => Some(render(&sentences, mark)),
+            (None, Some(run)) if matches!(run.kind, Kind::Nodes) => {
+                is_of_nodes.then(|| nodes::run(target, &run, mark))
+            }
+            (None, Some(run)) => {
+                explanation.locate(target, &run);
+                // Threads have few actions, among which is often the one that the code has omitted.
+                let allowed = why.lines().find_map(|line| line.split_once(ALTERNATIVES[1]));
+                let allowed = allowed.filter(|(_, actions)| actions.len() <= LONGEST_LIST_BYTES);
+                explanation.details.extend(allowed.map(|(_, it)| format!("the model allows {it}")));
+                Some(threads::run(target, &run, mark))
+            }
+            (None, None) => None,
+        };
+        explanation
+    }
+
+    /// Rewords the headline of a run of threads, and names the lines that may be at fault.
+    fn locate(&mut self, target: &str, run: &Annotated) {
+        let Annotated { trace, kind, steps } = run;
+        self.details.retain(|line| !line.starts_with("the last model action"));
+        let mut lines = Vec::new();
+        let mut threads = Vec::from_iter(0..trace.lanes.len());
+        if let Kind::Diverged { before } = kind {
+            self.headline = headline::of_divergence(&self.headline, trace.len());
+            if let Some(state) = described(target, before) {
+                // A description may begin with a line on a fault, which suits only a mutant of the model.
+                let state = state.rsplit(NEXT_LINE).next().unwrap_or_default();
+                lines.push(format!("in the model, before step {}, {state}", trace.len()));
+            }
+            threads.retain(|&thread| trace.stem.last().is_some_and(|it| it.lane == Some(thread)));
+        }
+
+        for thread in threads {
+            let mut own = (0..steps.len()).rev().filter(|&it| trace.stem[it].lane == Some(thread));
+            let last =
+                own.find_map(|index| Some((index + 1, SourceLine::at(steps[index].location?))));
+            let Some((number, line)) = last else { continue };
+            let later = trace.stem[number..].iter().rfind(|step| step.lane == Some(thread));
+            let later = later.and_then(operations::of_call).map(|it| format!(", and later {it}"));
+            let (name, later) = (&trace.lanes[thread], later.unwrap_or_default());
+            lines.push(format!("{name} is last seen at {line} (step {number}){later}"));
+            self.suspects.push(line);
+        }
+        let end = self.details.iter().take_while(|it| !it.starts_with("the scenario is")).count();
+        self.details.splice(end..end, lines);
+    }
+}
+
+impl fmt::Display for Explanation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut lines =
+            [&self.headline].into_iter().chain(&self.details).filter(|it| !it.is_empty());
+        lines.try_for_each(|line| writeln!(f, "{}", fold(&format!("  {line}"), 4)))?;
+        f.write_str(self.run.as_deref().unwrap_or_default())
+    }
+}
+
+/// Joins the sentences of a model's steps. A step without one keeps the name of its action.
+fn sentences(target: &str, steps: &[Trace]) -> String {
+    let worded = |step: &Trace| match in_words(target, step) {
+        Some(worded) => sentence(&worded.stem[0]),
+        None => step.stem[0].title(),
+    };
+    steps.iter().map(worded).collect::<Vec<_>>().join("; ")
+}
+
+/// Formats a remark that stands below a step.
+fn below(remark: &str) -> String {
+    fold(&format!("        {remark}"), 10) + "\n"
+}

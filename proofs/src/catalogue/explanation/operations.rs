@@ -1,0 +1,86 @@
+//! The code's own steps in words, with one phrase for each kind of operation.
+
+use serde::Deserialize as _;
+
+use crate::report::{TraceStep, brief};
+use crate::shared::sentences::{stays_awake, timeout};
+use crate::threads::{ChannelStep, Operation};
+
+/// Returns the predicate that describes the beginning or the end of a call, if `step` is one.
+pub(super) fn of_call(step: &TraceStep) -> Option<String> {
+    // A system may report a step of its own that is named `Begin`, but that changes no call.
+    step.changed.iter().find(|change| change.path.starts_with("calls"))?;
+    match (step.action.get("Begin"), step.action.get("End")) {
+        (Some(call), _) => Some(format!("calls {}", brief(call))),
+        (_, Some(result)) if result.is_null() => Some("returns".to_owned()),
+        (_, result) => Some(format!("returns {}", brief(result?))),
+    }
+}
+
+/// Returns the predicate that describes a step on `object`. `lanes` names the threads.
+pub(super) fn of_step(step: &TraceStep, object: Option<&str>, lanes: &[String]) -> String {
+    match (Operation::deserialize(&step.action), ChannelStep::deserialize(&step.action), object) {
+        (Ok(Operation::Wake { woken }), _, _) if woken == step.lane => "wakes up spuriously".into(),
+        (Ok(operation), _, Some(word)) if word != "channel" => atomic(operation, word, lanes),
+        // The timers have a step `Close` too, which has no object.
+        (_, Ok(ChannelStep::Close), None) | (_, Err(_), _) => format!("reports {}", step.title()),
+        (_, Ok(section), _) => critical_section(section),
+    }
+}
+
+fn atomic(operation: Operation, word: &str, lanes: &[String]) -> String {
+    match operation {
+        Operation::Load { value } | Operation::Look { value, .. } => {
+            format!("reads {} from {word}", number(value))
+        }
+        Operation::Store { new } => format!("writes {} to {word}", number(new)),
+        Operation::CompareExchange { old, expected, .. } if old != expected => {
+            format!("fails to change {word}, which is {} and not {}", number(old), number(expected))
+        }
+        Operation::Swap { old, new } | Operation::CompareExchange { old, new, .. }
+            if old == new =>
+        {
+            format!("leaves {word} at {}", number(old))
+        }
+        Operation::Swap { old, new } | Operation::CompareExchange { old, new, .. } => {
+            format!("changes {word} from {} to {}", number(old), number(new))
+        }
+        Operation::Sleep { timed, .. } => format!("goes to sleep on {word}{}", timeout(timed)),
+        Operation::Refuse { .. } => stays_awake(word),
+        Operation::Expire => "times out".to_owned(),
+        Operation::WakeAll { woken: 0 } => {
+            format!("tries to wake all threads on {word}, but none is asleep")
+        }
+        Operation::Wake { woken: None } => {
+            format!("tries to wake a thread on {word}, but none is asleep")
+        }
+        Operation::Wake { woken: Some(thread) } => {
+            format!("wakes {}", lanes.get(thread).map_or("a thread", String::as_str))
+        }
+        Operation::WakeAll { woken } => format!("wakes all threads on {word} ({woken} asleep)"),
+    }
+}
+
+/// Formats the value of an atomic. A large one holds packed fields, so it is hexadecimal.
+fn number(value: u32) -> String {
+    if value <= u16::MAX.into() { value.to_string() } else { format!("{value:#x}") }
+}
+
+fn critical_section(step: ChannelStep) -> String {
+    let phrase = match step {
+        ChannelStep::Put => "puts a value into a channel's buffer",
+        ChannelStep::Hand => "hands a value to a waiting receiver",
+        ChannelStep::Full => "cannot send, because the channel is full",
+        ChannelStep::Reject => "cannot send, because the channel is closed",
+        ChannelStep::WaitToSend { timed } => &format!("waits to send{}", timeout(timed)),
+        ChannelStep::Take => "takes a value from a channel's buffer",
+        ChannelStep::Meet => "takes a value from a waiting sender",
+        ChannelStep::Empty => "finds a channel empty",
+        ChannelStep::Drained => "finds a channel closed and empty",
+        ChannelStep::WaitToReceive { timed } => &format!("waits to receive{}", timeout(timed)),
+        ChannelStep::Close => "closes a channel",
+        ChannelStep::Expire => "gives up its send or receive",
+        ChannelStep::Return => "goes on after its wait on a channel",
+    };
+    phrase.to_owned()
+}
