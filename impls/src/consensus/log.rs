@@ -128,14 +128,17 @@ impl<C> Log<C> {
     /// Compares the log with the `entries` of a message, which follow the index `prev`. The result
     /// says which entries to remove and append, by rules 3 and 4 of Raft's AppendEntries.
     pub fn compare(&self, prev: LogIndex, entries: &[Entry<C>]) -> Comparison {
-        let discarded = self.discarded.0.saturating_sub(prev.0);
-        let discarded = usize::try_from(discarded).unwrap_or(usize::MAX);
-        let mut place = prev.max(self.discarded);
-        for (known, entry) in entries.iter().enumerate().skip(discarded) {
-            match self.term_at(place.next()) {
-                Some(term) if term == entry.term => place = place.next(),
-                Some(_) => return Comparison { known, cut_after: Some(place) },
-                None => return Comparison { known, cut_after: None },
+        // Skip the entries that this log has discarded. They are committed, so they match.
+        let skipped = self.discarded.0.saturating_sub(prev.0);
+        let skipped = usize::try_from(skipped).unwrap_or(usize::MAX);
+
+        // Stop at the first entry whose term conflicts, or at the end of the log.
+        let mut last_match = prev.max(self.discarded);
+        for (matched, entry) in entries.iter().enumerate().skip(skipped) {
+            match self.term_at(last_match.next()) {
+                Some(term) if term == entry.term => last_match = last_match.next(),
+                Some(_) => return Comparison { known: matched, cut_after: Some(last_match) },
+                None => return Comparison { known: matched, cut_after: None },
             }
         }
         Comparison { known: entries.len(), cut_after: None }

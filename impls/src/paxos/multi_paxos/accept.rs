@@ -30,7 +30,11 @@ impl<C: Clone> Accept<C> {
 
     /// Returns the request's snapshot, if it has one that ends after `slot`.
     fn snapshot_beyond(&self, slot: LogIndex) -> Option<&Arc<Snapshot<C>>> {
-        self.snapshot.as_ref()?.snapshot.as_ref().filter(|of| of.last_included_index > slot)
+        self.snapshot
+            .as_ref()?
+            .snapshot
+            .as_ref()
+            .filter(|snapshot| snapshot.last_included_index > slot)
     }
 }
 
@@ -49,18 +53,22 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         }
         self.follow(Some(from));
         self.server.highest = self.server.highest.max(ballot);
-        let has_voted = ballot == promised && self.server.has_voted();
-        if has_voted && accept.snapshot_beyond(self.server.log().last_index()).is_none() {
+
+        // After its first votes in a ballot, an acceptor only appends. Those first votes, or a
+        // snapshot that ends beyond its log, replace its undecided votes instead.
+        let has_voted_in_ballot = ballot == promised && self.server.has_voted();
+        if has_voted_in_ballot && accept.snapshot_beyond(self.server.log().last_index()).is_none() {
             self.extend_votes(accept);
         } else if !self.replace_votes(accept) {
             self.learn_equal_values(accept);
-            // Respond only to a heartbeat or to the ballot's first proposals. Responses to later
-            // proposals would all say the same.
+            // Respond only to a heartbeat or to the ballot's first proposals, which end at
+            // the slot `opened`. Responses to later proposals would all say the same.
             if accept.entries.is_empty() || accept.after < accept.opened {
                 self.send(from, Message::Behind(ballot, self.server.decided));
             }
             return;
         }
+
         self.learn_up_to(accept.decided);
         self.send(from, Message::Accepted(ballot, self.server.log().last_index()));
     }
@@ -77,19 +85,25 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// all votes after the decided slots by votes for the proposals.
     ///
     /// Returns false, and changes nothing, if the request has no undecided slot, would leave a gap,
-    /// or would erase a vote up to the slot `opened`, which a later leader may need.
+    /// or would erase a vote that a later leader may need.
     fn replace_votes(&mut self, accept: &Accept<C>) -> bool {
-        let (last_vote, last_index) = (self.server.log().last_index(), accept.last());
-        if last_index < last_vote.min(accept.opened) || last_index <= self.server.decided {
+        // The write erases all votes after the last proposal. That is safe only beyond `opened`,
+        // the slot of the leader's no-op: phase 1 showed that no lower ballot chose a value there.
+        let (last_vote, last_proposal) = (self.server.log().last_index(), accept.last());
+        if last_proposal < last_vote.min(accept.opened) || last_proposal <= self.server.decided {
             return false;
         }
+
+        // The slots of a snapshot are decided, so the votes start after it.
         let snapshot = accept.snapshot_beyond(self.server.decided);
-        let decided = snapshot.map_or(self.server.decided, |of| of.last_included_index);
+        let decided = snapshot.map_or(self.server.decided, |snapshot| snapshot.last_included_index);
         let Some(append) = accept.proposals_after(decided) else { return false };
+
+        // A vote in a higher ballot also promises that ballot.
         self.server.decided = decided;
-        let hard = (accept.ballot > self.server.promised()).then_some(accept.ballot);
+        let new_promise = (accept.ballot > self.server.promised()).then_some(accept.ballot);
         let compaction = snapshot.cloned().map(Compaction::installing);
-        self.vote(Record { hard, append, last_index, compaction });
+        self.vote(Record { hard: new_promise, append, last_index: last_proposal, compaction });
         true
     }
 

@@ -56,8 +56,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let next = self.server.opened.next();
         self.server.peers.fill(Peer { next, active: true, ..Peer::default() });
         self.out.arm(Timer::Heartbeat);
-        for place in 0..self.server.peers.len() {
-            self.send_accept(place, after, entries.clone(), None);
+        for position in 0..self.server.peers.len() {
+            self.send_accept(position, after, entries.clone(), None);
         }
     }
 
@@ -65,14 +65,14 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// keeps up with the leader. The others get them later, in a batch.
     pub(super) fn send_proposals(&mut self, after: LogIndex, entries: &Entries<C>) {
         let next = self.server.log().last_index().next();
-        for place in 0..self.server.peers.len() {
-            let peer = &mut self.server.peers[place];
+        for position in 0..self.server.peers.len() {
+            let peer = &mut self.server.peers[position];
             if peer.is_in_step(after) {
                 if peer.accepted == after {
                     peer.patience = PATIENCE;
                 }
                 peer.next = next;
-                self.send_accept(place, after, entries.clone(), None);
+                self.send_accept(position, after, entries.clone(), None);
             }
         }
     }
@@ -82,78 +82,102 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     pub(super) fn heartbeat(&mut self) {
         self.out.arm(Timer::Heartbeat);
         let last = self.server.log().last_index();
-        for place in 0..self.server.peers.len() {
-            let peer = &mut self.server.peers[place];
+        for position in 0..self.server.peers.len() {
+            let peer = &mut self.server.peers[position];
             peer.patience = peer.patience.min(SNAPSHOT_PATIENCE).saturating_sub(1);
-            self.send_accept(place, last, Entries::default(), None);
+            self.send_accept(position, last, Entries::default(), None);
         }
     }
 
-    /// Sends the next batch to the acceptor at position `place`, which has reported that it holds
-    /// the slots up to `held`. Sends nothing if it has the whole log, or if proposals may still be
+    /// Sends the next batch to the acceptor at `position`, which has reported that it holds the
+    /// slots up to `last_held`. Sends nothing if it has the whole log, or if proposals may still be
     /// in flight.
-    pub(super) fn catch_up(&mut self, place: usize, held: LogIndex) {
-        let (log, opened) = (&self.server.durable.log, self.server.opened);
-        let peer = &mut self.server.peers[place];
-        if held >= log.discarded() {
+    pub(super) fn catch_up(&mut self, position: usize, last_held: LogIndex) {
+        let (log, no_op_slot) = (&self.server.durable.log, self.server.opened);
+        let peer = &mut self.server.peers[position];
+
+        // `patience` counts the heartbeats until the leader may retransmit. The long wait for a
+        // snapshot ends once the acceptor no longer needs one.
+        if last_held >= log.discarded() {
             peer.patience = peer.patience.min(PATIENCE);
         }
-        let sent = peer.next.previous();
-        if held >= log.last_index() || (held < sent && peer.patience > 0) {
+        let last_sent = peer.next.previous();
+        if last_held >= log.last_index() || (last_held < last_sent && peer.patience > 0) {
             return;
         }
-        // An acceptor's first batch in a ballot must reach its last vote or `opened`, and the
-        // leader does not know that vote. So after a failed attempt the leader doubles the batch.
-        // If each attempt needs a snapshot, it sends all slots up to `opened` at once.
-        let least = match peer.accepted == LogIndex(0) && held < sent && sent < opened {
-            false => held,
-            true if held < log.discarded() => opened,
-            true => LogIndex(sent.0.saturating_add(sent.0 - held.0)).min(opened),
+
+        // An acceptor's first batch in a ballot must reach its last vote or the leader's no-op, and
+        // the leader does not know that vote. So after a failed attempt the leader doubles the
+        // batch. If each attempt needs a snapshot, it sends all slots up to the no-op at once.
+        let must_reach = match peer.accepted == LogIndex(0)
+            && last_held < last_sent
+            && last_sent < no_op_slot
+        {
+            false => last_held,
+            true if last_held < log.discarded() => no_op_slot,
+            true => LogIndex(last_sent.0.saturating_add(last_sent.0 - last_held.0)).min(no_op_slot),
         };
-        self.send_batch(place, held, least);
+        self.send_batch(position, last_held, must_reach);
     }
 
-    /// Sends the acceptor at position `place` one batch of the slots after `held`, extended to
-    /// reach the slot `least`. Sends the snapshot in place of slots that the leader has discarded.
-    fn send_batch(&mut self, place: usize, held: LogIndex, least: LogIndex) {
+    /// Sends the acceptor at `position` one batch of the slots after `last_held`, extended to the
+    /// slot `must_reach`. Sends the snapshot instead of slots that the leader has discarded.
+    fn send_batch(&mut self, position: usize, last_held: LogIndex, must_reach: LogIndex) {
         let (ballot, log) = (self.server.promised(), self.server.log());
-        let snapshot = log.snapshot().filter(|_| held < log.discarded()).cloned();
-        let after = snapshot.as_ref().map_or(held, |snapshot| snapshot.last_included_index);
-        let rest = log.entries_from(after.next());
-        let fit = Entries::count_within(self.batch_bytes, rest.iter().map(|entry| &entry.command));
-        let needed = usize::try_from(least.0.saturating_sub(after.0)).unwrap_or(usize::MAX);
+        let snapshot = log.snapshot().filter(|_| last_held < log.discarded()).cloned();
+        let after = snapshot.as_ref().map_or(last_held, |snapshot| snapshot.last_included_index);
+        let missing = log.entries_from(after.next());
+
+        // Propose each command in this ballot, whichever ballot the leader's own vote has.
+        let fitting_count =
+            Entries::count_within(self.batch_bytes, missing.iter().map(|entry| &entry.command));
+        let required_count =
+            usize::try_from(must_reach.0.saturating_sub(after.0)).unwrap_or(usize::MAX);
         let proposal = |entry: &Entry<C>| Entry { term: ballot, command: entry.command.clone() };
-        let entries: Entries<C> = rest.iter().take(fit.max(needed).max(1)).map(proposal).collect();
-        let is_repeated = held.next() < self.server.peers[place].next;
-        let commands = rest.iter().map(|entry| &entry.command);
-        let patience = match &snapshot {
-            Some(of) if !Entries::fit(self.batch_bytes, of.state.iter()) => SNAPSHOT_PATIENCE,
-            None if is_repeated && Entries::fit(PACKET_BYTES.min(self.batch_bytes), commands) => 0,
+        let entries: Entries<C> =
+            missing.iter().take(fitting_count.max(required_count).max(1)).map(proposal).collect();
+
+        // The larger the message, the more heartbeats pass before the leader may retransmit it.
+        let is_retransmission = last_held.next() < self.server.peers[position].next;
+        let commands = missing.iter().map(|entry| &entry.command);
+        let wait_heartbeats = match &snapshot {
+            Some(snapshot) if !Entries::fit(self.batch_bytes, snapshot.state.iter()) => {
+                SNAPSHOT_PATIENCE
+            }
+            None if is_retransmission
+                && Entries::fit(PACKET_BYTES.min(self.batch_bytes), commands) =>
+            {
+                0
+            }
             _ => PATIENCE,
         };
+
         // The leader did not propose the slots that were decided before its ballot. The model needs
         // a proposal before a vote, so record one now.
         let first_proposed = log.first_of_term_at(log.last_index()).unwrap_or_default();
         for (slot, entry) in (after.next().0..first_proposed.0).zip(entries.iter()) {
             self.record(|| Step::Phase2a(ballot, LogIndex(slot), entry.command.clone()));
         }
-        let peer = &mut self.server.peers[place];
+
+        let peer = &mut self.server.peers[position];
         peer.next = after.forward(entries.len()).unwrap_or(after).next();
-        peer.patience = patience;
-        let prefix =
+        peer.patience = wait_heartbeats;
+
+        // An accept request carries its snapshot as a `Suffix` without entries.
+        let snapshot =
             snapshot.is_some().then(|| Suffix { after, snapshot, entries: Entries::default() });
-        self.send_accept(place, after, entries, prefix.map(Box::new));
+        self.send_accept(position, after, entries, snapshot.map(Box::new));
     }
 
-    /// Sends an accept request to the member at position `place`, unless that is the leader itself.
+    /// Sends an accept request to the member at `position`, unless that is the leader itself.
     fn send_accept(
         &mut self,
-        place: usize,
+        position: usize,
         after: LogIndex,
         entries: Entries<C>,
         snapshot: Option<Box<Suffix<C>>>,
     ) {
-        let (to, server) = (self.members.ids()[place], &*self.server);
+        let (to, server) = (self.members.ids()[position], &*self.server);
         let (ballot, opened, decided) = (server.promised(), server.opened, server.decided);
         if to != self.me {
             let accept = Accept { ballot, opened, decided, after, entries, snapshot };

@@ -153,15 +153,15 @@ impl<C: Opaque> Consensus for Node<C> {
 
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     fn message(&mut self, from: NodeId, message: Message<C>) {
-        let Some(place) = self.members.place(from).filter(|_| from != self.me) else {
+        let Some(position) = self.members.place(from).filter(|_| from != self.me) else {
             return self.out.ignore(Ignored::NotAPeer);
         };
         match message {
             Message::Prepare(ballot, decided) => self.prepare(from, ballot, decided),
-            Message::Promise(ballot, votes) => self.promise(place, ballot, votes),
+            Message::Promise(ballot, votes) => self.promise(position, ballot, votes),
             Message::Accept(accept) => self.accept(from, &accept),
-            Message::Accepted(ballot, last) => self.accepted(place, ballot, last),
-            Message::Behind(ballot, decided) => self.behind(place, ballot, decided),
+            Message::Accepted(ballot, last) => self.accepted(position, ballot, last),
+            Message::Behind(ballot, decided) => self.behind(position, ballot, decided),
             Message::Decided(ballot, decided) => self.learn(ballot, decided),
             Message::Refused(ballot) => self.refused(ballot),
         }

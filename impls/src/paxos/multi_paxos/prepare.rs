@@ -111,15 +111,15 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         }
     }
 
-    pub(super) fn promise(&mut self, place: usize, ballot: Ballot, votes: Box<Suffix<C>>) {
+    pub(super) fn promise(&mut self, position: usize, ballot: Ballot, votes: Box<Suffix<C>>) {
         let asks = self.server.role == Role::Candidate && ballot == self.server.promised();
-        if !asks || self.server.peers[place].promise.is_some() {
+        if !asks || self.server.peers[position].promise.is_some() {
             return self.out.ignore(Ignored::OldBallot);
         }
         if !votes.is_possible() {
             return self.out.ignore(Ignored::Impossible);
         }
-        self.server.peers[place].promise = Some(votes);
+        self.server.peers[position].promise = Some(votes);
         self.lead_with_promises();
     }
 
@@ -132,28 +132,34 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if !self.members.is_majority(promises.len()) {
             return;
         }
+
+        // Adopt the latest reported snapshot, if it holds decisions that this node lacks.
         let snapshots = promises.iter().filter_map(|votes| votes.snapshot.as_ref());
         let snapshot = snapshots.max_by_key(|snapshot| snapshot.last_included_index).cloned();
-        let snapshot = snapshot.filter(|of| of.last_included_index > self.server.decided);
+        let snapshot =
+            snapshot.filter(|snapshot| snapshot.last_included_index > self.server.decided);
         if let Some(snapshot) = &snapshot {
             self.server.decided = snapshot.last_included_index;
         }
+
         let (ballot, after) = (self.server.promised(), self.server.decided);
         // A slot with a reported vote is not free (`paxos/new-slots-without-phase-1`). A1 and A2
         // choose x for slot 1 in ballot 0, and A1 reports its vote to the leader of ballot 1. If
         // that leader proposed a new command y there, A0 and A1 would choose y too.
-        let vote = |slot: LogIndex| {
+        let highest_vote = |slot: LogIndex| {
             let votes = promises.iter().filter_map(|votes| votes.get(slot));
             votes.max_by_key(|entry| entry.term)
         };
         let mut slot = after;
-        let found = core::iter::from_fn(|| {
+        let recovered = core::iter::from_fn(|| {
             slot = slot.next();
-            vote(slot).map(|entry| entry.command.clone())
+            highest_vote(slot).map(|entry| entry.command.clone())
         });
-        let commands = found.chain([C::no_op()]);
+        let commands = recovered.chain([C::no_op()]);
         let entries: Vec<_> = commands.map(|command| Entry { term: ballot, command }).collect();
         let Some(last_index) = after.forward(entries.len()) else { return };
+
+        // The leader votes for its proposals, and sends them while it writes these votes.
         self.server.role = Role::Leader;
         self.server.opened = last_index;
         let compaction = snapshot.map(Compaction::installing);

@@ -36,40 +36,40 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     }
 
     /// Returns whether this node is the leader of `ballot`. If so, marks the member at position
-    /// `place` as active. If not, reports the event as ignored.
-    fn leads(&mut self, place: usize, ballot: Ballot) -> bool {
+    /// `position` as active. If not, reports the event as ignored.
+    fn leads(&mut self, position: usize, ballot: Ballot) -> bool {
         let leads = self.server.role == Role::Leader && ballot == self.server.promised();
         if leads {
-            self.server.peers[place].active = true;
+            self.server.peers[position].active = true;
         } else {
             self.out.ignore(Ignored::OldBallot);
         }
         leads
     }
 
-    /// Handles a response that the acceptor at position `place` has voted in all slots up to
+    /// Handles a response that the acceptor at `position` has voted in all slots up to
     /// `last`. Decides further slots if it can, and sends the acceptor any that it lacks.
-    pub(super) fn accepted(&mut self, place: usize, ballot: Ballot, last: LogIndex) {
+    pub(super) fn accepted(&mut self, position: usize, ballot: Ballot, last: LogIndex) {
         // A vote of an earlier ballot may be for a slot that the node has lost since.
         let is_current = self.server.role == Role::Leader && ballot == self.server.promised();
         if is_current && last > self.server.log().last_index() {
             return self.out.ignore(Ignored::Impossible);
         }
-        if self.leads(place, ballot) {
-            let peer = &mut self.server.peers[place];
+        if self.leads(position, ballot) {
+            let peer = &mut self.server.peers[position];
             if last > peer.accepted {
                 peer.advance(last);
                 self.decide();
             }
-            self.catch_up(place, self.server.peers[place].accepted);
+            self.catch_up(position, self.server.peers[position].accepted);
         }
     }
 
-    /// Handles a response that the acceptor at position `place` cannot vote in `ballot` yet. Sends
+    /// Handles a response that the acceptor at `position` cannot vote in `ballot` yet. Sends
     /// it the slots after `decided`, unless the response is stale.
-    pub(super) fn behind(&mut self, place: usize, ballot: Ballot, decided: LogIndex) {
-        if self.leads(place, ballot) && decided >= self.server.peers[place].accepted {
-            self.catch_up(place, decided);
+    pub(super) fn behind(&mut self, position: usize, ballot: Ballot, decided: LogIndex) {
+        if self.leads(position, ballot) && decided >= self.server.peers[position].accepted {
+            self.catch_up(position, decided);
         }
     }
 

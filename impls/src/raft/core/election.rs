@@ -30,18 +30,22 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         for (peer, id) in self.server.peers.iter_mut().zip(self.config.members.ids()) {
             peer.vote = (*id == me).then_some(true);
         }
-        let wins = self.has_majority_of_votes();
-        let opening = if wins { self.opening() } else { Entries::default() };
-        let record = Record { append: opening.clone(), ..Record::default() };
+
+        // The only server of a cluster wins at once. One write then stores its vote and its no-op.
+        let has_won = self.has_majority_of_votes();
+        let no_op = if has_won { self.opening() } else { Entries::default() };
+        let record = Record { append: no_op.clone(), ..Record::default() };
         // Every vote must survive a restart (`raft/forgotten-vote`). Otherwise S0 votes for itself
         // in term 2, restarts, and votes for S1 in the same term.
         let written = self.write(true, record);
         self.out.arm(Timer::Election);
+
         self.record(|| Step::Timeout { server: me });
         let request = self.vote_request(term);
         self.record_own_vote(request);
-        if wins {
-            return self.become_leader(&opening, Some(written));
+
+        if has_won {
+            return self.become_leader(&no_op, Some(written));
         }
         for peer in self.others() {
             self.record(|| Step::RequestVote { server: me, peer });
@@ -61,22 +65,26 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if request.term == Term(0) {
             return self.out.ignore(Ignored::Malformed);
         }
-        let later = self.enter_later_term(request.term);
+
+        let is_later_term = self.enter_later_term(request.term);
         let hard = &mut self.server.hard;
         let term = hard.current_term;
-        let free = hard.voted_for.is_none_or(|voted_for| voted_for == candidate);
+        let is_vote_available = hard.voted_for.is_none_or(|voted_for| voted_for == candidate);
         // Rule 1: an earlier term gets no vote.
-        let vote_granted = request.term == term && free && self.is_up_to_date(&request);
-        let votes = vote_granted && self.server.hard.voted_for.is_none();
+        let vote_granted =
+            request.term == term && is_vote_available && self.is_up_to_date(&request);
+        let is_new_vote = vote_granted && self.server.hard.voted_for.is_none();
         if vote_granted {
             self.server.hard.voted_for = Some(candidate);
             self.server.polling = false;
             self.out.arm(Timer::Election);
         }
-        if later || votes {
+
+        // A repeated request gets the same vote again, which needs no second write.
+        if is_later_term || is_new_vote {
             self.write_hard_state();
         }
-        self.record_vote_request(candidate, request, later);
+        self.record_vote_request(candidate, request, is_later_term);
         let response = RequestVoteResponse { term, vote_granted };
         self.send(candidate, Message::RequestVoteResponse(response));
     }
@@ -91,12 +99,12 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         (request.last_log_term, request.last_log_index) >= (log.last_term(), log.last_index())
     }
 
-    /// Counts the vote response of the member at position `peer`. The vote that completes a
+    /// Counts the vote response of the member at `position`. The vote that completes a
     /// majority makes the candidate the leader (Figure 2).
     pub(super) fn request_vote_response(
         &mut self,
         from: NodeId,
-        peer: usize,
+        position: usize,
         response: RequestVoteResponse,
     ) {
         let message = || Message::RequestVoteResponse(response);
@@ -112,18 +120,21 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if self.server.role != Role::Candidate {
             return self.out.ignore(Ignored::OldRole);
         }
-        let vote = &mut self.server.peers[peer].vote;
+
+        // Ignore a duplicated response. A grant may replace a refusal, but not the reverse.
+        let vote = &mut self.server.peers[position].vote;
         if *vote >= Some(response.vote_granted) {
             return self.out.ignore(Ignored::VoteCounted);
         }
         *vote = Some(response.vote_granted);
-        let wins = self.has_majority_of_votes();
-        let opening = if wins { self.opening() } else { Entries::default() };
-        let record = Record { append: opening.clone(), ..Record::default() };
-        let written = (!opening.is_empty()).then(|| self.write_behind(record));
+
+        let has_won = self.has_majority_of_votes();
+        let no_op = if has_won { self.opening() } else { Entries::default() };
+        let record = Record { append: no_op.clone(), ..Record::default() };
+        let written = (!no_op.is_empty()).then(|| self.write_behind(record));
         self.record_receipt(from, message);
-        if wins {
-            self.become_leader(&opening, written);
+        if has_won {
+            self.become_leader(&no_op, written);
         }
     }
 
@@ -139,39 +150,46 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             return Entries::default();
         }
         let term = self.server.hard.current_term;
-        let opening = Entries::from(Entry { term, command: C::no_op() });
-        self.server.log.append(&opening);
-        opening
+        let no_op = Entries::from(Entry { term, command: C::no_op() });
+        self.server.log.append(&no_op);
+        no_op
     }
 
     /// Makes this server the leader, and tells the others at once with a first heartbeat
     /// (Figure 2).
     ///
-    /// If the term begins with a no-op entry, these requests carry it: `opening` holds the entry,
+    /// If the term begins with a no-op entry, these requests carry it: `no_op` holds the entry,
     /// and `written` is the write that stores it.
-    fn become_leader(&mut self, opening: &Entries<C>, written: Option<WriteId>) {
+    fn become_leader(&mut self, no_op: &Entries<C>, written: Option<WriteId>) {
         let server = self.me;
-        let opened = u64::try_from(opening.len()).unwrap_or_default();
-        let last = LogIndex(self.server.log.last_index().0.saturating_sub(opened));
+        // The no-op is already in the log, and is the first entry to send.
+        let no_op_count = u64::try_from(no_op.len()).unwrap_or_default();
+        let last_before_no_op =
+            LogIndex(self.server.log.last_index().0.saturating_sub(no_op_count));
+
         self.server.role = Role::Leader;
         self.server.leader = Some(server);
         // A candidate may win this term after it has started a pre-vote for the next one.
         self.server.polling = false;
-        for peer in &mut self.server.peers {
-            peer.next_index = last.next();
-            peer.match_index = LogIndex(0);
-            (peer.in_flight, peer.allowed) = (0, 1);
-            (peer.told_commit, peer.active) = (LogIndex(0), false);
+
+        // Probe each follower, with one request in flight, until its log is known to match.
+        for progress in &mut self.server.peers {
+            progress.next_index = last_before_no_op.next();
+            progress.match_index = LogIndex(0);
+            (progress.in_flight, progress.allowed) = (0, 1);
+            (progress.told_commit, progress.active) = (LogIndex(0), false);
         }
+
         self.out.cancel(Timer::Election);
         if self.config.check_quorum {
             self.out.arm(Timer::Lease);
         }
         self.record(|| Step::BecomeLeader { server });
-        self.record_entries(opening, written);
+        self.record_entries(no_op, written);
+
         self.out.arm(Timer::Heartbeat);
-        for peer in 0..self.server.peers.len() {
-            self.send_entries(peer, Some(opening));
+        for position in 0..self.server.peers.len() {
+            self.send_entries(position, Some(no_op));
         }
     }
 
@@ -205,13 +223,13 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.send(candidate, Message::PreVoteResponse { term: request.term });
     }
 
-    /// Counts a pre-vote that the member at position `peer` has granted for `term`. Starts the
+    /// Counts a pre-vote that the member at `position` has granted for `term`. Starts the
     /// election once a majority has granted one.
-    pub(super) fn pre_vote_response(&mut self, peer: usize, term: Term) {
+    pub(super) fn pre_vote_response(&mut self, position: usize, term: Term) {
         if !self.server.polling || self.server.hard.current_term.next() != Some(term) {
             return self.out.ignore(Ignored::OldTerm);
         }
-        let pre_vote = &mut self.server.peers[peer].pre_vote;
+        let pre_vote = &mut self.server.peers[position].pre_vote;
         if core::mem::replace(pre_vote, true) {
             return self.out.ignore(Ignored::VoteCounted);
         }

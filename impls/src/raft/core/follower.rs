@@ -46,36 +46,43 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// if the log lacks the entry that it builds on. Otherwise [`accept`](Self::accept) applies the
     /// other rules.
     pub(super) fn append_entries(&mut self, leader: NodeId, request: AppendEntries<C>) {
-        let term = self.server.hard.current_term;
+        let current_term = self.server.hard.current_term;
         let last_new = request.prev_log_index.forward(request.entries.len());
         let Some(last_new) = last_new.filter(|_| has_terms_in_order(&request)) else {
             return self.out.ignore(Ignored::Malformed);
         };
-        if request.term < term {
+        if request.term < current_term {
             let message = || Message::AppendEntries(request.clone());
             return self.reject(leader, request.prev_log_index, None, message);
         }
+
         let log = &self.server.log;
         // Check rule 2, and find the entries that rules 3 and 4 will remove and append.
         let log_ok = log.contains(request.prev_log_index, request.prev_log_term);
-        let found = log.compare(request.prev_log_index, &request.entries);
-        let second_leader = request.term == term && self.server.role == Role::Leader;
-        let cuts = log_ok && found.cut_after.is_some_and(|last| last < self.server.commit_index);
-        if second_leader || cuts {
+        let comparison = log.compare(request.prev_log_index, &request.entries);
+
+        // Election Safety and Leader Completeness rule these two cases out (Figure 3).
+        let is_second_leader = request.term == current_term && self.server.role == Role::Leader;
+        let cuts_committed =
+            log_ok && comparison.cut_after.is_some_and(|last| last < self.server.commit_index);
+        if is_second_leader || cuts_committed {
             return self.out.ignore(Ignored::Impossible);
         }
-        let change = self.follow(leader, request.term);
+
+        let role_change = self.follow(leader, request.term);
         if log_ok {
-            self.accept(leader, &request, last_new, found, change);
+            self.accept(leader, &request, last_new, comparison, role_change);
             return self.answer(leader, AppendResult::Success { match_index: last_new });
         }
-        if change.later_term {
+
+        // Rule 2 rejects the request, but the server must still store a term that it has adopted.
+        if role_change.later_term {
             self.write_hard_state();
         }
         let message = || Message::AppendEntries(request.clone());
-        self.record_change(leader, change, message);
-        let prev = request.prev_log_index;
-        self.reject(leader, prev, self.conflict(prev), message);
+        self.record_change(leader, role_change, message);
+        let prev_log_index = request.prev_log_index;
+        self.reject(leader, prev_log_index, self.conflict(prev_log_index), message);
     }
 
     /// Makes the server a follower of `leader`, and adopts `term` if it is later. Returns which of
@@ -83,9 +90,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     #[inline]
     pub(super) fn follow(&mut self, leader: NodeId, term: Term) -> RoleChange {
         let later_term = self.enter_later_term(term);
-        let change = RoleChange { later_term, gives_up: self.server.role == Role::Candidate };
+        let role_change = RoleChange { later_term, gives_up: self.server.role == Role::Candidate };
         self.become_follower(Some(leader));
-        change
+        role_change
     }
 
     /// Sends `leader` a failure response for the request with this `prev_log_index`. The log stays
@@ -120,12 +127,13 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         leader: NodeId,
         request: &AppendEntries<C>,
         last_new: LogIndex,
-        Comparison { known, cut_after }: Comparison,
-        change: RoleChange,
+        Comparison { known: matched, cut_after }: Comparison,
+        role_change: RoleChange,
     ) {
-        let before = self.server.log.last_index();
-        let removed = cut_after.map_or(0, |last| before.0.saturating_sub(last.0));
-        let new = request.entries.get(known..).unwrap_or_default();
+        let old_last_index = self.server.log.last_index();
+        let removed = cut_after.map_or(0, |last| old_last_index.0.saturating_sub(last.0));
+        let new_entries = request.entries.get(matched..).unwrap_or_default();
+
         // Only a conflict removes entries (`raft/truncates-match`). S0 leads term 2, and sends a
         // heartbeat and then entry 1, which S1 acknowledges before the heartbeat arrives. If S1 cut
         // its log at the end of each request, S0 would count a copy that no longer exists.
@@ -133,15 +141,17 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             self.server.log.cut_after(last);
             self.server.synced = self.server.synced.min(last);
         }
-        self.server.log.append(new);
-        let later = change.later_term;
-        if later || cut_after.is_some() || !new.is_empty() {
+        self.server.log.append(new_entries);
+
+        let is_later_term = role_change.later_term;
+        if is_later_term || cut_after.is_some() || !new_entries.is_empty() {
             // If all entries are new, the write shares them with the message instead of copying.
-            let append = if known == 0 { request.entries.clone() } else { new.into() };
+            let append = if matched == 0 { request.entries.clone() } else { new_entries.into() };
             let record = Record { append, ..Record::default() };
-            self.write(later, record);
+            self.write(is_later_term, record);
         }
-        self.record_acceptance(leader, request, change, removed, new.len());
+        self.record_acceptance(leader, request, role_change, removed, new_entries.len());
+
         // Entries after `last_new` may differ from the leader's (`raft/unclamped-commit`). S1 leads
         // term 4, with a committed entry of term 3 at index 1, where S0 has one of term 2. Without
         // the `min`, a heartbeat that matches only at index 0 makes S0 commit the wrong entry.

@@ -38,71 +38,76 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// lost.
     pub(super) fn heartbeat(&mut self) {
         self.out.arm(Timer::Heartbeat);
-        for place in 0..self.server.peers.len() {
-            let idle = self.server.peers[place].in_flight == 0;
-            self.send_entries(place, idle.then_some(&Entries::default()));
+        for position in 0..self.server.peers.len() {
+            let idle = self.server.peers[position].in_flight == 0;
+            self.send_entries(position, idle.then_some(&Entries::default()));
         }
     }
 
     /// Sends each follower the entries from its `nextIndex` on, if there are any (Figure 2).
-    /// `latest` is empty, or holds the last entries of the log so that the requests can share them.
-    pub(super) fn replicate_to_all(&mut self, latest: &Entries<C>) {
-        for peer in 0..self.server.peers.len() {
-            self.replicate(peer, latest);
+    /// `cached_tail` is empty, or holds the last entries of the log so that the requests can share them.
+    pub(super) fn replicate_to_all(&mut self, cached_tail: &Entries<C>) {
+        for position in 0..self.server.peers.len() {
+            self.replicate(position, cached_tail);
         }
     }
 
-    /// Sends the member at position `place` the entries that it lacks, until its window of
+    /// Sends the member at `position` the entries that it lacks, until its window of
     /// unacknowledged messages is full. With `eager_commit`, also sends it a new commit index.
-    fn replicate(&mut self, place: usize, latest: &Entries<C>) {
+    fn replicate(&mut self, position: usize, cached_tail: &Entries<C>) {
         loop {
             let (server, config) = (&*self.server, self.config);
-            let peer = &server.peers[place];
-            let lacks = peer.next_index <= server.log.last_index();
-            let uninformed = config.eager_commit && peer.told_commit < server.commit_index;
-            if peer.in_flight >= peer.allowed || !(lacks || uninformed) {
+            let progress = &server.peers[position];
+            let lacks = progress.next_index <= server.log.last_index();
+            let uninformed = config.eager_commit && progress.told_commit < server.commit_index;
+            if progress.in_flight >= progress.allowed || !(lacks || uninformed) {
                 return;
             }
             if !lacks {
-                return self.tell_commit_index(place);
+                return self.tell_commit_index(position);
             }
-            if !self.send_entries(place, Some(latest)) {
+            if !self.send_entries(position, Some(cached_tail)) {
                 return;
             }
         }
     }
 
-    /// Sends one request to the member at position `place`: its next batch of entries, or no
-    /// entries if `latest` is `None`. If the leader has discarded those entries, asks how much of
+    /// Sends one request to the member at `position`: its next batch of entries, or no
+    /// entries if `cached_tail` is `None`. If the leader has discarded those entries, asks how much of
     /// the snapshot the member has instead.
     ///
-    /// `latest` may hold the last entries of the log, so that the request can share them. Returns
+    /// `cached_tail` may hold the last entries of the log, so that the request can share them. Returns
     /// false, and sends nothing, if the member is the leader itself.
-    pub(super) fn send_entries(&mut self, place: usize, latest: Option<&Entries<C>>) -> bool {
-        let (server, peer) = (self.me, self.config.members.ids()[place]);
+    pub(super) fn send_entries(
+        &mut self,
+        position: usize,
+        cached_tail: Option<&Entries<C>>,
+    ) -> bool {
+        let (server, peer) = (self.me, self.config.members.ids()[position]);
         if peer == server {
             return false;
         }
-        let next = self.server.peers[place].next_index;
+        let next = self.server.peers[position].next_index;
         let prev_log_index = next.previous();
         if prev_log_index < self.server.log.discarded() {
-            self.send_chunk(place, None);
+            self.send_chunk(position, None);
             return true;
         }
-        let entries = latest.map(|latest| self.entries_from(next, latest)).unwrap_or_default();
+        let entries =
+            cached_tail.map(|cached_tail| self.entries_from(next, cached_tail)).unwrap_or_default();
         let count = entries.len();
         let last = prev_log_index.forward(count).unwrap_or(prev_log_index);
         let commit_index = self.server.commit_index;
         let request = self.request_after(prev_log_index, entries);
         self.record(|| Step::AppendEntries { server, peer, entries: count });
         self.send(peer, Message::AppendEntries(request));
-        let to = &mut self.server.peers[place];
-        to.in_flight = to.in_flight.saturating_add(usize::from(count > 0));
+        let progress = &mut self.server.peers[position];
+        progress.in_flight = progress.in_flight.saturating_add(usize::from(count > 0));
         if self.config.eager_commit {
-            to.told_commit = to.told_commit.max(commit_index.min(last));
+            progress.told_commit = progress.told_commit.max(commit_index.min(last));
         }
-        if !to.is_probing() && count > 0 {
-            to.next_index = last.next();
+        if !progress.is_probing() && count > 0 {
+            progress.next_index = last.next();
             self.record(|| Step::SetNextIndex { server, peer, next: last.next() });
         }
         true
@@ -119,13 +124,13 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         }
     }
 
-    /// Sends the commit index to the follower at position `place`. The leader must already have
+    /// Sends the commit index to the follower at `position`. The leader must already have
     /// sent that follower its whole log.
-    fn tell_commit_index(&mut self, place: usize) {
-        let (server, peer) = (self.me, self.config.members.ids()[place]);
-        let to = &mut self.server.peers[place];
-        to.told_commit = self.server.commit_index;
-        let last = to.next_index.previous();
+    fn tell_commit_index(&mut self, position: usize) {
+        let (server, peer) = (self.me, self.config.members.ids()[position]);
+        let progress = &mut self.server.peers[position];
+        progress.told_commit = self.server.commit_index;
+        let last = progress.next_index.previous();
         if peer != server {
             let request = self.request_after(last, Entries::default());
             self.record(|| Step::AppendEntries { server, peer, entries: 0 });
@@ -133,12 +138,12 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         }
     }
 
-    /// Returns one batch of entries, starting at `next`. Reuses `latest` without copying if it is
+    /// Returns one batch of entries, starting at `next`. Reuses `cached_tail` without copying if it is
     /// exactly that batch.
-    fn entries_from(&self, next: LogIndex, latest: &Entries<C>) -> Entries<C> {
+    fn entries_from(&self, next: LogIndex, cached_tail: &Entries<C>) -> Entries<C> {
         let log = &self.server.log;
-        if next.previous().forward(latest.len()) == Some(log.last_index()) {
-            return latest.clone();
+        if next.previous().forward(cached_tail.len()) == Some(log.last_index()) {
+            return cached_tail.clone();
         }
         let rest = log.entries_from(next);
         rest[..self.count_that_fit(rest)].into()
@@ -155,7 +160,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     pub(super) fn append_entries_response(
         &mut self,
         from: NodeId,
-        peer: usize,
+        position: usize,
         response: AppendEntriesResponse,
     ) {
         let message = || Message::AppendEntriesResponse(response);
@@ -171,70 +176,77 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if self.server.role != Role::Leader {
             return self.out.ignore(Ignored::OldRole);
         }
-        let known = &self.server.peers[peer];
-        let match_index = known.match_index;
-        let rejects = matches!(response.result, AppendResult::Failure { .. });
-        let in_model = match response.result {
+
+        let progress = &self.server.peers[position];
+        let old_match_index = progress.match_index;
+        let is_rejection = matches!(response.result, AppendResult::Failure { .. });
+        let model_next_index = match response.result {
             AppendResult::Partial { last_included_index, received } => {
                 let part = (last_included_index, received);
-                return self.continue_snapshot(from, peer, response, part);
+                return self.continue_snapshot(from, position, response, part);
             }
             AppendResult::Success { match_index } => {
                 if match_index > self.server.log.last_index() {
                     return self.out.ignore(Ignored::Malformed);
                 }
-                self.accepted(peer, match_index)
+                self.accepted(position, match_index)
             }
             AppendResult::Failure { prev_log_index, conflict } => {
-                if !self.is_news(known, prev_log_index) {
+                if !self.is_news(progress, prev_log_index) {
                     return self.out.ignore(Ignored::OldAnswer);
                 }
-                self.rejected(peer, prev_log_index, conflict)
+                self.rejected(position, prev_log_index, conflict)
             }
         };
-        self.server.peers[peer].active = true;
-        self.record_append_response(from, response, in_model, self.server.peers[peer].next_index);
+        self.server.peers[position].active = true;
+        self.record_append_response(
+            from,
+            response,
+            model_next_index,
+            self.server.peers[position].next_index,
+        );
+
         if self.advance_commit_index() && self.config.eager_commit {
             self.replicate_to_all(&Entries::default());
-        } else if rejects || self.server.peers[peer].match_index > match_index {
+        } else if is_rejection || self.server.peers[position].match_index > old_match_index {
             // Send more only if the response changed something. Otherwise each duplicated response
             // would duplicate all later requests.
-            self.replicate(peer, &Entries::default());
+            self.replicate(position, &Entries::default());
         }
     }
 
     /// Returns whether a rejection with this `prev_log_index` is for a request that may still be in
     /// flight: the latest one or, when pipelining, any one after `match_index`. A delayed
     /// rejection, or one for a request of an earlier term, must not lower `next_index`.
-    fn is_news(&self, peer: &Peer, prev_log_index: LogIndex) -> bool {
-        if !peer.is_probing() {
-            return peer.match_index < prev_log_index && prev_log_index < peer.next_index;
+    fn is_news(&self, progress: &Peer, prev_log_index: LogIndex) -> bool {
+        if !progress.is_probing() {
+            return progress.match_index < prev_log_index && prev_log_index < progress.next_index;
         }
-        prev_log_index == peer.next_index.previous() && prev_log_index > peer.match_index
+        prev_log_index == progress.next_index.previous() && prev_log_index > progress.match_index
     }
 
     /// Handles a successful response: the follower's log matches up to `match_index`. Advances the
     /// follower's indices and frees room in its window.
     ///
     /// Returns the value that raft.tla would give `next_index`.
-    fn accepted(&mut self, peer: usize, match_index: LogIndex) -> LogIndex {
-        let (peer, window) = (&mut self.server.peers[peer], self.config.window);
+    fn accepted(&mut self, position: usize, match_index: LogIndex) -> LogIndex {
+        let (progress, window) = (&mut self.server.peers[position], self.config.window);
         // Only progress frees a slot of the window. Otherwise each duplicated response would cause
         // another request, and the duplicates would multiply.
-        let brings = match_index > peer.match_index;
-        peer.in_flight = peer.in_flight.saturating_sub(usize::from(brings));
+        let has_advanced = match_index > progress.match_index;
+        progress.in_flight = progress.in_flight.saturating_sub(usize::from(has_advanced));
         // Nothing is in flight: the follower has all entries, or a heartbeat shows their loss.
-        if match_index.next() >= peer.next_index {
-            peer.in_flight = 0;
+        if match_index.next() >= progress.next_index {
+            progress.in_flight = 0;
         }
-        if peer.allowed < window && (brings || peer.is_probing()) {
-            peer.allowed += 1;
+        if progress.allowed < window && (has_advanced || progress.is_probing()) {
+            progress.allowed += 1;
         }
-        if match_index < peer.match_index {
-            return peer.next_index;
+        if match_index < progress.match_index {
+            return progress.next_index;
         }
-        peer.match_index = match_index;
-        peer.next_index = peer.next_index.max(match_index.next());
+        progress.match_index = match_index;
+        progress.next_index = progress.next_index.max(match_index.next());
         match_index.next()
     }
 
@@ -245,20 +257,21 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Returns the value that raft.tla would give `next_index`: one less than before.
     fn rejected(
         &mut self,
-        peer: usize,
+        position: usize,
         prev_log_index: LogIndex,
         conflict: Option<Conflict>,
     ) -> LogIndex {
         let hint = conflict.map(|conflict| self.next_after(conflict));
-        let peer = &mut self.server.peers[peer];
-        let in_model = peer.next_index.previous().max(LogIndex(1));
-        let hoped = !peer.is_probing();
-        let known = peer.match_index.next();
-        let back = if hoped { known } else { prev_log_index };
-        peer.next_index = hint.map_or(back, |hint| hint.min(prev_log_index)).max(known);
+        let progress = &mut self.server.peers[position];
+        let model_next_index = progress.next_index.previous().max(LogIndex(1));
+        let was_pipelining = !progress.is_probing();
+        let first_unmatched = progress.match_index.next();
+        let retry_from = if was_pipelining { first_unmatched } else { prev_log_index };
+        progress.next_index =
+            hint.map_or(retry_from, |hint| hint.min(prev_log_index)).max(first_unmatched);
         // The other messages in flight will be rejected as well.
-        (peer.in_flight, peer.allowed) = (0, 1);
-        in_model
+        (progress.in_flight, progress.allowed) = (0, 1);
+        model_next_index
     }
 
     /// Returns the next index after a conflict: the index after the leader's last entry of the
@@ -272,10 +285,12 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// now, and clients should go there (dissertation, section 6.2).
     pub(super) fn check_quorum(&mut self) {
         let (me, ids) = (self.me, self.config.members.ids());
-        let heard =
-            ids.iter().zip(&self.server.peers).filter(|(id, peer)| peer.active || **id == me);
+        let heard = ids
+            .iter()
+            .zip(&self.server.peers)
+            .filter(|(id, progress)| progress.active || **id == me);
         if self.config.members.is_majority(heard.count()) {
-            self.server.peers.iter_mut().for_each(|peer| peer.active = false);
+            self.server.peers.iter_mut().for_each(|progress| progress.active = false);
             return self.out.arm(Timer::Lease);
         }
         self.step_down();

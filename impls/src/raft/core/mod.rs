@@ -29,22 +29,22 @@ pub(super) struct Turn<'t, C, O> {
 impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
     /// Passes a message to the handler for its kind. Ignores it unless `from` is another member.
     pub(super) fn message(&mut self, from: NodeId, message: Message<C>) {
-        let Some(peer) = self.config.members.place(from).filter(|_| from != self.me) else {
+        let Some(position) = self.config.members.place(from).filter(|_| from != self.me) else {
             return self.out.ignore(Ignored::NotAPeer);
         };
         match message {
             Message::RequestVote(request) => self.request_vote(from, request),
             Message::RequestVoteResponse(response) => {
-                self.request_vote_response(from, peer, response);
+                self.request_vote_response(from, position, response);
             }
             Message::AppendEntries(request) => self.append_entries(from, request),
             Message::CommitIndex(request) => self.learn_commit_index(from, request),
             Message::AppendEntriesResponse(response) => {
-                self.append_entries_response(from, peer, response);
+                self.append_entries_response(from, position, response);
             }
             Message::InstallSnapshot(request) => self.install_snapshot(from, *request),
             Message::PreVote(request) => self.pre_vote(from, request),
-            Message::PreVoteResponse { term } => self.pre_vote_response(peer, term),
+            Message::PreVoteResponse { term } => self.pre_vote_response(position, term),
         }
     }
 
@@ -136,8 +136,10 @@ impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
         if core::mem::replace(&mut self.server.synced, synced) == synced {
             return self.out.ignore(Ignored::NoNews);
         }
-        let leads = self.server.role == Role::Leader;
-        if leads && self.advance_commit_index() && self.config.eager_commit {
+
+        // With `eager_commit`, the followers learn of a new commit index at once.
+        let is_leader = self.server.role == Role::Leader;
+        if is_leader && self.advance_commit_index() && self.config.eager_commit {
             self.replicate_to_all(&Entries::default());
         }
     }

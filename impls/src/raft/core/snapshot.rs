@@ -29,12 +29,12 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.out.step(written, || Step::TakeSnapshot { server, last });
     }
 
-    /// Sends a snapshot chunk to the follower at position `place`, which lacks entries that the
+    /// Sends a snapshot chunk to the follower at `position`, which lacks entries that the
     /// leader has discarded. The chunk starts after the first `after` commands of the snapshot. If
     /// `after` is `None`, sends an empty chunk, which asks how much of the snapshot the follower
     /// has.
-    pub(super) fn send_chunk(&mut self, place: usize, after: Option<usize>) {
-        let (server, peer) = (self.me, self.config.members.ids()[place]);
+    pub(super) fn send_chunk(&mut self, position: usize, after: Option<usize>) {
+        let (server, peer) = (self.me, self.config.members.ids()[position]);
         let Some(snapshot) = self.server.log.snapshot() else { return };
         let Snapshot { last_included_index, last_included_term, ref state } = **snapshot;
         let rest = after.and_then(|offset| state.get(offset..));
@@ -50,7 +50,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             data: data.into(),
             done,
         };
-        let to = &mut self.server.peers[place];
+        let to = &mut self.server.peers[position];
         (to.in_flight, to.allowed, to.chunk) = (1, 1, after);
         let last = if done { last_included_index } else { LogIndex(0) };
         self.record(|| Step::InstallSnapshot { server, peer, last });
@@ -62,29 +62,33 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     pub(super) fn continue_snapshot(
         &mut self,
         from: NodeId,
-        place: usize,
+        position: usize,
         response: AppendEntriesResponse,
         (last_included_index, received): (LogIndex, usize),
     ) {
-        let (log, peer) = (&self.server.log, &mut self.server.peers[place]);
-        let needs_it = peer.next_index.previous() < log.discarded();
+        let (log, progress) = (&self.server.log, &mut self.server.peers[position]);
+        let needs_it = progress.next_index.previous() < log.discarded();
         let Some(snapshot) = log.snapshot().filter(|_| needs_it) else {
             return self.out.ignore(Ignored::OldAnswer);
         };
+
         // Start again from 0 if the leader has taken a later snapshot in the meantime.
-        let same = snapshot.last_included_index == last_included_index;
-        let next = if same { received.min(snapshot.state.len()) } else { 0 };
+        let is_same_snapshot = snapshot.last_included_index == last_included_index;
+        let offset = if is_same_snapshot { received.min(snapshot.state.len()) } else { 0 };
         // Do not send the same chunk twice. Otherwise each duplicated response would duplicate all
         // later chunks.
-        if peer.chunk == Some(next) {
+        if progress.chunk == Some(offset) {
             return self.out.ignore(Ignored::OldAnswer);
         }
-        peer.active = true;
-        if peer.match_index == LogIndex(0) {
-            peer.next_index = LogIndex(1);
+
+        progress.active = true;
+        // The model treats this response as a success at index 0, which sets `nextIndex` to 1
+        // unless `matchIndex` is higher. Do the same: the follower needs the snapshot either way.
+        if progress.match_index == LogIndex(0) {
+            progress.next_index = LogIndex(1);
         }
         self.record_receipt(from, || Message::AppendEntriesResponse(response));
-        self.send_chunk(place, Some(next));
+        self.send_chunk(position, Some(offset));
     }
 
     /// Handles a snapshot chunk, by rules 1 to 7 of Figure 13. A chunk of an old term gets only a
@@ -107,31 +111,38 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if term == self.server.hard.current_term && self.server.role == Role::Leader {
             return self.out.ignore(Ignored::Impossible);
         }
+
         // A server that has committed these entries needs no snapshot of them.
-        let has_all = last <= self.server.commit_index;
-        let fits = !has_all && offset == self.received(&request);
-        if done && !has_all && !fits {
+        let is_committed = last <= self.server.commit_index;
+        let is_next_chunk = !is_committed && offset == self.received(&request);
+        if done && !is_committed && !is_next_chunk {
             return self.out.ignore(Ignored::ChunkMissing);
         }
-        let change = self.follow(leader, term);
+
+        let role_change = self.follow(leader, term);
         // An empty chunk that is not the last one only asks how much the follower has.
-        let holds = done || !request.data.is_empty();
-        let snapshot = (fits && holds).then(|| self.receive_chunk(&request)).flatten();
+        let has_content = done || !request.data.is_empty();
+        let snapshot =
+            (is_next_chunk && has_content).then(|| self.receive_chunk(&request)).flatten();
+
+        // Install a complete snapshot. One write stores it together with a later term.
         let compaction = snapshot.map(Compaction::installing);
         if let Some(compaction) = &compaction {
             self.server.log.compact(compaction);
             self.server.synced = self.server.synced.min(self.server.log.last_index());
         }
-        if change.later_term || compaction.is_some() {
-            self.write(change.later_term, Record { compaction, ..Record::default() });
+        if role_change.later_term || compaction.is_some() {
+            self.write(role_change.later_term, Record { compaction, ..Record::default() });
         }
-        self.record_change(leader, change, message);
+        self.record_change(leader, role_change, message);
         self.record_receipt(leader, message);
+
         if done {
             self.commit_up_to(last);
             return self.answer(leader, AppendResult::Success { match_index: last });
         }
-        let received = if has_all { usize::MAX } else { self.received(&request) };
+        // Claiming `usize::MAX` commands makes the leader skip to the end of a needless snapshot.
+        let received = if is_committed { usize::MAX } else { self.received(&request) };
         self.answer(leader, AppendResult::Partial { last_included_index: last, received });
     }
 

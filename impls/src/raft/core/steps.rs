@@ -110,18 +110,18 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     }
 
     /// Records the model's steps for the response of the follower `peer`. The receipt sets the
-    /// model's `nextIndex` to `in_model`. If this leader has chosen another `next` index, a
+    /// model's `nextIndex` to `model_next_index`. If this leader has chosen another `next` index, a
     /// `SetNextIndex` step follows.
     pub(super) fn record_append_response(
         &mut self,
         peer: NodeId,
         response: AppendEntriesResponse,
-        in_model: LogIndex,
+        model_next_index: LogIndex,
         next: LogIndex,
     ) {
         let server = self.me;
         self.record_receipt(peer, || Message::AppendEntriesResponse(response));
-        if next != in_model {
+        if next != model_next_index {
             self.record(|| Step::SetNextIndex { server, peer, next });
         }
     }

@@ -9,16 +9,17 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// l.3.1: the leader proposes transactions while it writes them. It sends them to all followers
     /// that have accepted its epoch, because it has already sent those its history.
     pub(super) fn append(&mut self, entries: Entries<C>) {
-        let after = self.server.last_zxid();
-        let Some(last_index) = after.counter.forward(entries.len()) else { return };
+        let previous_zxid = self.server.last_zxid();
+        let Some(last_index) = previous_zxid.counter.forward(entries.len()) else { return };
         let record = Record { append: entries.clone(), last_index, ..Record::default() };
         let record = self.change(record);
         self.out.write_behind(record);
+
         for entry in entries.iter() {
             self.record(|| Step::LeaderProcessRequest(entry.command.clone()));
             self.record(|| Step::LeaderBroadcastPROPOSE);
         }
-        let proposal = Message::Propose(after, entries);
+        let proposal = Message::Propose(previous_zxid, entries);
         self.broadcast(Link::Accepted, &proposal);
     }
 
@@ -37,11 +38,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     }
 
     /// l.3.2: a follower has accepted transactions.
-    pub(super) fn ack(&mut self, from: NodeId, place: usize, last: Zxid) {
+    pub(super) fn ack(&mut self, from: NodeId, position: usize, last: Zxid) {
         if !self.server.history().contains(last.counter, last.epoch) {
             return self.out.ignore(Ignored::Impossible);
         }
-        let learner = &mut self.server.learners[place];
+        let learner = &mut self.server.learners[position];
         let known = learner.acked;
         learner.acked = known.max(last.counter);
         for _ in known.0..last.counter.0 {

@@ -8,19 +8,19 @@ use crate::zab::{Epoch, Epochs, Ignored, Learner, Link, Message, Node, Phase, St
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// l.1.1: the leader records a follower's accepted epoch. With those of a quorum it proposes a
     /// later epoch. A follower that connects afterwards gets the same one.
-    pub(super) fn c_epoch(&mut self, from: NodeId, place: usize, epoch: Epoch) {
+    pub(super) fn c_epoch(&mut self, from: NodeId, position: usize, epoch: Epoch) {
         if epoch.next().is_none() {
             return self.out.ignore(Ignored::OutOfEpochs);
         }
-        let has_begun = self.has_quorum(|learner| learner.last_epoch.is_some());
-        if has_begun && epoch > self.server.epochs().accepted {
+        let had_quorum = self.has_quorum(|learner| learner.last_epoch.is_some());
+        if had_quorum && epoch > self.server.epochs().accepted {
             // The follower can never accept this epoch. Start over, to propose a later one.
             self.give_up();
             return self.refuse(from);
         }
-        let learner = &mut self.server.learners[place];
+        let learner = &mut self.server.learners[position];
         (learner.link, learner.last_epoch) = (Link::Connected, Some(epoch));
-        if has_begun {
+        if had_quorum {
             self.record(|| Step::LeaderProcessCEPOCH(from));
             self.send(from, Message::NewEpoch(self.server.epochs().accepted));
         } else if self.has_quorum(|learner| learner.last_epoch.is_some()) {
@@ -49,6 +49,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             self.record(|| Step::FollowerProcessNEWEPOCH(from));
             return self.abandon(from);
         }
+
+        // A follower that reconnects may have stored this epoch already.
         if epoch > epochs.accepted {
             let record = self.epochs(Epochs { accepted: epoch, ..epochs });
             self.write(record);
@@ -63,26 +65,31 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     ///
     /// A follower that had already accepted this epoch may have done so for another leader, so it
     /// does not count (f.1.2). If it counted, both leaders could be established.
-    pub(super) fn ack_epoch(&mut self, from: NodeId, place: usize, past: (Epoch, Zxid)) {
-        let accepted = |learner: &Learner| learner.accepted.is_some();
-        let has_begun = self.has_quorum(accepted);
+    pub(super) fn ack_epoch(&mut self, from: NodeId, position: usize, theirs: (Epoch, Zxid)) {
+        // Of a learner's fields, `last_epoch` holds its CEPOCH, and `accepted` its ACKEPOCH.
+        let has_acked_epoch = |learner: &Learner| learner.accepted.is_some();
+        let had_quorum = self.has_quorum(has_acked_epoch);
+
         let ours = self.past();
-        let epoch = Some(self.server.epochs().accepted);
-        let learner = &mut self.server.learners[place];
-        let counts = learner.accepted.is_some() || learner.last_epoch < epoch;
-        if !has_begun && (past > ours || !counts) {
+        let new_epoch = Some(self.server.epochs().accepted);
+        let learner = &mut self.server.learners[position];
+        let counts_for_quorum = learner.accepted.is_some() || learner.last_epoch < new_epoch;
+        if !had_quorum && (theirs > ours || !counts_for_quorum) {
             return self.give_up();
         }
-        (learner.link, learner.accepted) = (Link::Accepted, Some(past));
-        if has_begun {
+
+        (learner.link, learner.accepted) = (Link::Accepted, Some(theirs));
+        if had_quorum {
+            // Synchronization has begun, so a late follower gets the history at once.
             self.record(|| Step::LeaderProcessACKEPOCH(from));
-            self.send_history(from, past.1);
-        } else if self.has_quorum(accepted) {
+            self.send_history(from, theirs.1);
+        } else if self.has_quorum(has_acked_epoch) {
+            // This follower completes the quorum. All that have waited now get the history.
             self.begin_synchronization();
             self.record(|| Step::LeaderProcessACKEPOCH(from));
-            for (place, id) in self.followers(Link::Accepted) {
-                if let Some((_, last)) = self.server.learners[place].accepted {
-                    self.send_history(id, last);
+            for (position, id) in self.followers(Link::Accepted) {
+                if let Some((_, last_zxid)) = self.server.learners[position].accepted {
+                    self.send_history(id, last_zxid);
                 }
             }
         } else {

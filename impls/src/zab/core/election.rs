@@ -14,18 +14,22 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// Becomes a prospective leader, counts itself as its first follower, and invites the others.
     pub(super) fn lead(&mut self) {
-        let past = self.past();
+        let ours = self.past();
         (self.server.role, self.server.phase) = (Role::Leading, Phase::Discovery);
         self.server.learners.fill(Learner::default());
-        if let Some(place) = self.members.place(self.me) {
-            self.server.learners[place] = Learner {
+
+        // Fill in what the leader would report as a follower: `last_epoch` in CEPOCH, `accepted` in
+        // ACKEPOCH, and `acked` in ACKLD.
+        if let Some(position) = self.members.place(self.me) {
+            self.server.learners[position] = Learner {
                 link: Link::Synchronized,
                 last_epoch: Some(self.server.epochs().accepted),
-                accepted: Some(past),
+                accepted: Some(ours),
                 synchronized: true,
-                acked: past.1.counter,
+                acked: ours.1.counter,
             };
         }
+
         self.record(|| Step::UpdateLeader);
         self.out.arm(Timer::Election);
         self.invite_others();
@@ -45,8 +49,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     pub(super) fn invite_others(&mut self) {
         let (epoch, last) = self.past();
         self.out.arm(Timer::Invite);
-        for (place, &id) in self.members.ids().iter().enumerate() {
-            if self.server.learners[place].link == Link::Broken {
+        for (position, &id) in self.members.ids().iter().enumerate() {
+            if self.server.learners[position].link == Link::Broken {
                 self.send(id, Message::Invite(epoch, last));
             }
         }
@@ -120,14 +124,14 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// The link to a server is broken. A follower looks for a leader again, and so does a leader
     /// without a quorum.
     pub(in crate::zab) fn disconnected(&mut self, peer: NodeId) {
-        let Some(place) = self.members.place(peer) else {
+        let Some(position) = self.members.place(peer) else {
             return self.out.ignore(Ignored::NotAPeer);
         };
         self.record(|| Step::Disconnected(peer));
         match self.server.role {
             Role::Following(leader) if leader == peer => self.look(),
-            Role::Leading if self.server.learners[place].link > Link::Broken => {
-                self.server.learners[place].link = Link::Broken;
+            Role::Leading if self.server.learners[position].link > Link::Broken => {
+                self.server.learners[position].link = Link::Broken;
                 if !self.has_quorum(|learner| learner.link > Link::Broken) {
                     self.leave_followers();
                 }

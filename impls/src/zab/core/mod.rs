@@ -26,27 +26,29 @@ pub(super) struct Turn<'t, C, O> {
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// A message has arrived.
     pub(super) fn message(&mut self, from: NodeId, message: Message<C>) {
-        let Some(place) = self.members.place(from).filter(|_| from != self.me) else {
+        let Some(position) = self.members.place(from).filter(|_| from != self.me) else {
             return self.out.ignore(Ignored::NotAPeer);
         };
         let (role, phase) = (self.server.role, self.server.phase);
         let follows = role == Role::Following(from);
-        let leads = role == Role::Leading && self.server.learners[place].link > Link::Broken;
+        let leads = role == Role::Leading && self.server.learners[position].link > Link::Broken;
         match message {
             Message::Invite(epoch, last) => self.invite(from, (epoch, last)),
-            Message::CEpoch(epoch) if role == Role::Leading => self.c_epoch(from, place, epoch),
+            Message::CEpoch(epoch) if role == Role::Leading => self.c_epoch(from, position, epoch),
             Message::CEpoch(_) => self.refuse(from),
             Message::NewEpoch(epoch) if follows && phase == Phase::Discovery => {
                 self.new_epoch(from, epoch);
             }
-            Message::AckEpoch(epoch, last) if leads => self.ack_epoch(from, place, (epoch, last)),
+            Message::AckEpoch(epoch, last) if leads => {
+                self.ack_epoch(from, position, (epoch, last))
+            }
             Message::NewLeader(new) if follows && phase == Phase::Synchronization => {
                 self.new_leader(from, *new);
             }
-            Message::AckLeader(last) if leads => self.ack_leader(from, place, last),
+            Message::AckLeader(last) if leads => self.ack_leader(from, position, last),
             Message::CommitLeader(last) if follows => self.commit_leader(from, last),
             Message::Propose(after, entries) if follows => self.propose(from, after, &entries),
-            Message::Ack(last) if leads => self.ack(from, place, last),
+            Message::Ack(last) if leads => self.ack(from, position, last),
             Message::Commit(last) if follows => self.commit(from, last),
             _ => self.out.ignore(Ignored::Impossible),
         }
@@ -99,20 +101,20 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.out.send(self.out.latest_write(), to, message);
     }
 
-    /// The followers that have got so far, each with its place among the members.
+    /// The followers that have got so far, each with its position among the members.
     fn followers(&self, link: Link) -> Vec<(usize, NodeId)> {
-        let places = self.members.ids().iter().copied().enumerate();
-        places.filter(|&(place, id)| self.follows(place, id, link)).collect()
+        let positions = self.members.ids().iter().copied().enumerate();
+        positions.filter(|&(position, id)| self.follows(position, id, link)).collect()
     }
 
-    fn follows(&self, place: usize, id: NodeId, link: Link) -> bool {
-        id != self.me && self.server.learners[place].link >= link
+    fn follows(&self, position: usize, id: NodeId, link: Link) -> bool {
+        id != self.me && self.server.learners[position].link >= link
     }
 
     /// Sends a message to these followers.
     fn broadcast(&mut self, link: Link, message: &Message<C>) {
-        for (place, &id) in self.members.ids().iter().enumerate() {
-            if self.follows(place, id, link) {
+        for (position, &id) in self.members.ids().iter().enumerate() {
+            if self.follows(position, id, link) {
                 self.send(id, message.clone());
             }
         }

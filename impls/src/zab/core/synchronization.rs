@@ -27,11 +27,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// to the leader's last zxid that is not later than the follower's. That is because a server
     /// with a transaction has all earlier ones of that epoch, and the history with which the epoch
     /// began.
-    pub(super) fn send_history(&mut self, to: NodeId, last: Zxid) {
+    pub(super) fn send_history(&mut self, to: NodeId, follower_last: Zxid) {
         let history = self.server.history();
-        let mut after = history.last_up_to_term(last.epoch).min(last.counter);
+        let mut after = history.last_up_to_term(follower_last.epoch).min(follower_last.counter);
         let mut snapshot = None;
-        let later = |epoch| epoch > last.epoch;
+        let later = |epoch| epoch > follower_last.epoch;
         if after < history.discarded() || history.term_at(after).is_some_and(later) {
             snapshot = history.snapshot().cloned();
             after = snapshot.as_ref().map_or(after, |snapshot| snapshot.last_included_index);
@@ -40,13 +40,13 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             Some(snapshot) => snapshot.last_included_term,
             None => history.term_at(after).unwrap_or_default(),
         };
-        let new = NewLeader {
+        let new_leader = NewLeader {
             epoch: self.server.epochs().current,
             after: Zxid { epoch, counter: after },
             snapshot,
             entries: history.entries_from(after.next()).into(),
         };
-        self.send(to, Message::NewLeader(Box::new(new)));
+        self.send(to, Message::NewLeader(Box::new(new_leader)));
     }
 
     /// f.2.1: a follower adopts its leader's history. One write stores the history and the epoch.
@@ -56,8 +56,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             self.record(|| Step::FollowerProcessNEWLEADER(from));
             return self.abandon(from);
         }
+
+        // The entries follow the zxid `after`. The snapshot or the follower's own history must
+        // supply the transactions up to there.
         let history = self.server.history();
-        let fits = match &snapshot {
+        let has_prefix = match &snapshot {
             Some(snapshot) => {
                 after.counter <= LogIndex::LIMIT && after.counter == snapshot.last_included_index
             }
@@ -65,10 +68,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         };
         let last_index = after.counter.forward(entries.len());
         let Some(last_index) =
-            last_index.filter(|_| fits && after.counter >= self.server.committed)
+            last_index.filter(|_| has_prefix && after.counter >= self.server.committed)
         else {
             return self.out.ignore(Ignored::Impossible);
         };
+
         let compaction = snapshot.map(Compaction::installing);
         if compaction.is_some() {
             self.server.committed = self.server.committed.max(after.counter);
@@ -80,12 +84,12 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     }
 
     /// l.2.2: with a quorum that has its history, the leader commits it, and is established.
-    pub(super) fn ack_leader(&mut self, from: NodeId, place: usize, last: Zxid) {
+    pub(super) fn ack_leader(&mut self, from: NodeId, position: usize, last: Zxid) {
         if !self.server.history().contains(last.counter, last.epoch) {
             return self.out.ignore(Ignored::Impossible);
         }
         let is_established = self.server.is_established();
-        let learner = &mut self.server.learners[place];
+        let learner = &mut self.server.learners[position];
         (learner.link, learner.synchronized) = (Link::Synchronized, true);
         learner.acked = learner.acked.max(last.counter);
         self.record(|| Step::LeaderProcessACKLD(from));
