@@ -11,10 +11,11 @@ use crate::lock::MutexGuard;
 
 /// The result of joining a queue.
 pub(super) enum Joined {
-    /// The channel was ready, for which the call gave up its wait. The case is `done`, unless the
-    /// other side was a select that has meanwhile ended with another case.
+    /// The channel was ready, so this case has claimed the call: no other case can complete it. The
+    /// case is `done`, unless its partner was a select that has meanwhile chosen another case.
     Ready { done: bool },
-    /// The case waits, or is off; or another thread has just ended the wait of the call.
+    /// The call must get its outcome from its waiter. Either the case is now in the queue, or it
+    /// has nothing to send, or another thread has already completed an earlier case.
     Waits,
 }
 
@@ -33,8 +34,8 @@ pub(super) trait Case<R> {
     /// Does it if it is ready.
     fn attempt(&mut self) -> bool;
 
-    /// Joins the queue of waiting calls; or, if the channel is ready, takes place at once. It is
-    /// this `case` of the `call`, which has a deadline if `timed`.
+    /// Joins the channel's queue of waiting calls, or tries the case at once if the channel is
+    /// ready. `case` is its index in the select `call`, which has a deadline if `timed`.
     fn join(&mut self, call: &Arc<Waiter>, case: u32, timed: bool) -> Joined;
 
     /// Leaves the queue, if it is there.
@@ -95,8 +96,13 @@ impl<T, R, F: FnOnce(Result<T, Closed>) -> R> Case<R> for Receive<'_, T, F> {
             self.seat = Some(state.receivers.join(Caller::Select(Arc::clone(call), case), None));
             state.note(Step::WaitToReceive { timed });
         } else if call.give_up() {
+            // The channel is ready. By giving up its wait, this thread has claimed the call, so no
+            // other thread can complete one of the cases that are already in queues.
             return Joined::Ready { done: self.recv(state) };
         }
+
+        // Either this case is in the queue, or `give_up` failed because another thread has
+        // completed an earlier case. Then the caller's wait returns that case at once.
         Joined::Waits
     }
 

@@ -24,6 +24,7 @@ type Places<T> = Vec<Place<T>>;
 #[cfg(all(test, not(any(model_loom, model_shuttle))))]
 type Places<T> = super::tests::Visited<Place<T>>;
 
+/// A node of the linked list.
 struct Place<T> {
     seat: Arc<Seat<T>>,
     /// True if it is in the list `waiting`, false if it is in `free`.
@@ -51,30 +52,33 @@ impl<T> Queue<T> {
         self.waiting.len
     }
 
-    /// Seats a call behind the others. A sender brings its value.
+    /// Appends a waiting call to the queue, and returns its seat, through which the call and its
+    /// partner exchange the value. `value` is `Some` for a sender and `None` for a receiver.
     pub(super) fn join(&mut self, caller: Caller, value: Option<T>) -> Arc<Seat<T>> {
-        let at = self.free.first().unwrap_or(self.places.len());
-        let seat = Seat::new(caller, at, value);
-        if at == self.places.len() {
+        // `places` holds the nodes of the linked list. Reuse a free node, or else add one.
+        let index = self.free.first().unwrap_or(self.places.len());
+        let seat = Seat::new(caller, index, value);
+        if index == self.places.len() {
             self.places.push(Place {
                 seat: Arc::new(seat),
                 is_taken: false,
-                before: at,
-                after: at,
+                before: index,
+                after: index,
             });
         } else {
-            self.free.remove(&mut self.places, at);
-            let old = &mut self.places[at].seat;
-            match Arc::get_mut(old) {
-                // Its last call has taken the value, so no code of `T` runs here.
+            self.free.remove(&mut self.places, index);
+            let old_seat = &mut self.places[index].seat;
+            match Arc::get_mut(old_seat) {
+                // The previous call has left and taken its value, so this drops no `T`.
                 Some(unused) => *unused = seat,
                 // That call has yet to read its outcome, or to be woken. It keeps the old seat.
-                None => *old = Arc::new(seat),
+                None => *old_seat = Arc::new(seat),
             }
         }
-        self.waiting.push(&mut self.places, at);
-        self.places[at].is_taken = true;
-        Arc::clone(&self.places[at].seat)
+
+        self.waiting.push(&mut self.places, index);
+        self.places[index].is_taken = true;
+        Arc::clone(&self.places[index].seat)
     }
 
     /// Takes a seat out, unless another thread has.
@@ -87,19 +91,21 @@ impl<T> Queue<T> {
 
     /// Takes out the seat of the call that has waited longest.
     pub(super) fn pop(&mut self) -> Option<&Arc<Seat<T>>> {
-        let at = self.waiting.first()?;
-        self.vacate(at);
-        Some(&self.places[at].seat)
+        let index = self.waiting.first()?;
+        self.vacate(index);
+        Some(&self.places[index].seat)
     }
 
-    fn vacate(&mut self, at: usize) {
-        self.waiting.remove(&mut self.places, at);
-        self.free.push(&mut self.places, at);
-        self.places[at].is_taken = false;
+    fn vacate(&mut self, index: usize) {
+        self.waiting.remove(&mut self.places, index);
+        self.free.push(&mut self.places, index);
+        self.places[index].is_taken = false;
     }
 
-    /// Exchanges `value` for that of the first call whose wait has not ended, and ends it. Takes
-    /// out that seat and those before it. `None` if no call waits.
+    /// Completes the first call that still waits, and swaps `value` with the value in its seat: a
+    /// receiver takes the value, and a sender supplies one. Removes that seat and those before it.
+    ///
+    /// Returns `None` if no call waits, and `Some(None)` if the call's thread needs no wake-up.
     pub(super) fn meet_first(&mut self, value: &mut Option<T>) -> Option<Sleeper<T>> {
         loop {
             let seat = self.pop()?;
@@ -111,8 +117,9 @@ impl<T> Queue<T> {
 
     /// Returns whether a call other than `own` waits.
     pub(super) fn has_other_than(&self, own: Option<&Waiter>) -> bool {
-        let ring = std::iter::successors(self.waiting.first(), |&at| Some(self.places[at].after));
-        let mut waiters = ring.take(self.len()).map(|at| self.places[at].seat.waiter());
+        let ring =
+            std::iter::successors(self.waiting.first(), |&index| Some(self.places[index].after));
+        let mut waiters = ring.take(self.len()).map(|index| self.places[index].seat.waiter());
         waiters.any(|waiter| waiter.waits() && own.is_none_or(|own| !ptr::eq(waiter, own)))
     }
 }
@@ -123,18 +130,19 @@ impl List {
     }
 
     /// Appends a place that is in no list.
-    fn push<T>(&mut self, places: &mut Places<T>, at: usize) {
-        let (last, first) = self.first().map_or((at, at), |first| (places[first].before, first));
-        (places[at].before, places[at].after) = (last, first);
-        (places[last].after, places[first].before) = (at, at);
+    fn push<T>(&mut self, places: &mut Places<T>, index: usize) {
+        let (last, first) =
+            self.first().map_or((index, index), |first| (places[first].before, first));
+        (places[index].before, places[index].after) = (last, first);
+        (places[last].after, places[first].before) = (index, index);
         (self.first, self.len) = (first, self.len + 1);
     }
 
     /// Removes a place that is in this list.
-    fn remove<T>(&mut self, places: &mut Places<T>, at: usize) {
-        let Place { before, after, .. } = places[at];
+    fn remove<T>(&mut self, places: &mut Places<T>, index: usize) {
+        let Place { before, after, .. } = places[index];
         (places[before].after, places[after].before) = (after, before);
-        if self.first == at {
+        if self.first == index {
             self.first = after;
         }
         self.len -= 1;

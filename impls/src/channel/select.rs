@@ -202,26 +202,33 @@ impl<'a, R: 'a> Select<'a, R> {
         self.cases.iter_mut().position(|case| case.attempt())
     }
 
-    /// Waits in all queues until a case completes. Returns that case, or `None` if the deadline
-    /// passes or a ready case's partner went away.
+    /// Waits in the queues of all channels until a case completes, and then leaves the others.
+    /// Returns the index of that case, or `None` if the deadline passes or a ready case's partner
+    /// went away.
     fn wait_in_queues(&mut self, deadline: Deadline) -> Option<usize> {
         let call = Arc::new(Waiter::new());
-        let ended = match self.join(&call, !deadline.is_never()) {
+        let completed = match self.join(&call, !deadline.is_never()) {
+            // A case was ready while the call joined the queues, and this thread has completed it.
             Some((case, true)) => {
                 self.leave(Some(case));
                 return Some(case);
             }
+            // A case was ready, but its partner was a select that then chose another case.
             Some((_, false)) => {
                 self.leave(None);
                 return None;
             }
             None => {
-                let ended = call.sleep(deadline);
-                ended.or_else(|| (!call.give_up()).then(|| call.has_ended()))
+                let completed = call.sleep(deadline);
+                // After a timeout, give up the wait. If that fails, another thread has completed a
+                // case in the meantime, and the call must return that case.
+                completed.or_else(|| (!call.give_up()).then(|| call.has_ended()))
             }
         };
-        self.leave(ended.map(|(case, _)| case));
-        let (case, outcome) = ended?;
+
+        // The thread that completed a case has already removed it from its queue.
+        self.leave(completed.map(|(case, _)| case));
+        let (case, outcome) = completed?;
         self.cases[case].complete(outcome);
         Some(case)
     }

@@ -67,8 +67,8 @@ impl<T> Shared<T> {
             state.note(Step::Empty);
         }
         drop(state);
-        let (value, woken) = result?;
-        wake(woken);
+        let (value, to_wake) = result?;
+        wake(to_wake);
         Ok(value)
     }
 
@@ -81,9 +81,9 @@ impl<T> Shared<T> {
     ) -> Result<(), SendTimeoutError<T>> {
         let mut state = self.lock();
         let value = match state.send(value) {
-            Ok(woken) => {
+            Ok(to_wake) => {
                 drop(state);
-                wake(woken);
+                wake(to_wake);
                 return Ok(());
             }
             Err(TrySendError::Closed(value)) => return Err(SendTimeoutError::Closed(value)),
@@ -105,9 +105,9 @@ impl<T> Shared<T> {
     pub(super) fn recv_or_wait(&self, timeout: Option<Duration>) -> Result<T, RecvTimeoutError> {
         let mut state = self.lock();
         match state.recv() {
-            Ok((value, woken)) => {
+            Ok((value, to_wake)) => {
                 drop(state);
-                wake(woken);
+                wake(to_wake);
                 return Ok(value);
             }
             Err(TryRecvError::Closed) => return Err(RecvTimeoutError::Closed),
@@ -123,27 +123,30 @@ impl<T> Shared<T> {
         }
     }
 
-    /// Sleeps until another thread ends the wait, and returns the outcome. If the timeout ends it
-    /// first, leaves the `queue` and returns `None`.
+    /// Sleeps until another thread completes the call in `seat` or closes the channel, and returns
+    /// which of them happened. On timeout, removes the seat from its queue and returns `None`.
     fn wait(
         &self,
         seat: &Seat<T>,
         timeout: Option<Duration>,
-        queue: fn(&mut State<T>) -> &mut Queue<T>,
+        queue_of: fn(&mut State<T>) -> &mut Queue<T>,
     ) -> Option<Outcome> {
         let waiter = seat.waiter();
         let (_, outcome) = match waiter.sleep(timeout.map_or(Deadline::NEVER, Deadline::after)) {
-            Some(ended) => ended,
+            Some(completed) => completed,
             None => {
                 let mut state = self.lock();
+                // The deadline has passed, but another thread may still end the wait first.
                 if waiter.give_up() {
-                    queue(&mut state).leave(seat);
+                    queue_of(&mut state).leave(seat);
                     state.note(Step::Expire);
                     return None;
                 }
+                // Another thread won that race, so its outcome counts instead of the timeout.
                 waiter.has_ended()
             }
         };
+
         sync::note(|| Note { step: Step::Return, seen: None });
         Some(outcome)
     }
@@ -152,9 +155,9 @@ impl<T> Shared<T> {
     pub(super) fn close(&self) -> bool {
         let mut state = self.lock();
         let was_open = !state.is_closed();
-        let woken = state.close();
+        let to_wake = state.close();
         drop(state);
-        woken.iter().for_each(|seat| seat.waiter().wake());
+        to_wake.iter().for_each(|seat| seat.waiter().wake());
         was_open
     }
 
@@ -186,8 +189,8 @@ impl<T> Shared<T> {
 }
 
 #[inline]
-fn wake<T>(woken: Sleeper<T>) {
-    if let Some(seat) = woken {
+fn wake<T>(to_wake: Sleeper<T>) {
+    if let Some(seat) = to_wake {
         seat.waiter().wake();
     }
 }

@@ -45,7 +45,8 @@ impl Waiter {
         self.end(ENDED + 1 + 2 * case + closed)
     }
 
-    /// Ends the wait of the own thread, unless another one has ended it already.
+    /// Ends this thread's own wait, so that no other thread can complete the call. Returns `false`
+    /// if another thread has ended the wait first.
     pub(super) fn give_up(&self) -> bool {
         self.end(GIVEN_UP).is_some()
     }
@@ -70,7 +71,8 @@ impl Waiter {
         }
     }
 
-    /// The end of a wait that came before the thread could give up.
+    /// Returns the case and the outcome with which another thread has ended the wait. Panics if
+    /// none has, so call it only after `give_up` has failed.
     pub(super) fn has_ended(&self) -> (usize, Outcome) {
         self.ended().expect("a call that cannot give up has been met, or its channel closed")
     }

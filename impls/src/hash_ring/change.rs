@@ -39,35 +39,46 @@ pub(super) fn changed<N: AsRef<[u8]> + Clone, H: RingHash>(
     ring: &HashRing<N, H>,
     changes: Vec<Change<N>>,
 ) -> Result<Changed<N>, TooManyPoints> {
-    let each = u64::from(ring.virtual_nodes());
+    // A member has this many points for each unit of its weight.
+    let per_weight = u64::from(ring.virtual_nodes());
     let (mut members, mut renumbered, mut grown) = (Vec::new(), Vec::new(), Vec::new());
     let mut same_points = true;
-    for (old, change) in side_by_side(ring.members(), last_of_each(changes)) {
+    for (old_member, change) in side_by_side(ring.members(), last_of_each(changes)) {
         let node = members.len() as u32;
-        let before = old.map_or(0, |member| member.weight);
-        let now = match change {
+        let old_weight = old_member.map_or(0, |member| member.weight);
+        let new_member = match change {
             Some(Change::Set(new)) => Some(new),
             Some(Change::Remove(_)) => None,
-            None => old.cloned(),
+            None => old_member.cloned(),
         };
-        let weight = now.as_ref().map_or(0, |member| member.weight);
-        same_points &= weight == before;
-        if old.is_some() {
-            same_points &= before == 0 || node as usize == renumbered.len();
-            renumbered.push((node, each * u64::from(weight)));
+        let new_weight = new_member.as_ref().map_or(0, |member| member.weight);
+
+        // The points stay the same only if no weight changes and each owner keeps its index.
+        same_points &= new_weight == old_weight;
+        if old_member.is_some() {
+            // `renumbered.len()` is the member's old index, and `node` is its new one.
+            same_points &= old_weight == 0 || node as usize == renumbered.len();
+            // It keeps the points whose numbers are below its new count: none if it is removed.
+            renumbered.push((node, per_weight * u64::from(new_weight)));
         }
-        if weight > before {
-            grown.push((node, each * u64::from(before)..each * u64::from(weight)));
+        if new_weight > old_weight {
+            // It gains the points that are numbered from its old count up to its new one.
+            grown.push((
+                node,
+                per_weight * u64::from(old_weight)..per_weight * u64::from(new_weight),
+            ));
         }
-        members.extend(now);
+        members.extend(new_member);
     }
+
     let weights = members.iter().map(|member: &Member<N>| u64::from(member.weight));
-    let points = weights.fold(0, |sum: u64, weight| sum.saturating_add(each * weight));
+    let points = weights.fold(0, |sum: u64, weight| sum.saturating_add(per_weight * weight));
     if points > MOST_POINTS {
         return Err(TooManyPoints { points });
     }
-    let fresh = fresh(ring.hash(), &members, &grown);
-    Ok(Changed { members, renumbered, fresh, same_points })
+
+    let added = fresh(ring.hash(), &members, &grown);
+    Ok(Changed { members, renumbered, fresh: added, same_points })
 }
 
 /// Computes the points to add. `grown` lists each member whose weight has grown, by index, with the
@@ -78,13 +89,13 @@ fn fresh<N: AsRef<[u8]>, H: RingHash>(
     grown: &[(u32, Range<u64>)],
 ) -> Unsorted {
     let count = grown.iter().map(|(_, range)| (range.end - range.start) as usize).sum();
-    let mut fresh = Unsorted::with_capacity(count);
+    let mut added = Unsorted::with_capacity(count);
     for (node, Range { start, end }) in grown {
         let replicas = *start as u32..*end as u32;
         let name = members[*node as usize].name.as_ref();
-        fresh.add(*node, replicas.clone(), places(hash, name, replicas));
+        added.add(*node, replicas.clone(), places(hash, name, replicas));
     }
-    fresh
+    added
 }
 
 /// Sorts the changes by node name, and keeps only the last change of each node.

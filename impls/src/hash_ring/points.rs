@@ -85,18 +85,18 @@ impl Points {
         let mut sorted = Vec::with_capacity(count + AHEAD);
         sorted.resize(count, Point::default());
         for point in unsorted.points() {
-            let place = &mut starts[(point.hash >> shift) as usize];
-            sorted[*place as usize] = point;
-            *place += 1;
+            let index = &mut starts[(point.hash >> shift) as usize];
+            sorted[*index as usize] = point;
+            *index += 1;
         }
         // Each arc's start has become its end, which is the start of the next.
         let arcs = starts.len() - 1;
         starts.copy_within(..arcs, 1);
         starts[0] = 0;
-        for place in 1..count {
+        for index in 1..count {
             // The arcs are already in order, so sort only an arc whose points are not.
-            if sorted[place] < sorted[place - 1] {
-                let arc = (sorted[place].hash >> shift) as usize;
+            if sorted[index] < sorted[index - 1] {
+                let arc = (sorted[index].hash >> shift) as usize;
                 sorted[starts[arc] as usize..starts[arc + 1] as usize].sort_unstable();
             }
         }
@@ -111,12 +111,12 @@ impl Points {
     pub(super) fn merge(&mut self, keep: impl Fn(&Point) -> Option<Point>, others: &Unsorted) {
         let (count, mut gone) = (self.sorted().len(), Vec::new());
         let (points, mut kept) = (&mut self.sorted[..count], 0);
-        for place in 0..count {
-            if let Some(point) = keep(&points[place]) {
+        for index in 0..count {
+            if let Some(point) = keep(&points[index]) {
                 points[kept] = point;
                 kept += 1;
             } else {
-                gone.push(points[place]);
+                gone.push(points[index]);
             }
         }
         self.sorted.truncate(kept);
@@ -143,13 +143,16 @@ impl Points {
         let mut end = self.sorted.len();
         self.sorted.reserve_exact(others.len() + AHEAD);
         self.sorted.resize(end + others.len(), Point::default());
-        // Merge from the end, so that no point is overwritten before it has moved.
-        for (before, other) in others.iter().enumerate().rev() {
-            let later = self.sorted[..end].iter().rev().take_while(|point| *point > other);
-            let place = end - later.count();
-            self.sorted.copy_within(place..end, place + before + 1);
-            self.sorted[place + before] = *other;
-            end = place;
+
+        // Merge from the end, so that no point is overwritten before it has moved. The old points
+        // in `..end` have not moved yet.
+        for (others_before, other) in others.iter().enumerate().rev() {
+            let greater = self.sorted[..end].iter().rev().take_while(|point| *point > other);
+            let start = end - greater.count();
+            // Shift the greater points, to make room for `other` and the new points before it.
+            self.sorted.copy_within(start..end, start + others_before + 1);
+            self.sorted[start + others_before] = *other;
+            end = start;
         }
     }
 
@@ -157,10 +160,10 @@ impl Points {
     /// `moved(start, n)`, where `n` is the number of these points before the arc.
     fn move_starts(&mut self, points: &[Point], moved: impl Fn(u32, u32) -> u32) {
         let mut end = self.starts.len();
-        for (place, point) in points.iter().enumerate().rev() {
+        for (index, point) in points.iter().enumerate().rev() {
             let next_arc = (point.hash >> self.shift) as usize + 1;
             for start in &mut self.starts[next_arc..end] {
-                *start = moved(*start, place as u32 + 1);
+                *start = moved(*start, index as u32 + 1);
             }
             end = next_arc;
         }
@@ -180,19 +183,25 @@ impl Points {
         (after, before)
     }
 
-    /// Returns the number of points below `hash`, or `None` if there are no points.
+    /// Returns the index of the first point at or after `hash`, which is the number of points below
+    /// `hash`. Returns `None` if there are no points.
     #[inline]
     fn first_from(&self, hash: u64) -> Option<usize> {
+        // The high bits of the hash select one of the circle's equal arcs.
         let arc = (hash >> self.shift) as usize;
         let start = *self.starts.get(arc)? as usize;
-        let ahead: &[Point; AHEAD] = self.sorted.get(start..)?.first_chunk()?;
+
+        // Fast path: compare a fixed number of points, without branching.
+        let first_points: &[Point; AHEAD] = self.sorted.get(start..)?.first_chunk()?;
         // Points beyond the arc are not below the hash, so they do not change the count.
-        let before = ahead.iter().map(|point| usize::from(point.hash < hash)).sum::<usize>();
-        if before < AHEAD {
-            return Some(start + before);
+        let below = first_points.iter().map(|point| usize::from(point.hash < hash)).sum::<usize>();
+        if below < AHEAD {
+            return Some(start + below);
         }
-        let arc = &self.sorted[start..self.starts[arc + 1] as usize];
-        Some(start + arc.partition_point(|point| point.hash < hash))
+
+        // The arc is crowded, so use binary search.
+        let arc_points = &self.sorted[start..self.starts[arc + 1] as usize];
+        Some(start + arc_points.partition_point(|point| point.hash < hash))
     }
 
     /// Returns the points in ascending order, without the sentinels.

@@ -222,12 +222,15 @@ impl RawRwLock {
     #[cold]
     fn read_contended(&self, deadline: Deadline) -> bool {
         loop {
-            let look = self.readers.read();
+            // Read the eventcount first, so that `wait` notices any wake-up after the attempt.
+            let event_count = self.readers.read();
             if self.enter_or_mark() {
                 return true;
             }
-            if self.readers.wait(look, deadline) == Waited::Expired {
-                // Guess the state, so that the compare-and-swap reads it. A load may be stale.
+
+            if self.readers.wait(event_count, deadline) == Waited::Expired {
+                // Try once more. Guess that the state is 0 (unlocked), so that the compare-and-swap
+                // reads the latest state. A load may be stale.
                 return self.read_from(0);
             }
         }
@@ -256,12 +259,14 @@ impl RawRwLock {
     fn write_contended(&self, deadline: Deadline) -> bool {
         let mut announced = false;
         loop {
-            let look = self.writers.read();
+            // Read the eventcount first, so that `wait` notices any wake-up after the attempt.
+            let event_count = self.writers.read();
             if self.enter_or_announce(announced) {
                 return true;
             }
             announced = true;
-            if self.writers.wait(look, deadline) == Waited::Expired {
+
+            if self.writers.wait(event_count, deadline) == Waited::Expired {
                 // Try while this thread is still counted, or the readers behind it could overtake.
                 let has_entered = self.enter_or_announce(true);
                 if !has_entered {

@@ -104,16 +104,22 @@ impl Semaphore {
     /// Counts this thread as a waiter, and sleeps until it can take a permit. Tries once more if
     /// the deadline passes. Returns whether it took a permit.
     fn acquire_until(&self, deadline: Deadline) -> bool {
+        // Add this thread to the waiter count. `count` is a compare-and-swap loop, and its first
+        // argument is only a guess of the word.
         self.count(0, |word| word + WAITING);
+
         loop {
             // Adding 0 reads the latest word, whereas a load may be stale.
             let word = self.word.fetch_add(0, Relaxed);
             if word & PERMITS > 0 {
-                let entered = if word < MANY { word - WAITING } else { word } - 1;
-                if self.word.compare_exchange(word, entered, Acquire, Relaxed).is_ok() {
+                // Leave the waiter count and take one permit, in one step. From `MANY` on, the
+                // waiter count is saturated and never changes.
+                let acquired = (if word < MANY { word - WAITING } else { word }) - 1;
+                if self.word.compare_exchange(word, acquired, Acquire, Relaxed).is_ok() {
                     return true;
                 }
             } else if sync::spin_then_wait(&self.word, word, deadline) == Waited::Expired {
+                // Leave the waiter count without a permit.
                 self.count(word, |word| word - WAITING);
                 return self.try_acquire();
             }

@@ -97,32 +97,40 @@ where
         }
     }
 
-    /// Returns the next node that takes a key, and extends the key's path to it. The full nodes on
-    /// the way record that the key has passed them.
+    /// Walks clockwise to the next node that takes a key, extends the key's path to that node, and
+    /// returns it. The full nodes on the way record that the key has passed them.
+    ///
+    /// As in the paper, a key is a *ball*, and `bins[node]` is the *bin* that holds a node's keys.
     fn search(&mut self, ball: &Ball<K>) -> Option<u32> {
-        let (points, live) = (self.ring.sorted(), self.ring.live());
+        let (points, live_nodes) = (self.ring.sorted(), self.ring.live());
         let path = self.paths.get_mut(ball).expect("a key that is placed has a path");
+
+        // A node has many points, but a path visits it only once. So each search has a new number,
+        // and stamps the visited bins with it, beginning with those already on the path.
         self.searches += 1;
         path.iter().for_each(|step| self.bins[step.bin as usize].search = self.searches);
-        let mut next = match path.last() {
+
+        // Continue after the end of the path, or start at the successor of the key's hash.
+        let mut next_index = match path.last() {
             Some(step) => step.point as usize + 1,
             None => self.ring.before(ball.hash),
         };
+
         // The capacities together hold all keys, so some node takes this one. The search fails only
         // if the ring is empty.
-        while path.len() < live {
-            let place = next % points.len();
-            let node = points[place].node;
+        while path.len() < live_nodes {
+            let index = next_index % points.len();
+            let node = points[index].node;
             let bin = &mut self.bins[node as usize];
             if bin.search != self.searches {
                 bin.search = self.searches;
-                path.push(Step { bin: node, point: place as u32 });
+                path.push(Step { bin: node, point: index as u32 });
                 if bin.takes(ball) {
                     return Some(node);
                 }
                 bin.passed.insert(ball.clone());
             }
-            next = place + 1;
+            next_index = index + 1;
         }
         None
     }
@@ -134,8 +142,8 @@ where
             while self.bins[node as usize].held.len() < self.bins[node as usize].capacity {
                 let Some(ball) = self.bins[node as usize].passed.pop_first() else { break };
                 let path = self.paths.get_mut(&ball).expect("a key that has passed has a path");
-                let place = path.iter().position(|step| step.bin == node);
-                let mut behind = path.split_off(place.expect("the node is on the path") + 1);
+                let position = path.iter().position(|step| step.bin == node);
+                let mut behind = path.split_off(position.expect("the node is on the path") + 1);
                 if let Some(Step { bin, .. }) = behind.pop() {
                     self.bins[bin as usize].held.remove(&ball);
                     self.left.push((ball.clone(), bin));

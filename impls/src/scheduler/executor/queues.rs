@@ -71,13 +71,13 @@ impl Queues {
         None
     }
 
-    /// Steals a job from a worker other than `thief`. Tries each victim that `may_rob` allows,
-    /// starting at a random one.
-    fn rob(&self, thief: usize, may_rob: impl Fn(usize) -> bool) -> Option<JobRef> {
+    /// Steals a job from a worker other than `thief`. Tries each victim that `may_steal_from`
+    /// allows, starting at a random one.
+    fn rob(&self, thief: usize, may_steal_from: impl Fn(usize) -> bool) -> Option<JobRef> {
         let workers = self.stealers.len();
         let first = sync::random_below(workers);
         let others = (0..workers).map(|next| (first + next) % workers);
-        let mut victims = others.filter(|victim| *victim != thief && may_rob(*victim));
+        let mut victims = others.filter(|victim| *victim != thief && may_steal_from(*victim));
         victims.find_map(|victim| self.steal(victim))
     }
 }
@@ -133,25 +133,30 @@ impl Own {
         found
     }
 
-    /// Searches each queue once: this deque, those that `may_rob` allows, then the injector
-    /// (`outside`). For fairness it sometimes tries [an old job](Self::find_out_of_turn) first.
+    /// Searches each queue once: this deque, the deques of the workers that `may_steal_from`
+    /// allows, then the injector. For fairness it sometimes takes an old job [out of
+    /// turn](Self::find_out_of_turn) instead.
     ///
-    /// `early` is the number of jobs on this stack that `find_out_of_turn` returned.
+    /// `out_of_turn_depth` counts the jobs on this thread's stack that were taken out of turn. The
+    /// caller must restore it when the returned job has ended.
     pub(super) fn find(
         &self,
         queues: &Queues,
-        early: &Cell<u32>,
-        may_rob: impl Fn(usize) -> bool,
-        outside: impl Fn(&Deque<JobRef>) -> Option<JobRef>,
+        out_of_turn_depth: &Cell<u32>,
+        may_steal_from: impl Fn(usize) -> bool,
+        pop_injector: impl Fn(&Deque<JobRef>) -> Option<JobRef>,
     ) -> Option<JobRef> {
-        if let Some(job) = self.find_out_of_turn(queues, early.get(), &outside) {
-            early.set(early.get() + 1);
+        if let Some(job) = self.find_out_of_turn(queues, out_of_turn_depth.get(), &pop_injector) {
+            out_of_turn_depth.set(out_of_turn_depth.get() + 1);
             return Some(job);
         }
+
         // `take` costs a fence even if the deque is empty; `is_empty` does not.
         let is_empty = queues.stealers[self.number].is_empty();
         let newest = if is_empty { None } else { self.take() };
-        newest.or_else(|| queues.rob(self.number, may_rob)).or_else(|| outside(&self.deque))
+        newest
+            .or_else(|| queues.rob(self.number, may_steal_from))
+            .or_else(|| pop_injector(&self.deque))
     }
 
     /// Occasionally returns a job that may have waited for long, alternating between the injector
@@ -161,22 +166,22 @@ impl Own {
     /// So one turn frees many jobs that lie below a job which keeps respawning itself. It starts
     /// only one job that spawns more, so the deque does not grow as in a breadth-first search.
     ///
-    /// The interval doubles for each of the `early` jobs on this stack that were found in this way.
+    /// The interval doubles for each of the `depth` jobs on this stack that were found in this way.
     /// Otherwise such jobs would nest ever deeper.
     fn find_out_of_turn(
         &self,
         queues: &Queues,
-        early: u32,
-        outside: impl Fn(&Deque<JobRef>) -> Option<JobRef>,
+        depth: u32,
+        pop_injector: impl Fn(&Deque<JobRef>) -> Option<JobRef>,
     ) -> Option<JobRef> {
         let looks = self.looks.get().wrapping_add(1);
         self.looks.set(looks);
         // A power of two, so that no division is needed.
-        let (looks, distance) = (u64::from(looks), u64::from(FAIRNESS) << early.min(32));
-        let continues = self.takes_oldest.replace(false) && early == 0;
+        let (looks, distance) = (u64::from(looks), u64::from(FAIRNESS) << depth.min(32));
+        let continues = self.takes_oldest.replace(false) && depth == 0;
         let is_new_turn = looks & (distance - 1) == 0;
         if is_new_turn && looks & distance != 0 {
-            return outside(&self.deque);
+            return pop_injector(&self.deque);
         }
         if !is_new_turn && !continues {
             return None;

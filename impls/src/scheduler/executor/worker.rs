@@ -69,8 +69,8 @@ impl Worker {
         // SAFETY: `self` stays in place until the pointer is reset below.
         unsafe { sync::set_local(ptr::from_ref(&self).cast()) };
         while self.pool.sleepers.begin_work() {
-            let ending = self.work();
-            self.pool.sleepers.rest(ending, || self.pool.has_jobs());
+            let saw_shutdown = self.work();
+            self.pool.sleepers.rest(saw_shutdown, || self.pool.has_jobs());
         }
         // SAFETY: the pointer may always be null.
         unsafe { sync::set_local(ptr::null()) };
@@ -79,17 +79,22 @@ impl Worker {
 
     /// Runs jobs until there is none. Returns whether the shutdown began before the last search.
     fn work(&self) -> bool {
-        let mut idle = true;
+        let mut was_idle = true;
         loop {
             // Read the flag first: a search that follows the shutdown finds every accepted task.
-            let ending = self.pool.sleepers.is_ending();
-            let shutdown_begins = || !ending && self.pool.sleepers.is_ending();
+            let saw_shutdown = self.pool.sleepers.is_ending();
+            let shutdown_begins = || !saw_shutdown && self.pool.sleepers.is_ending();
             let Some(job) = Self::search(|| self.find(), shutdown_begins) else {
-                return ending;
+                return saw_shutdown;
             };
-            if mem::take(&mut idle) {
+
+            // Threads that pushed other jobs may have relied on this idle worker to run them.
+            if mem::take(&mut was_idle) {
                 self.pool.sleepers.pass_on(|| self.pool.has_jobs());
             }
+
+            // A subtask belongs to a top-level task, its host. A top-level task becomes a host
+            // itself, under this worker's ID.
             self.turn(job.host().unwrap_or(self.own_host));
             job.run(&self.pool.sleepers);
         }
@@ -111,14 +116,17 @@ impl Worker {
     /// there is none.
     #[cold]
     fn work_until(&self, latch: &Latch) {
-        let (host, early) = (self.host.get(), self.early.get());
+        // `self.early` counts the subtasks on this stack that were taken out of turn, for fairness.
+        // A search increments it when it returns such a subtask.
+        let (host, out_of_turn_depth) = (self.host.get(), self.early.get());
         let find = || {
             // The previous subtask has ended, so it no longer counts as nested on this stack.
-            self.early.set(early);
+            self.early.set(out_of_turn_depth);
             Self::search(|| self.find_subtask(host), || latch.is_set())
         };
+
         self.pool.work_until(latch, host, find);
-        self.early.set(early);
+        self.early.set(out_of_turn_depth);
     }
 
     /// Searches for a job for a few microseconds, unless it is interrupted.
@@ -149,11 +157,11 @@ impl Worker {
         let looks = self.looks.get().wrapping_add(1);
         self.looks.set(looks);
         let Pool { tasks, subtasks, .. } = &*self.pool;
-        // Nothing lies below the job on the stack.
-        let early = Cell::new(0);
-        let task = || self.tasks.find(tasks, &early, |_| true, |deque| self.inject(deque));
+        // The stack is empty, so it holds no job that was taken out of turn.
+        let depth = Cell::new(0);
+        let task = || self.tasks.find(tasks, &depth, |_| true, |deque| self.inject(deque));
         let subtask =
-            || self.subtasks.find(subtasks, &early, |_| true, |_| subtasks.injector.pop());
+            || self.subtasks.find(subtasks, &depth, |_| true, |_| subtasks.injector.pop());
         match looks.is_multiple_of(FAIRNESS) {
             true => subtask().or_else(task),
             false => task().or_else(subtask),
@@ -170,17 +178,22 @@ impl Worker {
         Some(job)
     }
 
-    /// Searches each queue once for a subtask of `host`, the top-level task.
+    /// Searches for a subtask of `host`, the top-level task: in this worker's deque, in those of
+    /// the other workers that run `host`, and in the injector.
     fn find_subtask(&self, host: Host) -> Option<JobRef> {
         let subtasks = &self.pool.subtasks;
-        let runs_host = |worker| self.pool.is_at(worker, host);
+        let may_steal_from = |worker| self.pool.is_at(worker, host);
         loop {
-            let outside = |_: &_| subtasks.injector.pop_subtask(host);
-            let subtask = self.subtasks.find(subtasks, &self.early, runs_host, outside)?;
+            let pop_injector = |_: &_| subtasks.injector.pop_subtask(host);
+            // `find` counts in `self.early` the subtasks that it takes out of turn, for fairness.
+            let subtask =
+                self.subtasks.find(subtasks, &self.early, may_steal_from, pop_injector)?;
             if subtask.host() == Some(host) {
                 return Some(subtask);
             }
-            // The victim switched to another host during the theft.
+
+            // The victim switched to another host during the theft. This worker must not run that
+            // host's subtask, so it leaves it to the others and searches again.
             self.put_outside(subtask);
         }
     }

@@ -22,7 +22,7 @@ struct Job {
     task: Arc<dyn Slot>,
 }
 
-/// The place of a task's closure, which its job and the call of `submit` share.
+/// The slot for a task's closure, which its job and the call of `submit` share.
 trait Slot: Send + Sync {
     /// Drops the closure in the current thread, even if `submit` has not returned yet.
     fn cancel(&self);
@@ -193,19 +193,23 @@ impl TaskQueue {
         F: FnOnce() -> R + Send + 'static,
         R: Send + 'static,
     {
-        let place = Arc::new(Mutex::new(Some(task)));
-        let source = Arc::clone(&place);
-        let (told, outcome) = channel::bounded(1);
+        let slot = Arc::new(Mutex::new(Some(task)));
+        let job_slot = Arc::clone(&slot);
+        let (outcome_sender, outcome_receiver) = channel::bounded(1);
         let run = move || {
-            let task = source.lock().take().expect("only a job that comes back has no task");
-            let unheard = told.send(catch_unwind(AssertUnwindSafe(task)));
-            discard(unheard);
+            let task = job_slot.lock().take().expect("only a job that comes back has no task");
+            let unclaimed = outcome_sender.send(catch_unwind(AssertUnwindSafe(task)));
+            // If the handle is gone, the outcome comes back. Drop it, and ignore a panic in that.
+            discard(unclaimed);
         };
-        let Err(error) = send(Job { run: Box::new(run), task: place.clone() }) else {
-            // The thread that runs or cancels the job empties `place`, so this call drops no task.
-            return Ok(Submitted { outcome: Some(outcome) });
+
+        let Err(error) = send(Job { run: Box::new(run), task: slot.clone() }) else {
+            // The thread that runs or cancels the job empties `slot`, so this call drops no task.
+            return Ok(Submitted { outcome: Some(outcome_receiver) });
         };
-        let task = place.lock().take().expect("a job that comes back has not run");
+
+        // The queue has refused the job, so return the task to the caller.
+        let task = slot.lock().take().expect("a job that comes back has not run");
         Err(match error {
             TrySendError::Full(_) => SubmitError::Full(task),
             TrySendError::Closed(_) => SubmitError::Closed(task),
@@ -236,15 +240,21 @@ impl TaskQueue {
     /// not wait, because it would wait for itself.
     pub fn shutdown(&self, how: Shutdown) {
         self.sender.close();
+
         if how == Shutdown::Cancel {
             let _cancelling = self.cancelling.enter();
             // Report all cancellations first: the destructor of one task may join a later one.
             let tasks: Vec<_> = self.receiver.take_remaining().map(|job| job.task).collect();
+            // `names` holds the IDs of the threads that a shutdown waits for. List this thread
+            // there while it drops the tasks, because a destructor may call `shutdown` again.
             as_runner(&self.names, || tasks.iter().for_each(|task| task.cancel()));
         }
+
+        // An executor, or a thread that is dropping cancelled tasks, would wait for itself.
         if self.names.lock().contains(&sync::thread_id()) {
             return;
         }
+
         // A concurrent shutdown holds this lock until the executors have ended.
         let mut executors = self.executors.lock();
         executors.drain(..).for_each(Thread::join);

@@ -118,22 +118,28 @@ impl Timers {
     }
 
     /// Cancels all timers, refuses new ones, and ends the timer thread. The caller must drop the
-    /// closures, unless it `abandons` them to [`drop_abandoned`](Self::drop_abandoned).
-    pub(super) fn close(&self, abandons: bool) -> Cleanup {
+    /// cancelled closures, unless `delegates_drops` is true. Then another thread drops them in
+    /// [`drop_abandoned`](Self::drop_abandoned).
+    pub(super) fn close(&self, delegates_drops: bool) -> Cleanup {
         let mut table = self.table.lock();
-        let is_first = !table.is_closed();
-        if is_first {
-            self.is_abandoned.store(abandons, Relaxed);
+        let is_first_close = !table.is_closed();
+        if is_first_close {
+            self.is_abandoned.store(delegates_drops, Relaxed);
         }
-        let rings = table.close();
-        let cleanup = match (table.has_cancelled(), abandons) {
+        let must_wake = table.close();
+
+        let cleanup = match (table.has_cancelled(), delegates_drops) {
+            // There are cancelled closures, and the caller drops them itself.
             (true, false) => Cleanup::Drop(table.cancelled()),
-            (true, true) if is_first => Cleanup::Delegate,
+            // Only the call that closed the table can hand them to another thread.
+            (true, true) if is_first_close => Cleanup::Delegate,
+            // There are none, or an earlier call has arranged for their drop.
             _ => Cleanup::Nothing,
         };
+
         self.clock.note(TimerStep::Close);
         drop(table);
-        self.ring_if(rings);
+        self.ring_if(must_wake);
         cleanup
     }
 
@@ -200,19 +206,24 @@ impl Timers {
             let polled = table.poll(self.clock.now());
             self.clock.note(TimerStep::of(polled));
             drop(table);
+
             match polled {
                 Polled::Expired(key) => return Some(key),
                 Polled::Closed => return None,
                 Polled::Idle { until } => {
+                    // Sleep until the tick `until`, or until a thread that has changed the table
+                    // sets the wake-up flag `rung`.
                     self.clock.wait(&self.rung, until.map(table::time_of));
+                    // Clear the flag before the next poll. Clearing it afterwards could erase the
+                    // wake-up for a change that the poll has missed.
                     self.rung.swap(0, Relaxed);
                 }
             }
         }
     }
 
-    fn ring_if(&self, rings: bool) {
-        if rings {
+    fn ring_if(&self, must_wake: bool) {
+        if must_wake {
             self.rung.swap(1, Relaxed);
             sync::wake_one(&self.rung);
         }
