@@ -137,29 +137,37 @@ impl<O> Sessions<O> {
         if self.last.len() >= self.limits.clients && self.last.get(client).is_none() {
             self.make_room(client);
         }
-        let slot = match self.last.entry(client) {
-            Ok(slot) => slot,
+
+        // `latest` is the pair of the client's greatest sequence number and that command's output.
+        // `Err` means that the client has no session: it has expired, or the client is new.
+        let latest = match self.last.entry(client) {
+            Ok(latest) => latest,
             Err(_) if Some(client) <= self.expired => return None,
-            Err(new) => return Some(&new.insert((sequence, effect())).1),
+            Err(vacant) => return Some(&vacant.insert((sequence, effect())).1),
         };
-        if slot.0 > sequence {
-            let is_old = self.limits.has_answer(sequence, slot.0);
-            let earlier = (!is_old).then(|| self.earlier.entry((client, sequence)));
+
+        // A later command has overtaken this one. Unless the client has the reply already, return
+        // the recorded output, or run the command now if there is none.
+        if latest.0 > sequence {
+            let client_has_reply = self.limits.has_answer(sequence, latest.0);
+            let earlier = (!client_has_reply).then(|| self.earlier.entry((client, sequence)));
             return earlier.map(|earlier| &*earlier.or_insert_with(effect));
         }
-        if slot.0 < sequence {
-            self.limits.go_on(&mut self.earlier, client, slot, (sequence, effect()));
+
+        // A greater number is a new command. An equal one is a duplicate, and has no effect.
+        if latest.0 < sequence {
+            self.limits.go_on(&mut self.earlier, client, latest, (sequence, effect()));
         }
-        Some(&slot.1)
+        Some(&latest.1)
     }
 
     /// Replaces the greatest command of a client by a greater one. Returns false, and does nothing,
     /// if it is not greater, or the client has no session.
     #[inline]
     pub fn advance(&mut self, client: ClientId, sequence: SequenceNumber, output: O) -> bool {
-        let slot = self.last.get_mut(client).filter(|(last, _)| *last < sequence);
-        let Some(slot) = slot else { return false };
-        self.limits.go_on(&mut self.earlier, client, slot, (sequence, output));
+        let latest = self.last.get_mut(client).filter(|(last, _)| *last < sequence);
+        let Some(latest) = latest else { return false };
+        self.limits.go_on(&mut self.earlier, client, latest, (sequence, output));
         true
     }
 

@@ -1,4 +1,4 @@
-//! The decided commands: each replica carries them out in order.
+//! The decided commands: each replica applies them in order.
 
 use super::compaction::Room;
 use super::{Replica, proposals};
@@ -19,29 +19,28 @@ where
     /// The replica answers the clients whose commands this node has proposed. A node that leads no
     /// more refuses the rest of them.
     pub(super) fn carry_out<O: Out<Self>>(&mut self, out: &mut O) {
-        let (place, state) = self.core.snapshot();
-        if self.last_applied < place {
+        let (snapshot_index, state) = self.core.snapshot();
+        if self.last_applied < snapshot_index {
             self.replicated = Replicated::restore(self.replicated.sessions().limits(), state);
-            self.last_applied = place;
-            self.next_snapshot = place.saturating_add(self.interval(state));
+            self.last_applied = snapshot_index;
+            self.next_snapshot = snapshot_index.saturating_add(self.interval(state));
             self.room = Room::default();
         }
-        let leads = self.core.leads();
+        let is_leader = self.core.leads();
         let last = self.core.decided().min(self.last_applied.saturating_add(Self::AT_ONCE));
         while self.last_applied < last {
             self.last_applied += 1;
-            self.carry_out_next(leads, out);
+            self.carry_out_next(is_leader, out);
             if self.count_applied() {
                 self.take_snapshot(out);
             }
         }
-        if !leads && (self.undecided > 0 || !self.proposed.is_empty()) {
+        if !is_leader && (self.undecided > 0 || !self.proposed.is_empty()) {
             self.refuse_the_rest(out);
         }
     }
 
-    /// Answers the clients whose commands this node has proposed, and has not carried out while it
-    /// led.
+    /// Answers the clients whose commands this node has proposed, and has not applied while it led.
     fn refuse_the_rest<O: Out<Self>>(&mut self, out: &mut O) {
         self.undecided = 0;
         let reply = |reply| out.reply(out.latest_write(), reply);
@@ -50,19 +49,24 @@ where
 
     /// Applies the command at `last_applied`, unless its session has recorded it. The client may
     /// wait here for the reply if the node leads, or has led until this event.
-    fn carry_out_next<O: Out<Self>>(&mut self, leads: bool, out: &mut O) {
+    fn carry_out_next<O: Out<Self>>(&mut self, is_leader: bool, out: &mut O) {
         let Some(Logged::Command(command)) = self.core.command(self.last_applied) else { return };
-        let name = (command.client, command.sequence);
-        let is_own = leads && self.core.is_own(self.last_applied);
-        if is_own {
+        let command_id = (command.client, command.sequence);
+        let is_own_proposal = is_leader && self.core.is_own(self.last_applied);
+        if is_own_proposal {
+            // `undecided` counts the bytes of this leader's pending proposals, for backpressure.
             self.undecided = self.undecided.saturating_sub(command.size());
         }
         let output = self.replicated.apply(command);
-        // The client may have repeated here a command that an earlier leader had proposed.
-        if !is_own && !self.proposed.contains(name) {
+
+        // Reply only if the client waits at this node. It may do so for an earlier leader's entry
+        // too, if it has retried the command here.
+        if !is_own_proposal && !self.proposed.contains(command_id) {
             return;
         }
-        if let Some(reply) = proposals::answer(name, output.cloned(), self.replicated.sessions()) {
+        if let Some(reply) =
+            proposals::answer(command_id, output.cloned(), self.replicated.sessions())
+        {
             out.reply(out.latest_write(), reply);
         }
     }

@@ -34,7 +34,9 @@ pub struct Client<M: StateMachine> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 struct Call<C> {
+    /// The number of the oldest call that was pending when this one began.
     first: u64,
+    /// The epoch of the server to which the call is bound; 0 for none.
     bound: Epoch,
     command: C,
 }
@@ -71,16 +73,19 @@ impl<M: StateMachine> Client<M> {
         CallId { epoch: self.epoch, number }
     }
 
+    /// Gives `command` the next call number, and sends it. The call is bound to the server's last
+    /// known epoch, and acknowledges the replies to all calls before the oldest pending one.
     fn call<O: Out<Client<M>>>(&mut self, command: M::Command, out: &mut O) {
         self.last += 1;
-        let first = self.calls.keys().next().copied().unwrap_or(self.last);
+        let oldest_pending = self.calls.keys().next().copied().unwrap_or(self.last);
         // A new call must not delay the retries of earlier calls.
         if self.calls.is_empty() {
             out.arm(Retry);
         }
-        self.calls.insert(self.last, Call { first, bound: self.bound, command });
-        let id = self.last();
-        out.step(out.latest_write(), || ClientStep::Call(id));
+        self.calls.insert(self.last, Call { first: oldest_pending, bound: self.bound, command });
+
+        let call_id = self.last();
+        out.step(out.latest_write(), || ClientStep::Call(call_id));
         self.send(self.last, out);
     }
 
@@ -124,19 +129,29 @@ impl<M: StateMachine> Client<M> {
 
     /// Handles a refusal. A call that was bound to no epoch of the server has never executed, so
     /// the client binds and resends it. The outcome of any other call is unknown.
-    fn refused<O: Out<Client<M>>>(&mut self, id: CallId, bound: Epoch, epoch: Epoch, out: &mut O) {
-        let call = self.calls.get_mut(&id.number).filter(|call| call.bound == bound);
+    fn refused<O: Out<Client<M>>>(
+        &mut self,
+        id: CallId,
+        bound_epoch: Epoch,
+        server_epoch: Epoch,
+        out: &mut O,
+    ) {
+        // The refusal is stale if the call has ended, has been bound to another epoch since, or was
+        // made before this client restarted.
+        let call = self.calls.get_mut(&id.number).filter(|call| call.bound == bound_epoch);
         let Some(call) = call.filter(|_| id.epoch == self.epoch) else {
             return out.ignore(Ignored::NotWaiting);
         };
-        self.bound = self.bound.max(epoch);
-        if bound == Epoch(0) {
+
+        self.bound = self.bound.max(server_epoch);
+        if bound_epoch == Epoch(0) {
+            // Epochs start at 1, so the call was unbound.
             call.bound = self.bound;
-            out.step(None, || ClientStep::Bind(id, epoch));
+            out.step(None, || ClientStep::Bind(id, server_epoch));
             self.send(id.number, out);
         } else {
             self.end(id, out);
-            out.step(None, || ClientStep::GiveUp(id, epoch));
+            out.step(None, || ClientStep::GiveUp(id, server_epoch));
             out.reply(None, Reply::Unknown { id });
         }
     }

@@ -122,12 +122,18 @@ impl<M: StateMachine + Data + Default> Protocol for Server<M> {
                     out.write(Record::Epoch);
                 }
             }
-            Event::Message { from, message: Message::Call { id, first, bound, command } } => {
-                if self.semantics == Semantics::AtMostOnce && bound != self.state.epoch {
-                    let refusal = Message::Refusal { id, bound, epoch: self.state.epoch };
-                    out.step(out.latest_write(), || ServerStep::Refuse(from, id, bound));
+            Event::Message {
+                from,
+                message: Message::Call { id, first: oldest_pending, bound: bound_epoch, command },
+            } => {
+                // A call that is not bound to this epoch may have executed before a crash.
+                if self.semantics == Semantics::AtMostOnce && bound_epoch != self.state.epoch {
+                    let refusal =
+                        Message::Refusal { id, bound: bound_epoch, epoch: self.state.epoch };
+                    out.step(out.latest_write(), || ServerStep::Refuse(from, id, bound_epoch));
                     return out.send(out.latest_write(), from, refusal);
                 }
+
                 match self.state.answers.known(from, id) {
                     Known::Old => return out.ignore(Ignored::OldCall),
                     // The first execution may not be durable yet, so the response waits.
@@ -137,12 +143,15 @@ impl<M: StateMachine + Data + Default> Protocol for Server<M> {
                     }
                     Known::New => {}
                 }
-                let call = Some((from, id, first));
-                let remembered = call.filter(|_| self.semantics != Semantics::AtLeastOnce);
-                let durable = call.filter(|_| self.semantics == Semantics::ExactlyOnce);
-                let output = self.state.execute(remembered, &command);
-                let write = out.write(Record::Executed { call: durable, command });
-                out.step(write, || ServerStep::Execute(from, id, bound));
+
+                // To detect duplicates, at-most-once remembers the call in memory, and exactly-once
+                // also on disk. At-least-once remembers nothing.
+                let call = Some((from, id, oldest_pending));
+                let call_in_memory = call.filter(|_| self.semantics != Semantics::AtLeastOnce);
+                let call_on_disk = call.filter(|_| self.semantics == Semantics::ExactlyOnce);
+                let output = self.state.execute(call_in_memory, &command);
+                let write = out.write(Record::Executed { call: call_on_disk, command });
+                out.step(write, || ServerStep::Execute(from, id, bound_epoch));
                 out.send(write, from, Message::Answer { id, output });
             }
             Event::Message { .. }

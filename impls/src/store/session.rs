@@ -90,8 +90,11 @@ impl Session {
         if self.calls.waiting().next().is_none() {
             out.cancel(Timer::Retry);
         }
+
         match request {
             Request::LeaseGrant { .. } => out.arm(Timer::Renew),
+            // Two expiry timers run during a renewal: `side` for the new deadline, and `!side` for
+            // the old one. The store has confirmed the renewal, so the old deadline is void.
             Request::LeaseKeepAlive(_) if result.is_ok() => out.cancel(Timer::Lease(!self.side)),
             _ => {}
         }

@@ -87,17 +87,17 @@ impl<C: Counter> Replica<C> {
         &self.counter
     }
 
-    /// Merges `change` into the counter, and returns whether it held anything new. If so, persists
+    /// Merges `delta` into the counter, and returns whether it held anything new. If so, persists
     /// it and records `step`, which takes place once the write is durable.
     fn change<O: Out<Self>>(
         &mut self,
-        change: C,
+        delta: C,
         step: impl FnOnce() -> Step<C>,
         effects: &mut O,
     ) -> bool {
-        let is_new = self.counter.merge(&change);
+        let is_new = self.counter.merge(&delta);
         if is_new {
-            let written = effects.write(change);
+            let written = effects.write(delta);
             effects.step(written, step);
         }
         is_new
@@ -115,8 +115,8 @@ impl<C: Counter> Protocol for Replica<C> {
     type Step = Step<C>;
     type Ignored = Stale;
 
-    fn apply(durable: &mut C, change: &C) {
-        durable.merge(change);
+    fn apply(durable: &mut C, delta: &C) {
+        durable.merge(delta);
     }
 
     fn handle<O: Out<Self>>(&mut self, event: Event<Self>, effects: &mut O) {
@@ -126,13 +126,15 @@ impl<C: Counter> Protocol for Replica<C> {
                 effects.arm(Gossip);
             }
             Event::Request(request) => {
-                let changed = match request {
+                let result = match request {
                     Request::Read => Ok(()),
-                    Request::Update(update) => self.counter.update(self.id, update).map(|change| {
-                        self.change(change, || Step::Update(update), effects);
+                    // `update` only computes a delta, or refuses. The merge changes the counter.
+                    Request::Update(update) => self.counter.update(self.id, update).map(|delta| {
+                        self.change(delta, || Step::Update(update), effects);
                     }),
                 };
-                effects.reply(effects.latest_write(), changed.map(|()| self.counter.value()));
+                // Even a read waits until the value that it reveals is durable.
+                effects.reply(effects.latest_write(), result.map(|()| self.counter.value()));
             }
             Event::Message { message, .. } => {
                 let copy = message.clone();

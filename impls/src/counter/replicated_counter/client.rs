@@ -15,8 +15,9 @@ pub struct Client {
     counter: Bytes,
     /// The key that records this client's last applied add.
     marker: Bytes,
-    /// The latest state that the client has read. `heard` is the store's revision at that time.
+    /// The latest state that the client has read, with the revision of the counter's key.
     seen: Seen,
+    /// The revision of the whole store when the client read `seen`.
     heard: Revision,
     adding: Option<Add>,
 }
@@ -102,11 +103,13 @@ impl Client {
     /// request depends only on the last response, so a retry is identical to the first attempt.
     fn go_on<O: Out<Client>>(&mut self, out: &mut O) {
         let Some(add) = self.adding else { return };
-        if let Some(added) = self.outcome(add) {
+        if let Some(applied) = self.outcome(add) {
             self.adding = None;
             out.cancel(Retry);
-            return out.reply(None, added);
+            return out.reply(None, applied);
         }
+
+        // The transaction writes the new count and the marker, if the counter is still as `seen`.
         let request = self.seen.adding(&self.counter, &self.marker, self.added(add)).into();
         out.send(None, self.store, Message::Request { id: CallId(add.number), request });
         out.arm(Retry);
@@ -131,6 +134,7 @@ impl Protocol for Client {
         match event {
             Event::Request(_) if self.adding.is_some() => effects.ignore(Ignored::Busy),
             Event::Request(add) => {
+                // A repeated request for an applied add begins nothing, and only gets its reply.
                 if self.outcome(add).is_none() {
                     effects.step(None, || Step::Begin(add));
                 }
@@ -140,6 +144,8 @@ impl Protocol for Client {
             Event::Message { message: Message::Response { result: Ok(response), .. }, .. } => {
                 match Seen::of(&response) {
                     None => effects.ignore(Ignored::NotACounter),
+                    // The store's revision has passed the last one `heard`, yet the counter's has
+                    // gone back. Only a deletion does that: a missing key has revision 0.
                     Some(seen)
                         if seen.revision < self.seen.revision && response.revision > self.heard =>
                     {

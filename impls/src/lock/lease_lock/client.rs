@@ -158,27 +158,32 @@ impl Client {
     /// Handles a read of the queue's oldest keys. Takes the lock if this client is the oldest
     /// contender. Otherwise reads the queue again, at once or when the `Look` timer fires.
     fn look<O: Out<Client>>(&mut self, lease: LeaseId, answer: &Answer, out: &mut O) {
-        let (has_entered, oldest) = match answer {
+        // `enter` sends a transaction that ends with the read. The timer sends the read alone.
+        let (is_reply_to_enter, oldest) = match answer {
             Answer::Txn { answers, .. } => (true, answers.last()),
             read => (false, Some(read)),
         };
         let Some(Answer::Range { kvs, count }) = oldest else { return };
-        if has_entered && matches!(&kvs[..], [only] if only.lease == LeaseId(0)) {
+        if is_reply_to_enter && matches!(&kvs[..], [only] if only.lease == LeaseId(0)) {
+            // This only reports the key without a lease. The search below skips it.
             out.ignore(Ignored::ForeignKey);
         }
+
         match kvs.iter().find(|kv| self.is_contender(kv)) {
-            Some(first) if first.key == self.key(lease) => {
-                let token = Token(first.create_revision);
+            Some(contender) if contender.key == self.key(lease) => {
+                let token = Token(contender.create_revision);
                 self.phase = Phase::Holding(lease, token);
                 out.step(None, || Step::Hold(token));
                 out.reply(None, Reply::Acquired(token));
             }
             // The client's key may have been deleted, so create it again if it is missing.
-            _ if !has_entered => self.enter(lease, 1, out),
+            _ if !is_reply_to_enter => self.enter(lease, 1, out),
+            // The read stopped at its limit before it reached a contender, so read more keys.
             None if *count > kvs.len() as u64 => {
-                let read = u32::try_from(kvs.len()).unwrap_or(u32::MAX);
-                self.enter(lease, read.saturating_mul(GROWTH), out);
+                let keys_read = u32::try_from(kvs.len()).unwrap_or(u32::MAX);
+                self.enter(lease, keys_read.saturating_mul(GROWTH), out);
             }
+            // It is not this client's turn yet.
             _ => out.arm(Timer::Look),
         }
     }
@@ -218,6 +223,7 @@ impl Client {
             }
             // It is probably the client's turn, and a read is cheaper than a transaction.
             (Timer::Look, Phase::Waiting(_)) => self.session.ask(self.oldest(1).into(), out),
+            // The guard does the work: `retry` resends the requests in flight, if there are any.
             (Timer::Retry, _) if self.session.retry(out) => {}
             _ => out.ignore(Ignored::NothingToDo),
         }

@@ -64,14 +64,19 @@ pub enum Outcome {
 
 /// Reads the outcome of a [`fenced`] transaction from the store's response.
 pub fn outcome(txn: &Txn, response: &Response) -> Outcome {
+    // The outer transaction succeeds if the fence exists and is below this write.
     let Answer::Txn { succeeded: false, answers } = &response.answer else {
         return Outcome::Accepted;
     };
+
+    // Otherwise the store ran the nested transaction, which succeeds if there is no fence yet.
     match &answers[..] {
         [Answer::Txn { succeeded: true, .. }] => Outcome::Accepted,
+        // Both failed, and the nested one read the fence. If the fence has the value that `txn`
+        // puts there, an earlier copy of `txn` has succeeded.
         [Answer::Txn { answers, .. }] => match (&answers[..], txn.success.first()) {
-            ([Answer::Range { kvs, .. }], Some(Operation::Put(own)))
-                if kvs.first().is_some_and(|kv| kv.value == own.value) =>
+            ([Answer::Range { kvs, .. }], Some(Operation::Put(fence_put)))
+                if kvs.first().is_some_and(|kv| kv.value == fence_put.value) =>
             {
                 Outcome::Repeated
             }

@@ -289,11 +289,12 @@ impl Client {
     }
 
     fn fired<O: Out<Client>>(&mut self, timer: Timer, out: &mut O) {
-        let looks = matches!(self.phase, Phase::Looking { .. }) && !self.session.is_busy();
+        let can_search = matches!(self.phase, Phase::Looking { .. }) && !self.session.is_busy();
         match timer {
             Timer::Lease(_) if self.has_lease() => self.lose(out),
             Timer::Renew if self.has_lease() => self.session.renew(self.lease, out),
-            Timer::Look if looks => self.look(out),
+            Timer::Look if can_search => self.look(out),
+            // The guard does the work: `retry` resends the requests in flight, if there are any.
             Timer::Retry if self.session.retry(out) => {}
             _ => out.ignore(Ignored::NothingToDo),
         }

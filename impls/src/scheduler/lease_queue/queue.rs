@@ -143,24 +143,32 @@ impl Queue {
 
     /// Parses the claimed task from the response to [`claim`](Queue::claim). Returns `None` unless
     /// the claim has the lease `own`, as when another worker won the race.
-    pub(super) fn claimed(&self, answer: &Answer, own: LeaseId, unseen: u64) -> Option<Task> {
+    pub(super) fn claimed(
+        &self,
+        answer: &Answer,
+        own: LeaseId,
+        unseen_claims: u64,
+    ) -> Option<Task> {
         let [claim, task] = last_reads(answer);
         let id = self.id("claim", claim.filter(|claim| claim.lease == own)?);
         let task =
             task.filter(|task| task.key == self.key("task", &id) && !is_free(task, claim))?;
+
+        // The submission and each claim raise the key's version by one. The submission is no
+        // attempt, and neither is a claim that a worker took back before its user saw it.
         Some(Task {
             id,
             payload: task.value.clone(),
-            attempt: task.version.saturating_sub(unseen).saturating_sub(1),
+            attempt: task.version.saturating_sub(unseen_claims).saturating_sub(1),
             token: Token(task.mod_revision),
         })
     }
 
     /// Returns the transaction that increments a task's count of unseen claims, if the current
     /// claim has the lease `own`. Unseen claims do not count as attempts.
-    pub(super) fn take_back(&self, id: &Bytes, own: LeaseId, unseen: u64) -> Txn {
+    pub(super) fn take_back(&self, id: &Bytes, own: LeaseId, unseen_claims: u64) -> Txn {
         let is_own = Compare::key(&self.key("claim", id), Relation::Equal, Property::Lease(own));
-        let count = Put::new(&self.key("unseen", id), unseen.saturating_add(1).to_string());
+        let count = Put::new(&self.key("unseen", id), unseen_claims.saturating_add(1).to_string());
         Txn { compare: vec![is_own], success: vec![count.into()], failure: Vec::new() }
     }
 
@@ -192,11 +200,11 @@ impl Queue {
 
     /// Returns the transaction that dead-letters an unclaimed task, or `None` if the task still has
     /// attempts left.
-    pub(super) fn bury_free(&self, task: &KeyValue, unseen: u64) -> Option<Txn> {
+    pub(super) fn bury_free(&self, task: &KeyValue, unseen_claims: u64) -> Option<Txn> {
         let reason = "the last attempt ended without a result";
-        let bury = || self.bury(&self.id("task", task), task.value.clone(), reason.into());
-        (task.version.saturating_sub(unseen) > self.max_attempts)
-            .then(|| change(&task.key, task.mod_revision, bury(), Vec::new()))
+        let changes = || self.bury(&self.id("task", task), task.value.clone(), reason.into());
+        (task.version.saturating_sub(unseen_claims) > self.max_attempts)
+            .then(|| change(&task.key, task.mod_revision, changes(), Vec::new()))
     }
 
     fn bury(&self, id: &Bytes, payload: Bytes, reason: Bytes) -> Vec<Operation> {

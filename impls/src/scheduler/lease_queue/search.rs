@@ -110,6 +110,7 @@ impl Search {
     pub(super) fn answer(&mut self, worker: Worker<'_>, answer: Option<&Answer>) -> Next {
         let queue = worker.queue;
         match (take(&mut self.stage), answer) {
+            // The batch has changed, so the store sent its head instead of a listing.
             (Stage::List, Some(answer @ Answer::Txn { succeeded: false, .. })) => {
                 self.see(Head::of(answer));
                 Next::Ask(self.begin(queue))
@@ -117,23 +118,26 @@ impl Search {
             (Stage::List, Some(answer)) => self.listed(worker, answer),
             (Stage::Draw, Some(answer)) => self.drawn(queue, Head::of(answer)),
             (Stage::Pages(ticket), Some(answer)) => {
+                // Cache the IDs with the ticket of the first one, which starts this ticket's page.
                 self.ahead = (entries(answer), ticket - ticket % PAGE);
                 self.entry(ticket).map_or(Next::Missed, |id| self.read(queue, &id))
             }
-            (Stage::Clear(free), Some(_)) => {
+            // The old batch is deleted, so a new one can be stored.
+            (Stage::Clear(unclaimed), Some(_)) => {
                 self.see(Head::default());
-                self.share(worker, free, 0)
+                self.share(worker, unclaimed, 0)
             }
-            (Stage::Store(free, stored), Some(_)) => {
-                self.share(worker, free, stored + STORED_AT_ONCE)
+            (Stage::Store(unclaimed, stored), Some(_)) => {
+                self.share(worker, unclaimed, stored + STORED_AT_ONCE)
             }
             // The chunk exceeds the store's request limit, so try again with half as many IDs.
-            (Stage::Store(mut free, _), None) => {
-                free.truncate(free.len() / 2);
-                self.share(worker, free, 0)
+            (Stage::Store(mut unclaimed, _), None) => {
+                unclaimed.truncate(unclaimed.len() / 2);
+                self.share(worker, unclaimed, 0)
             }
             (Stage::Read(id), Some(answer)) => self.choose(worker, id, answer),
-            // A task that cannot be dead-lettered must not stop the worker.
+            // A task that is too large to be dead-lettered must not stop the worker. If the store
+            // rejected the request, later listings skip the task.
             (Stage::Bury(id), answer) => {
                 self.oversized.extend(answer.is_none().then_some(id));
                 Next::Ask(self.begin(queue))
@@ -163,27 +167,27 @@ impl Search {
         self.share(worker, view.free, 0)
     }
 
-    fn is_many(&self, free: &[Bytes]) -> bool {
-        self.few.is_some_and(|few| free.len() > few)
+    fn is_many(&self, unclaimed: &[Bytes]) -> bool {
+        self.few.is_some_and(|few| unclaimed.len() > few)
     }
 
-    /// Continues the search with the unclaimed tasks in `free`.
+    /// Continues the search with the `unclaimed` tasks.
     ///
     /// If there are many, stores the next chunk of them as a batch, after the first `stored`, and
     /// finally draws a ticket like any other worker. If there are few, reads the oldest. After a
     /// lost race it picks one by its lease ID instead, so that workers spread out.
-    fn share(&mut self, worker: Worker<'_>, free: Vec<Bytes>, stored: usize) -> Next {
+    fn share(&mut self, worker: Worker<'_>, unclaimed: Vec<Bytes>, stored: usize) -> Next {
         let Worker { queue, lease, beaten } = worker;
-        if !self.is_many(&free) {
-            let place = lease.0.checked_rem(free.len() as u64).filter(|_| beaten).unwrap_or(0);
-            return free.get(place as usize).map_or(Next::Wait, |id| self.read(queue, id));
+        if !self.is_many(&unclaimed) {
+            let index = lease.0.checked_rem(unclaimed.len() as u64).filter(|_| beaten).unwrap_or(0);
+            return unclaimed.get(index as usize).map_or(Next::Wait, |id| self.read(queue, id));
         }
-        if stored >= free.len() {
+        if stored >= unclaimed.len() {
             self.is_spent = false;
             return Next::Ask(self.begin(queue));
         }
-        let store = Batch(queue).store(&free, stored);
-        self.stage = Stage::Store(free, stored);
+        let store = Batch(queue).store(&unclaimed, stored);
+        self.stage = Stage::Store(unclaimed, stored);
         Next::Ask(store)
     }
 
@@ -222,14 +226,15 @@ impl Search {
     /// has no attempts left.
     fn choose(&mut self, worker: Worker<'_>, id: Bytes, answer: &Answer) -> Next {
         let Worker { queue, lease, .. } = worker;
-        let Some((task, unseen)) = queue.free(&id, answer) else { return Next::Missed };
+        let Some((task, unseen_claims)) = queue.free(&id, answer) else { return Next::Missed };
         self.misses = 0;
-        match queue.bury_free(task, unseen) {
-            Some(bury) => {
+
+        match queue.bury_free(task, unseen_claims) {
+            Some(txn) => {
                 self.stage = Stage::Bury(id);
-                Next::Ask(bury)
+                Next::Ask(txn)
             }
-            None => Next::Claim(queue.claim(task, lease), id, unseen),
+            None => Next::Claim(queue.claim(task, lease), id, unseen_claims),
         }
     }
 }

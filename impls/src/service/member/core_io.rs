@@ -112,12 +112,15 @@ impl<C: Core, M: Machine> Server<C, M> {
     pub(super) fn compact_core(&mut self, out: &mut impl Out<Member<C, M>>) {
         let Some(core) = &self.core else { return };
         let voters = self.members().voters().filter_map(|id| self.peers.get(&id));
-        let slowest = voters.filter(|peer| peer.is_live()).map(|peer| peer.index).min();
-        let tail = self.history.index_before_last(self.settings.tail_bytes());
-        let index = slowest.unwrap_or(u64::MAX).max(tail).min(self.state.index);
-        let index = index.saturating_sub(self.state.base).min(core.decided());
-        if index > core.snapshot().0 {
-            self.with_core(out, |core, out| core.compact(index, Vec::new(), 0, out));
+        let slowest_applied = voters.filter(|peer| peer.is_live()).map(|peer| peer.index).min();
+        let before_tail = self.history.index_before_last(self.settings.tail_bytes());
+        let service_index =
+            slowest_applied.unwrap_or(u64::MAX).max(before_tail).min(self.state.index);
+
+        // Each configuration has its own core, whose indices count from `base`.
+        let core_index = service_index.saturating_sub(self.state.base).min(core.decided());
+        if core_index > core.snapshot().0 {
+            self.with_core(out, |core, out| core.compact(core_index, Vec::new(), 0, out));
         }
     }
 }

@@ -214,16 +214,21 @@ impl<C: Core, M: Machine> Server<C, M> {
         if !chunk.is_intact() {
             return out.ignore(Ignored::Damaged);
         }
-        let is_asked = self.fetch.close(ticket);
-        let next = match &self.fetch.partial {
+
+        let is_awaited = self.fetch.close(ticket);
+        let expected_number = match &self.fetch.partial {
+            // The chunk belongs to the snapshot in progress, and must be its next one.
             Some(partial) if partial.manifest == manifest => Some(partial.chunks.len() as u64),
-            Some(partial) if !is_asked || partial.is_complete() => None,
+            // It belongs to another snapshot, which may not replace this one, so no number fits.
+            Some(partial) if !is_awaited || partial.is_complete() => None,
+            // It starts a new snapshot.
             _ => Some(0),
         };
         let is_needed = manifest.index > self.state.index && !self.checkpoints.is_installing();
-        if !is_needed || next != Some(chunk.number) {
+        if !is_needed || expected_number != Some(chunk.number) {
             return out.ignore(Ignored::Stale);
         }
+
         let partial = self.fetch.partial.take().filter(|partial| partial.manifest == manifest);
         let mut snapshot = partial.unwrap_or(Snapshot { manifest, chunks: Vec::new() });
         snapshot.chunks.push(chunk);

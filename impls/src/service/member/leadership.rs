@@ -105,12 +105,15 @@ impl<C: Core, M: Machine> Server<C, M> {
     /// the core needs the member to run one.
     pub(super) fn timeout(&mut self, timeout: Timeout, out: &mut impl Out<Member<C, M>>) {
         if timeout == Timeout::Election && self.core.as_ref().is_some_and(C::needs_pre_vote) {
+            // Start a pre-vote. With `waited` at its limit, the old leader counts as silent
+            // although the timer is rearmed. The empty list of grants opens the count.
             (self.election.waited, self.election.granted) =
                 (Some(ELECTION_TICKS), Some(Vec::new()));
             out.arm(Timer::Core(timeout));
             self.send_to_voters(&Body::PreVote(self.number()), out);
             self.count_pre_vote(self.me, out);
         } else if timeout == Timeout::Election && self.extend_candidacy() {
+            // The campaign in progress gets more time, so the core does not see this timeout.
             out.arm(Timer::Core(timeout));
         } else if let Some((timer, _)) = C::timers().find(|(_, purpose)| *purpose == timeout) {
             self.give_core(Event::Fired(timer), out);
@@ -210,30 +213,38 @@ impl<C: Core, M: Machine> Server<C, M> {
         let Transfer { id, successor, resigned, ticks, .. } = transfer;
         // Allow more time while the successor campaigns. An election takes several round trips, and
         // waiting blocks no command, because there is no leader anyway.
-        let campaigns = self.heard_leader().is_none() && self.is_connected(successor);
-        let limit = if resigned.is_some() && campaigns { PATIENCE_TICKS } else { ELECTION_TICKS };
+        let is_campaigning = self.heard_leader().is_none() && self.is_connected(successor);
+        let limit_ticks =
+            if resigned.is_some() && is_campaigning { PATIENCE_TICKS } else { ELECTION_TICKS };
+
         // The successor's first large proposal may delay the message from which the core learns of
         // the new leader. In that case, trust the successor's status.
-        let proposes = self.peers.get(&successor).is_some_and(|it| it.is_sending && it.leads());
-        let reply = if self.heard_leader() == Some(successor) || resigned.is_some() && proposes {
+        let is_proposing = self.peers.get(&successor).is_some_and(|it| it.is_sending && it.leads());
+
+        // A branch with a reply ends the transfer. A branch that returns leaves it pending.
+        let reply = if self.heard_leader() == Some(successor) || resigned.is_some() && is_proposing
+        {
             Reply::Transferred(id)
-        } else if ticks >= limit {
+        } else if ticks >= limit_ticks {
             Reply::Refused(id, Refusal::Unreachable(successor))
         } else if resigned.is_some() {
+            // Wait for the successor to win its election.
             return;
         } else if let Some(core) = self.leading() {
+            // Hand over once no entry is left to apply, or to replicate to the successor.
             if self.calls.undecided == 0 && core.has_replicated_to(successor) {
-                let (number, term) = (self.number(), core.promised());
+                let (configuration, term) = (self.number(), core.promised());
                 self.transfer =
-                    Some(Transfer { resigned: Some((number, term)), ticks: 0, ..transfer });
+                    Some(Transfer { resigned: Some((configuration, term)), ticks: 0, ..transfer });
                 self.with_core(out, |core, out| core.resign(out));
                 self.broadcast_status(out);
-                self.send(successor, Body::TimeoutNow(number, term), out);
+                self.send(successor, Body::TimeoutNow(configuration, term), out);
             }
             return;
         } else {
             Reply::Refused(id, Refusal::NotLeader(self.heard_leader()))
         };
+
         self.transfer = None;
         out.reply(None, reply);
     }
@@ -245,8 +256,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         let Some(mut transfer) = self.transfer else { return };
         transfer.ticks += 1;
         let applied = self.applied_with(transfer.successor);
-        if let Some((number, term)) = transfer.resigned {
-            self.send(transfer.successor, Body::TimeoutNow(number, term), out);
+        if let Some((configuration, term)) = transfer.resigned {
+            self.send(transfer.successor, Body::TimeoutNow(configuration, term), out);
         } else if applied != transfer.applied {
             (transfer.ticks, transfer.applied) = (0, applied);
         }

@@ -159,9 +159,11 @@ impl<C: Core, M: Machine> Server<C, M> {
     /// has decided or applied. No round begins while a decided stop entry is unapplied, because the
     /// next configuration may already have decided more.
     fn begin_round(&mut self, out: &mut impl Out<Member<C, M>>) {
+        // One round runs at a time. `questions` holds the read-index requests for the next one.
         if self.reads.round.is_none()
             && !self.reads.questions.is_empty()
             && let Some(core) = self.core.as_ref().filter(|core| core.is_ready())
+            // This `let` always matches. It names the core's decided but unapplied indices.
             && let mut unapplied = (self.state.index - self.state.base + 1..=core.decided())
             && !unapplied.any(|index| matches!(core.command(index), Some(Entry::Stop(_))))
         {
@@ -169,10 +171,11 @@ impl<C: Core, M: Machine> Server<C, M> {
             let index = self.state.index.max(self.state.base + core.decided());
             let ticket = self.outbox.ticket();
             out.step(None, || Step::BeginRound { round: ticket, configuration, term, index });
-            let questions = take(&mut self.reads.questions);
+
+            let requests = take(&mut self.reads.questions);
             let confirmed = BTreeSet::from([self.me]);
             self.reads.round =
-                Some(Round { ticket, configuration, term, index, questions, confirmed });
+                Some(Round { ticket, configuration, term, index, questions: requests, confirmed });
             self.send_to_voters(&Body::Confirm(configuration, term, ticket), out);
         }
     }

@@ -69,18 +69,23 @@ impl<C: Core, M: Machine> Server<C, M> {
         }
     }
 
-    /// Takes the next step of a change, and returns its reply if it is done or refused.
+    /// Proposes the stop entry of `change` once the next voters are ready. Returns the reply if the
+    /// change is done or refused, and `None` while it must wait.
     fn pursue(&mut self, change: &mut Change, out: &mut impl Out<Member<C, M>>) -> Option<Reply> {
-        let (number, leads) = (self.number(), self.leading().is_some());
+        // `change.from` is the number of the configuration that the request wants to replace.
+        let (current, is_leader) = (self.number(), self.leading().is_some());
         let removed = &self.state.configuration.removed;
         let is_ready = |id| change.heard.contains(&id) && self.has_caught_up(id);
-        let refusal = if number <= change.from && !leads {
+
+        let refusal = if current <= change.from && !is_leader {
             Refusal::NotLeader(self.leader())
-        } else if number >= change.from && *self.members() == change.members {
-            return self.is_established().then_some(Reply::Reconfigured(change.id, number));
-        } else if number != change.from {
-            Refusal::Conflict(number)
+        } else if current >= change.from && *self.members() == change.members {
+            // The members are as requested. Reply once a majority has stored the starting state.
+            return self.is_established().then_some(Reply::Reconfigured(change.id, current));
+        } else if current != change.from {
+            Refusal::Conflict(current)
         } else if change.is_proposed || self.transfer.is_some() {
+            // Wait for the stop entry to be applied, or for the leadership transfer to end.
             return None;
         } else if let Some((id, _)) = change.members.iter().find(|(id, _)| removed.contains(id)) {
             Refusal::Removed(id)
@@ -89,11 +94,13 @@ impl<C: Core, M: Machine> Server<C, M> {
             self.propose_stop(change, out);
             return None;
         } else {
-            let answers = |id| {
-                let silence = self.peers.get(&id).map_or(PATIENCE_TICKS, |peer| peer.silence);
-                id == self.me || silence.min(change.ticks) < PATIENCE_TICKS
+            // A needed voter is not ready. Refuse if one has been silent for too long since the
+            // request. Otherwise `?` returns `None`, and the change waits.
+            let may_be_alive = |id| {
+                let silent_ticks = self.peers.get(&id).map_or(PATIENCE_TICKS, |peer| peer.silence);
+                id == self.me || silent_ticks.min(change.ticks) < PATIENCE_TICKS
             };
-            Refusal::Unreachable(self.lacking(&change.members, answers)?)
+            Refusal::Unreachable(self.lacking(&change.members, may_be_alive)?)
         };
         Some(Reply::Refused(change.id, refusal))
     }

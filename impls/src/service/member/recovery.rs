@@ -40,6 +40,7 @@ impl<C: Core, M: Machine> Server<C, M> {
         if records.windows(2).any(|pair| pair[0].serial.checked_add(1) != Some(pair[1].serial)) {
             return Err(Fault::DamagedJournal);
         }
+
         let mut core = self.restore(records)?;
         for record in records {
             // Reapply the entries that the member had applied when it wrote this record. They come
@@ -48,13 +49,17 @@ impl<C: Core, M: Machine> Server<C, M> {
                 let entry = core.log.get(LogIndex(self.state.index + 1 - self.state.base));
                 self.replay_entry(entry.ok_or(Fault::DamagedJournal)?.command.clone(), &mut core);
             }
+
             match &record.change {
-                Change::Core(number, record) if *number == self.number() => {
-                    C::apply(&mut core, record);
+                // Only the current configuration's core is rebuilt.
+                Change::Core(number, core_record) if *number == self.number() => {
+                    C::apply(&mut core, core_record);
                 }
                 Change::Entries(after, entries) => {
-                    for (before, entry) in (*after..=u64::MAX).zip(entries.iter()) {
-                        if before == self.state.index {
+                    for (previous_index, entry) in (*after..=u64::MAX).zip(entries.iter()) {
+                        // Apply only the entry that continues the state. The restored checkpoint
+                        // may already cover the others.
+                        if previous_index == self.state.index {
                             self.replay_entry(entry.clone(), &mut core);
                         }
                     }
