@@ -145,7 +145,7 @@ impl<C: Opaque> Consensus for Node<C> {
     fn compact<O: Out<Self>>(&mut self, place: u64, state: Vec<C>, kept: u64, out: &mut O) {
         let Some(mut turn) = self.turn(out) else { return };
         if let Some(record) = Record::compacting(turn.server.log(), LogIndex(place), state, kept) {
-            let record = turn.change(record);
+            let record = turn.apply_in_memory(record);
             turn.out.write_behind(record);
         }
     }
@@ -188,14 +188,14 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     }
 
     /// Applies `record` to the state in memory, and returns it for the caller to write to disk.
-    pub(super) fn change(&mut self, record: Record<C>) -> Record<C> {
+    pub(super) fn apply_in_memory(&mut self, record: Record<C>) -> Record<C> {
         record.apply_ahead(&mut self.server.durable, &mut self.server.synced);
         record
     }
 
     /// Applies `record` in memory, and writes it to disk. Later messages wait for this write.
     pub(super) fn write(&mut self, record: Record<C>) -> WriteId {
-        let record = self.change(record);
+        let record = self.apply_in_memory(record);
         self.out.write(record)
     }
 

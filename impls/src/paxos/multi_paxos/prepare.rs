@@ -164,7 +164,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.server.opened = last_index;
         let compaction = snapshot.map(Compaction::installing);
         let record = Record { append: entries.into(), last_index, compaction, hard: None };
-        let record = self.change(record);
+        let record = self.apply_in_memory(record);
         self.out.arm(Timer::Election);
         let entries = record.append.clone();
         let written = self.out.write_behind(record);

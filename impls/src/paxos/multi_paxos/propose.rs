@@ -11,7 +11,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let after = self.server.log().last_index();
         let Some(last_index) = after.forward(entries.len()) else { return };
         let record = Record { append: entries.clone(), last_index, ..Record::default() };
-        let record = self.change(record);
+        let record = self.apply_in_memory(record);
         let written = self.out.write_behind(record);
         self.record_proposals(after, &entries, written);
         self.send_proposals(after, &entries);

@@ -33,7 +33,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
         // The only server of a cluster wins at once. One write then stores its vote and its no-op.
         let has_won = self.has_majority_of_votes();
-        let no_op = if has_won { self.opening() } else { Entries::default() };
+        let no_op = if has_won { self.append_no_op() } else { Entries::default() };
         let record = Record { append: no_op.clone(), ..Record::default() };
         // Every vote must survive a restart (`raft/forgotten-vote`). Otherwise S0 votes for itself
         // in term 2, restarts, and votes for S1 in the same term.
@@ -129,7 +129,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         *vote = Some(response.vote_granted);
 
         let has_won = self.has_majority_of_votes();
-        let no_op = if has_won { self.opening() } else { Entries::default() };
+        let no_op = if has_won { self.append_no_op() } else { Entries::default() };
         let record = Record { append: no_op.clone(), ..Record::default() };
         let written = (!no_op.is_empty()).then(|| self.write_behind(record));
         self.record_receipt(from, message);
@@ -145,7 +145,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// Appends a new leader's no-op entry to the log, and returns it. Returns no entries if
     /// `Config::no_op` is off.
-    fn opening(&mut self) -> Entries<C> {
+    fn append_no_op(&mut self) -> Entries<C> {
         if !self.config.no_op {
             return Entries::default();
         }

@@ -64,7 +64,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
                 return;
             }
             if !lacks {
-                return self.tell_commit_index(position);
+                return self.send_commit_index(position);
             }
             if !self.send_entries(position, Some(cached_tail)) {
                 return;
@@ -94,7 +94,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             return true;
         }
         let entries =
-            cached_tail.map(|cached_tail| self.entries_from(next, cached_tail)).unwrap_or_default();
+            cached_tail.map(|cached_tail| self.batch_from(next, cached_tail)).unwrap_or_default();
         let count = entries.len();
         let last = prev_log_index.forward(count).unwrap_or(prev_log_index);
         let commit_index = self.server.commit_index;
@@ -126,7 +126,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// Sends the commit index to the follower at `position`. The leader must already have
     /// sent that follower its whole log.
-    fn tell_commit_index(&mut self, position: usize) {
+    fn send_commit_index(&mut self, position: usize) {
         let (server, peer) = (self.me, self.config.members.ids()[position]);
         let progress = &mut self.server.peers[position];
         progress.told_commit = self.server.commit_index;
@@ -140,7 +140,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// Returns one batch of entries, starting at `next`. Reuses `cached_tail` without copying if it is
     /// exactly that batch.
-    fn entries_from(&self, next: LogIndex, cached_tail: &Entries<C>) -> Entries<C> {
+    fn batch_from(&self, next: LogIndex, cached_tail: &Entries<C>) -> Entries<C> {
         let log = &self.server.log;
         if next.previous().forward(cached_tail.len()) == Some(log.last_index()) {
             return cached_tail.clone();
@@ -189,13 +189,13 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
                 if match_index > self.server.log.last_index() {
                     return self.out.ignore(Ignored::Malformed);
                 }
-                self.accepted(position, match_index)
+                self.handle_success(position, match_index)
             }
             AppendResult::Failure { prev_log_index, conflict } => {
-                if !self.is_news(progress, prev_log_index) {
+                if !self.may_be_in_flight(progress, prev_log_index) {
                     return self.out.ignore(Ignored::OldAnswer);
                 }
-                self.rejected(position, prev_log_index, conflict)
+                self.handle_rejection(position, prev_log_index, conflict)
             }
         };
         self.server.peers[position].active = true;
@@ -218,7 +218,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Returns whether a rejection with this `prev_log_index` is for a request that may still be in
     /// flight: the latest one or, when pipelining, any one after `match_index`. A delayed
     /// rejection, or one for a request of an earlier term, must not lower `next_index`.
-    fn is_news(&self, progress: &Peer, prev_log_index: LogIndex) -> bool {
+    fn may_be_in_flight(&self, progress: &Peer, prev_log_index: LogIndex) -> bool {
         if !progress.is_probing() {
             return progress.match_index < prev_log_index && prev_log_index < progress.next_index;
         }
@@ -229,7 +229,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// follower's indices and frees room in its window.
     ///
     /// Returns the value that raft.tla would give `next_index`.
-    fn accepted(&mut self, position: usize, match_index: LogIndex) -> LogIndex {
+    fn handle_success(&mut self, position: usize, match_index: LogIndex) -> LogIndex {
         let (progress, window) = (&mut self.server.peers[position], self.config.window);
         // Only progress frees a slot of the window. Otherwise each duplicated response would cause
         // another request, and the duplicates would multiply.
@@ -255,7 +255,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// instead, because the requests may only have been reordered.
     ///
     /// Returns the value that raft.tla would give `next_index`: one less than before.
-    fn rejected(
+    fn handle_rejection(
         &mut self,
         position: usize,
         prev_log_index: LogIndex,

@@ -12,7 +12,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let previous_zxid = self.server.last_zxid();
         let Some(last_index) = previous_zxid.counter.forward(entries.len()) else { return };
         let record = Record { append: entries.clone(), last_index, ..Record::default() };
-        let record = self.change(record);
+        let record = self.apply_in_memory(record);
         self.out.write_behind(record);
 
         for entry in entries.iter() {

@@ -70,7 +70,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let has_acked_epoch = |learner: &Learner| learner.accepted.is_some();
         let had_quorum = self.has_quorum(has_acked_epoch);
 
-        let ours = self.past();
+        let ours = self.epoch_and_last_zxid();
         let new_epoch = Some(self.server.epochs().accepted);
         let learner = &mut self.server.learners[position];
         let counts_for_quorum = learner.accepted.is_some() || learner.last_epoch < new_epoch;

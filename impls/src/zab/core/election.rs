@@ -7,14 +7,15 @@ use crate::protocol::{NodeId, Out};
 use crate::zab::{Epoch, Ignored, Learner, Link, Message, Node, Phase, Role, Step, Timer, Zxid};
 
 impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
-    /// The last epoch of the server and its last transaction.
-    pub(super) fn past(&self) -> (Epoch, Zxid) {
+    /// Returns the server's current epoch and last zxid. Of two servers, the one with the greater
+    /// pair has the later history.
+    pub(super) fn epoch_and_last_zxid(&self) -> (Epoch, Zxid) {
         (self.server.epochs().current, self.server.last_zxid())
     }
 
     /// Becomes a prospective leader, counts itself as its first follower, and invites the others.
     pub(super) fn lead(&mut self) {
-        let ours = self.past();
+        let ours = self.epoch_and_last_zxid();
         (self.server.role, self.server.phase) = (Role::Leading, Phase::Discovery);
         self.server.learners.fill(Learner::default());
 
@@ -47,7 +48,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// Invites the servers that do not follow.
     pub(super) fn invite_others(&mut self) {
-        let (epoch, last) = self.past();
+        let (epoch, last) = self.epoch_and_last_zxid();
         self.out.arm(Timer::Invite);
         for (position, &id) in self.members.ids().iter().enumerate() {
             if self.server.learners[position].link == Link::Broken {
@@ -59,7 +60,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Handles an invitation. The server follows the sender if it has no leader, and its own
     /// history is not later than the sender's.
     pub(super) fn invite(&mut self, from: NodeId, theirs: (Epoch, Zxid)) {
-        let ours = self.past();
+        let ours = self.epoch_and_last_zxid();
         let yields = match self.server.role {
             Role::Looking => theirs >= ours,
             // Of two leaders without a quorum, one gives up.

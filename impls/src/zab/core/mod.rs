@@ -78,15 +78,15 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.append(entries);
     }
 
-    /// Changes the durable state, first in memory.
-    fn change(&mut self, record: Record<C>) -> Record<C> {
+    /// Applies `record` to the state in memory, and returns it for the caller to write to disk.
+    fn apply_in_memory(&mut self, record: Record<C>) -> Record<C> {
         record.apply_ahead(&mut self.server.durable, &mut self.server.synced);
         record
     }
 
     /// Asks for a change of the durable state, for which everything waits that leaves later.
     fn write(&mut self, record: Record<C>) -> WriteId {
-        let record = self.change(record);
+        let record = self.apply_in_memory(record);
         self.out.write(record)
     }
 

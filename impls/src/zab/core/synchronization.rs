@@ -130,7 +130,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Takes a snapshot of delivered transactions. No message waits for the write.
     pub(in crate::zab) fn take_snapshot(&mut self, last: LogIndex, state: Vec<C>, kept: u64) {
         if let Some(record) = Record::compacting(self.server.history(), last, state, kept) {
-            let record = self.change(record);
+            let record = self.apply_in_memory(record);
             self.out.write_behind(record);
         }
     }
