@@ -106,7 +106,7 @@ impl<T> Queue<T> {
     /// receiver takes the value, and a sender supplies one. Removes that seat and those before it.
     ///
     /// Returns `None` if no call waits, and `Some(None)` if the call's thread needs no wake-up.
-    pub(super) fn meet_first(&mut self, value: &mut Option<T>) -> Option<Sleeper<T>> {
+    pub(super) fn swap_with_first(&mut self, value: &mut Option<T>) -> Option<Sleeper<T>> {
         loop {
             let seat = self.pop()?;
             if let Some(asleep) = seat.meet(value) {

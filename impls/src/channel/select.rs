@@ -222,7 +222,7 @@ impl<'a, R: 'a> Select<'a, R> {
                 let completed = call.sleep(deadline);
                 // After a timeout, give up the wait. If that fails, another thread has completed a
                 // case in the meantime, and the call must return that case.
-                completed.or_else(|| (!call.give_up()).then(|| call.has_ended()))
+                completed.or_else(|| (!call.give_up()).then(|| call.expect_outcome()))
             }
         };
 

@@ -143,7 +143,7 @@ impl<T> Shared<T> {
                     return None;
                 }
                 // Another thread won that race, so its outcome counts instead of the timeout.
-                waiter.has_ended()
+                waiter.expect_outcome()
             }
         };
 

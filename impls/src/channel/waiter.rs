@@ -73,7 +73,7 @@ impl Waiter {
 
     /// Returns the case and the outcome with which another thread has ended the wait. Panics if
     /// none has, so call it only after `give_up` has failed.
-    pub(super) fn has_ended(&self) -> (usize, Outcome) {
+    pub(super) fn expect_outcome(&self) -> (usize, Outcome) {
         self.ended().expect("a call that cannot give up has been met, or its channel closed")
     }
 

@@ -43,7 +43,7 @@ pub(super) fn changed<N: AsRef<[u8]> + Clone, H: RingHash>(
     let per_weight = u64::from(ring.virtual_nodes());
     let (mut members, mut renumbered, mut grown) = (Vec::new(), Vec::new(), Vec::new());
     let mut same_points = true;
-    for (old_member, change) in side_by_side(ring.members(), last_of_each(changes)) {
+    for (old_member, change) in pair_by_name(ring.members(), last_of_each(changes)) {
         let node = members.len() as u32;
         let old_weight = old_member.map_or(0, |member| member.weight);
         let new_member = match change {
@@ -77,13 +77,13 @@ pub(super) fn changed<N: AsRef<[u8]> + Clone, H: RingHash>(
         return Err(TooManyPoints { points });
     }
 
-    let added = fresh(ring.hash(), &members, &grown);
+    let added = added_points(ring.hash(), &members, &grown);
     Ok(Changed { members, renumbered, fresh: added, same_points })
 }
 
 /// Computes the points to add. `grown` lists each member whose weight has grown, by index, with the
 /// range of its new virtual nodes. The caller has checked the limit on points.
-fn fresh<N: AsRef<[u8]>, H: RingHash>(
+fn added_points<N: AsRef<[u8]>, H: RingHash>(
     hash: &H,
     members: &[Member<N>],
     grown: &[(u32, Range<u64>)],
@@ -114,7 +114,7 @@ fn last_of_each<N: AsRef<[u8]>>(mut changes: Vec<Change<N>>) -> Vec<Change<N>> {
 
 /// Merges two lists that are sorted by name. Yields one pair for each name: the existing member, if
 /// any, and the change, if any.
-fn side_by_side<N: AsRef<[u8]>>(
+fn pair_by_name<N: AsRef<[u8]>>(
     members: &[Member<N>],
     changes: Vec<Change<N>>,
 ) -> impl Iterator<Item = (Option<&Member<N>>, Option<Change<N>>)> {

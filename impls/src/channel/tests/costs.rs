@@ -106,12 +106,12 @@ fn a_stale_case_is_passed_over_once_and_keeps_its_value() {
 fn a_seat_is_used_again_when_its_call_has_gone_and_not_before() {
     let mut queue = Queue::new();
     let slow = seated(&mut queue, None);
-    queue.meet_first(&mut Some(1)).unwrap();
+    queue.swap_with_first(&mut Some(1)).unwrap();
     let next = Arc::as_ptr(&seated(&mut queue, None));
     queue.leave(&slow);
     assert_eq!((queue.len(), slow.waiter().waits(), slow.take()), (1, false, 1));
     for value in 0..100 {
-        queue.meet_first(&mut None).unwrap();
+        queue.swap_with_first(&mut None).unwrap();
         let seat = seated(&mut queue, Some(value));
         assert_eq!((Arc::as_ptr(&seat), seat.place, seat.take()), (next, 0, value));
     }

@@ -105,7 +105,7 @@ fn drive(pool: &Pool) {
     }
     pool.join_timer_helper();
     pool.timers.drop_abandoned();
-    if pool.workers() == 0 && pool.sleepers.is_ending() {
+    if pool.workers() == 0 && pool.sleepers.is_shutting_down() {
         // A task on this thread may have called `shutdown`, which then ran no tasks.
         pool.run_remaining();
     }

@@ -106,14 +106,14 @@ impl Pool {
     }
 
     /// Returns whether `worker` is running the top-level task `host` or one of its subtasks.
-    pub(super) fn is_at(&self, worker: usize, host: Host) -> bool {
+    pub(super) fn runs_host(&self, worker: usize, host: Host) -> bool {
         // Relaxed: a thief checks the host of each job that it steals.
         self.hosts[worker].load(Relaxed) == host.get() as u64
     }
 
     /// Records that a worker now runs jobs of `host`. `worker` identifies it by its own host
     /// number.
-    pub(super) fn turn(&self, worker: Host, host: Host) {
+    pub(super) fn switch_host(&self, worker: Host, host: Host) {
         self.hosts[worker.get() - 1].store(host.get() as u64, Relaxed);
     }
 
@@ -122,7 +122,7 @@ impl Pool {
     ///
     /// # Errors
     /// Returns the subtask if the injector is closed.
-    pub(super) fn put_outside(&self, subtask: JobRef) -> Result<(), JobRef> {
+    pub(super) fn push_to_injector(&self, subtask: JobRef) -> Result<(), JobRef> {
         let host = subtask.host();
         self.subtasks.injector.push(subtask)?;
         self.sleepers.notify(host);
@@ -136,7 +136,7 @@ impl Pool {
         while !latch.is_set() {
             let job = find();
             if idle && job.is_some() {
-                self.sleepers.pass_on(|| self.has_jobs());
+                self.sleepers.wake_another_if(|| self.has_jobs());
             }
             idle = job.is_none();
             match job {
@@ -145,14 +145,14 @@ impl Pool {
             }
         }
         if idle {
-            self.sleepers.pass_on(|| self.has_jobs());
+            self.sleepers.wake_another_if(|| self.has_jobs());
         }
     }
 
     /// Returns whether a subtask of the top-level task `host` appears to be queued.
     fn has_subtask(&self, host: Host) -> bool {
         let mut workers = self.subtasks.stealers.iter().enumerate();
-        workers.any(|(worker, deque)| self.is_at(worker, host) && !deque.is_empty())
+        workers.any(|(worker, deque)| self.runs_host(worker, host) && !deque.is_empty())
             || self.subtasks.injector.has_subtask(host)
     }
 

@@ -73,7 +73,11 @@ impl Queues {
 
     /// Steals a job from a worker other than `thief`. Tries each victim that `may_steal_from`
     /// allows, starting at a random one.
-    fn rob(&self, thief: usize, may_steal_from: impl Fn(usize) -> bool) -> Option<JobRef> {
+    fn steal_from_others(
+        &self,
+        thief: usize,
+        may_steal_from: impl Fn(usize) -> bool,
+    ) -> Option<JobRef> {
         let workers = self.stealers.len();
         let first = sync::random_below(workers);
         let others = (0..workers).map(|next| (first + next) % workers);
@@ -155,7 +159,7 @@ impl Own {
         let is_empty = queues.stealers[self.number].is_empty();
         let newest = if is_empty { None } else { self.take() };
         newest
-            .or_else(|| queues.rob(self.number, may_steal_from))
+            .or_else(|| queues.steal_from_others(self.number, may_steal_from))
             .or_else(|| pop_injector(&self.deque))
     }
 

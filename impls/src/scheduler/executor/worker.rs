@@ -70,7 +70,7 @@ impl Worker {
         unsafe { sync::set_local(ptr::from_ref(&self).cast()) };
         while self.pool.sleepers.begin_work() {
             let saw_shutdown = self.work();
-            self.pool.sleepers.rest(saw_shutdown, || self.pool.has_jobs());
+            self.pool.sleepers.become_idle(saw_shutdown, || self.pool.has_jobs());
         }
         // SAFETY: the pointer may always be null.
         unsafe { sync::set_local(ptr::null()) };
@@ -82,33 +82,33 @@ impl Worker {
         let mut was_idle = true;
         loop {
             // Read the flag first: a search that follows the shutdown finds every accepted task.
-            let saw_shutdown = self.pool.sleepers.is_ending();
-            let shutdown_begins = || !saw_shutdown && self.pool.sleepers.is_ending();
+            let saw_shutdown = self.pool.sleepers.is_shutting_down();
+            let shutdown_begins = || !saw_shutdown && self.pool.sleepers.is_shutting_down();
             let Some(job) = Self::search(|| self.find(), shutdown_begins) else {
                 return saw_shutdown;
             };
 
             // Threads that pushed other jobs may have relied on this idle worker to run them.
             if mem::take(&mut was_idle) {
-                self.pool.sleepers.pass_on(|| self.pool.has_jobs());
+                self.pool.sleepers.wake_another_if(|| self.pool.has_jobs());
             }
 
             // A subtask belongs to a top-level task, its host. A top-level task becomes a host
             // itself, under this worker's ID.
-            self.turn(job.host().unwrap_or(self.own_host));
+            self.switch_host(job.host().unwrap_or(self.own_host));
             job.run(&self.pool.sleepers);
         }
     }
 
     /// Switches this worker to `host` before it runs a job at the bottom of its stack. If the host
     /// changes, moves the worker's queued subtasks to the injector.
-    fn turn(&self, host: Host) {
+    fn switch_host(&self, host: Host) {
         if self.host.replace(host) != host {
             // Workers that wait inside the previous host will no longer steal from this deque.
             while let Some(subtask) = self.subtasks.take() {
-                self.put_outside(subtask);
+                self.push_to_injector(subtask);
             }
-            self.pool.turn(self.own_host, host);
+            self.pool.switch_host(self.own_host, host);
         }
     }
 
@@ -182,7 +182,7 @@ impl Worker {
     /// the other workers that run `host`, and in the injector.
     fn find_subtask(&self, host: Host) -> Option<JobRef> {
         let subtasks = &self.pool.subtasks;
-        let may_steal_from = |worker| self.pool.is_at(worker, host);
+        let may_steal_from = |worker| self.pool.runs_host(worker, host);
         loop {
             let pop_injector = |_: &_| subtasks.injector.pop_subtask(host);
             // `find` counts in `self.early` the subtasks that it takes out of turn, for fairness.
@@ -194,12 +194,12 @@ impl Worker {
 
             // The victim switched to another host during the theft. This worker must not run that
             // host's subtask, so it leaves it to the others and searches again.
-            self.put_outside(subtask);
+            self.push_to_injector(subtask);
         }
     }
 
-    fn put_outside(&self, subtask: JobRef) {
-        self.pool.put_outside(subtask).expect("the queue for subtasks is never closed");
+    fn push_to_injector(&self, subtask: JobRef) {
+        self.pool.push_to_injector(subtask).expect("the queue for subtasks is never closed");
     }
 }
 
@@ -228,7 +228,7 @@ impl Pool {
             (None, Some(worker)) => worker.tasks.push(job),
             (None, None) => self.tasks.injector.push(job)?,
             (Some(host), Some(worker)) if worker.host.get() == host => worker.subtasks.push(job),
-            (Some(_), _) => return self.put_outside(job),
+            (Some(_), _) => return self.push_to_injector(job),
         }
         self.sleepers.notify(host);
         Ok(())

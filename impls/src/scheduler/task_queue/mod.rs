@@ -155,7 +155,9 @@ impl TaskQueue {
         F: FnOnce() -> R + Send + 'static,
         R: Send + 'static,
     {
-        self.put(task, |job| self.sender.send(job).map_err(|error| TrySendError::Closed(error.0)))
+        self.submit_with(task, |job| {
+            self.sender.send(job).map_err(|error| TrySendError::Closed(error.0))
+        })
     }
 
     /// Submits a task if there is room for it.
@@ -179,12 +181,12 @@ impl TaskQueue {
         F: FnOnce() -> R + Send + 'static,
         R: Send + 'static,
     {
-        self.put(task, |job| self.sender.try_send(job))
+        self.submit_with(task, |job| self.sender.try_send(job))
     }
 
     /// Sends a job that runs the task and reports its outcome. The job and this call share the
     /// task, so that the call can return it if the queue refuses the job.
-    fn put<F, R>(
+    fn submit_with<F, R>(
         &self,
         task: F,
         send: impl FnOnce(Job) -> Result<(), TrySendError<Job>>,

@@ -113,7 +113,7 @@ impl Timers {
         let (key, armed) = table.schedule(self.clock.now(), schedule, boxed(task, promise));
         self.clock.note(TimerStep::Schedule { timer: key.serial, tick: armed.tick });
         drop(table);
-        self.ring_if(armed.rings);
+        self.wake_timer_thread_if(armed.rings);
         Ok(Timer::new(Arc::clone(self), key, outcome))
     }
 
@@ -139,7 +139,7 @@ impl Timers {
 
         self.clock.note(TimerStep::Close);
         drop(table);
-        self.ring_if(must_wake);
+        self.wake_timer_thread_if(must_wake);
         cleanup
     }
 
@@ -187,7 +187,7 @@ impl Timers {
         self.clock.note(TimerStep::Finish { timer: key.serial, tick: finished.tick() });
         drop(table);
         match finished {
-            Finished::Again(armed) => self.ring_if(armed.rings),
+            Finished::Again(armed) => self.wake_timer_thread_if(armed.rings),
             Finished::Over(task) => discard(task),
         }
     }
@@ -222,7 +222,7 @@ impl Timers {
         }
     }
 
-    fn ring_if(&self, must_wake: bool) {
+    fn wake_timer_thread_if(&self, must_wake: bool) {
         if must_wake {
             self.rung.swap(1, Relaxed);
             sync::wake_one(&self.rung);
