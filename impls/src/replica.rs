@@ -262,7 +262,7 @@ where
         let event = match event {
             Event::Request(request) => {
                 self.request(request, out);
-                return self.carry_out(out);
+                return self.apply_decided(out);
             }
             Event::Recover(durable) => {
                 self.replicated = Replicated::new(self.replicated.sessions().limits());
@@ -278,6 +278,6 @@ where
             Event::Disconnected(peer) => Event::Disconnected(peer),
         };
         self.core.handle(event, &mut Inner::of(out));
-        self.carry_out(out);
+        self.apply_decided(out);
     }
 }

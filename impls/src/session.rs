@@ -156,7 +156,7 @@ impl<O> Sessions<O> {
 
         // A greater number is a new command. An equal one is a duplicate, and has no effect.
         if latest.0 < sequence {
-            self.limits.go_on(&mut self.earlier, client, latest, (sequence, effect()));
+            self.limits.replace_latest(&mut self.earlier, client, latest, (sequence, effect()));
         }
         Some(&latest.1)
     }
@@ -167,7 +167,7 @@ impl<O> Sessions<O> {
     pub fn advance(&mut self, client: ClientId, sequence: SequenceNumber, output: O) -> bool {
         let latest = self.last.get_mut(client).filter(|(last, _)| *last < sequence);
         let Some(latest) = latest else { return false };
-        self.limits.go_on(&mut self.earlier, client, latest, (sequence, output));
+        self.limits.replace_latest(&mut self.earlier, client, latest, (sequence, output));
         true
     }
 
@@ -231,7 +231,7 @@ impl Limits {
     /// Replaces the greatest command of a client by the next one. The answer to the last one stays
     /// as long as the client may lack it.
     #[inline]
-    fn go_on<O>(
+    fn replace_latest<O>(
         self,
         earlier: &mut Earlier<O>,
         client: ClientId,

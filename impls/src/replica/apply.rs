@@ -18,7 +18,7 @@ where
     /// Applies the committed entries in order, each once (Raft, Figure 2), whatever the algorithm.
     /// The replica answers the clients whose commands this node has proposed. A node that leads no
     /// more refuses the rest of them.
-    pub(super) fn carry_out<O: Out<Self>>(&mut self, out: &mut O) {
+    pub(super) fn apply_decided<O: Out<Self>>(&mut self, out: &mut O) {
         let (snapshot_index, state) = self.core.snapshot();
         if self.last_applied < snapshot_index {
             self.replicated = Replicated::restore(self.replicated.sessions().limits(), state);
@@ -30,7 +30,7 @@ where
         let last = self.core.decided().min(self.last_applied.saturating_add(Self::AT_ONCE));
         while self.last_applied < last {
             self.last_applied += 1;
-            self.carry_out_next(is_leader, out);
+            self.apply_command(is_leader, out);
             if self.count_applied() {
                 self.take_snapshot(out);
             }
@@ -49,7 +49,7 @@ where
 
     /// Applies the command at `last_applied`, unless its session has recorded it. The client may
     /// wait here for the reply if the node leads, or has led until this event.
-    fn carry_out_next<O: Out<Self>>(&mut self, is_leader: bool, out: &mut O) {
+    fn apply_command<O: Out<Self>>(&mut self, is_leader: bool, out: &mut O) {
         let Some(Logged::Command(command)) = self.core.command(self.last_applied) else { return };
         let command_id = (command.client, command.sequence);
         let is_own_proposal = is_leader && self.core.is_own(self.last_applied);

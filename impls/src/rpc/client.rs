@@ -129,7 +129,7 @@ impl<M: StateMachine> Client<M> {
 
     /// Handles a refusal. A call that was bound to no epoch of the server has never executed, so
     /// the client binds and resends it. The outcome of any other call is unknown.
-    fn refused<O: Out<Client<M>>>(
+    fn handle_refusal<O: Out<Client<M>>>(
         &mut self,
         id: CallId,
         bound_epoch: Epoch,
@@ -193,7 +193,7 @@ impl<M: StateMachine> Protocol for Client<M> {
                 out.reply(None, Reply::Returned { id, output });
             }
             Event::Message { message: Message::Refusal { id, bound, epoch }, .. } => {
-                self.refused(id, bound, epoch, out);
+                self.handle_refusal(id, bound, epoch, out);
             }
             Event::Message { message: Message::Call { .. }, .. } => out.ignore(Ignored::NotForMe),
             Event::Durable(_) | Event::Disconnected(_) => {}

@@ -89,7 +89,7 @@ impl<C: Counter> Replica<C> {
 
     /// Merges `delta` into the counter, and returns whether it held anything new. If so, persists
     /// it and records `step`, which takes place once the write is durable.
-    fn change<O: Out<Self>>(
+    fn merge_and_persist<O: Out<Self>>(
         &mut self,
         delta: C,
         step: impl FnOnce() -> Step<C>,
@@ -130,7 +130,7 @@ impl<C: Counter> Protocol for Replica<C> {
                     Request::Read => Ok(()),
                     // `update` only computes a delta, or refuses. The merge changes the counter.
                     Request::Update(update) => self.counter.update(self.id, update).map(|delta| {
-                        self.change(delta, || Step::Update(update), effects);
+                        self.merge_and_persist(delta, || Step::Update(update), effects);
                     }),
                 };
                 // Even a read waits until the value that it reveals is durable.
@@ -138,7 +138,7 @@ impl<C: Counter> Protocol for Replica<C> {
             }
             Event::Message { message, .. } => {
                 let copy = message.clone();
-                if !self.change(message, || Step::Receive(copy), effects) {
+                if !self.merge_and_persist(message, || Step::Receive(copy), effects) {
                     effects.ignore(Stale);
                 }
             }

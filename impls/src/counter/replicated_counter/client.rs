@@ -87,10 +87,10 @@ impl Client {
     /// Returns the value that the request in flight writes to the client's marker key if it
     /// succeeds, or `None` if no add is in progress.
     pub fn proposal(&self) -> Option<Added> {
-        self.adding.map(|add| self.added(add))
+        self.adding.map(|add| self.marker_after(add))
     }
 
-    fn added(&self, Add { number, amount }: Add) -> Added {
+    fn marker_after(&self, Add { number, amount }: Add) -> Added {
         Added { number, value: self.seen.value.wrapping_add(amount) }
     }
 
@@ -101,7 +101,7 @@ impl Client {
 
     /// Replies if the current add has been applied, and otherwise sends it to the store. The
     /// request depends only on the last response, so a retry is identical to the first attempt.
-    fn go_on<O: Out<Client>>(&mut self, out: &mut O) {
+    fn reply_or_send<O: Out<Client>>(&mut self, out: &mut O) {
         let Some(add) = self.adding else { return };
         if let Some(applied) = self.outcome(add) {
             self.adding = None;
@@ -110,7 +110,7 @@ impl Client {
         }
 
         // The transaction writes the new count and the marker, if the counter is still as `seen`.
-        let request = self.seen.adding(&self.counter, &self.marker, self.added(add)).into();
+        let request = self.seen.adding(&self.counter, &self.marker, self.marker_after(add)).into();
         out.send(None, self.store, Message::Request { id: CallId(add.number), request });
         out.arm(Retry);
     }
@@ -139,7 +139,7 @@ impl Protocol for Client {
                     effects.step(None, || Step::Begin(add));
                 }
                 self.adding = Some(add);
-                self.go_on(effects);
+                self.reply_or_send(effects);
             }
             Event::Message { message: Message::Response { result: Ok(response), .. }, .. } => {
                 match Seen::of(&response) {
@@ -157,14 +157,14 @@ impl Protocol for Client {
                     Some(seen) => {
                         (self.seen, self.heard) = (seen, response.revision);
                         effects.step(None, || Step::Learn(seen));
-                        self.go_on(effects);
+                        self.reply_or_send(effects);
                     }
                 }
             }
             Event::Message { message: Message::Response { result: Err(_), .. }, .. } => {
                 effects.ignore(Ignored::NotACounter);
             }
-            Event::Fired(Retry) if self.adding.is_some() => self.go_on(effects),
+            Event::Fired(Retry) if self.adding.is_some() => self.reply_or_send(effects),
             Event::Fired(Retry) | Event::Message { .. } => effects.ignore(Ignored::NothingToDo),
             Event::Recover(()) | Event::Durable(_) | Event::Disconnected(_) => {}
         }

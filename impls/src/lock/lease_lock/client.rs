@@ -138,7 +138,7 @@ impl Client {
             (_, Ask::LeaseKeepAlive(_), Ok(_)) => {}
             // Ignore errors: an earlier copy of the request may already have granted the lease.
             (Phase::Waiting(lease), Ask::LeaseGrant { .. }, _) => self.enter(lease, 1, out),
-            (Phase::Waiting(lease), _, Ok(response)) => self.look(lease, &response.answer, out),
+            (Phase::Waiting(lease), _, Ok(response)) => self.try_lock(lease, &response.answer, out),
             (Phase::Holding(_, token), Ask::Operation(Operation::Txn(txn)), Ok(response))
                 if outcome(txn, &response) != Outcome::Refused =>
             {
@@ -157,7 +157,7 @@ impl Client {
 
     /// Handles a read of the queue's oldest keys. Takes the lock if this client is the oldest
     /// contender. Otherwise reads the queue again, at once or when the `Look` timer fires.
-    fn look<O: Out<Client>>(&mut self, lease: LeaseId, answer: &Answer, out: &mut O) {
+    fn try_lock<O: Out<Client>>(&mut self, lease: LeaseId, answer: &Answer, out: &mut O) {
         // `enter` sends a transaction that ends with the read. The timer sends the read alone.
         let (is_reply_to_enter, oldest) = match answer {
             Answer::Txn { answers, .. } => (true, answers.last()),

@@ -145,7 +145,7 @@ impl Client {
             (Request::Work { lease }, Phase::Idle) => {
                 self.phase = Phase::Looking { beaten: false };
                 if self.has_lease() {
-                    return self.look(out);
+                    return self.begin_search(out);
                 }
                 self.lease = lease;
                 self.session.open(lease, out);
@@ -177,7 +177,7 @@ impl Client {
         match (&self.phase, request, result) {
             (_, Ask::LeaseKeepAlive(_), Ok(_)) => {}
             // Ignore errors: an earlier copy of the request may already have granted the lease.
-            (Phase::Looking { .. }, Ask::LeaseGrant { .. }, _) => self.look(out),
+            (Phase::Looking { .. }, Ask::LeaseGrant { .. }, _) => self.begin_search(out),
             (&Phase::Looking { beaten }, Ask::Operation(_), result) => {
                 self.searched(beaten, &result, out);
             }
@@ -214,7 +214,7 @@ impl Client {
         }
     }
 
-    fn look<O: Out<Client>>(&mut self, out: &mut O) {
+    fn begin_search<O: Out<Client>>(&mut self, out: &mut O) {
         self.session.ask(self.search.begin(&self.queue).into(), out);
     }
 
@@ -239,12 +239,12 @@ impl Client {
 
     fn missed<O: Out<Client>>(&mut self, out: &mut O) {
         (self.phase, self.detail) = (Phase::Looking { beaten: true }, Detail::None);
-        self.look(out);
+        self.begin_search(out);
     }
 
     fn claimed<O: Out<Client>>(&mut self, answer: &Answer, out: &mut O) {
         let unseen = if let Detail::Claim(_, unseen) = self.detail { unseen } else { 0 };
-        match self.queue.claimed(answer, self.lease, unseen) {
+        match self.queue.parse_claimed(answer, self.lease, unseen) {
             Some(task) => {
                 self.run(task.clone(), out);
                 out.reply(None, Reply::Claimed(task));
@@ -293,7 +293,7 @@ impl Client {
         match timer {
             Timer::Lease(_) if self.has_lease() => self.lose(out),
             Timer::Renew if self.has_lease() => self.session.renew(self.lease, out),
-            Timer::Look if can_search => self.look(out),
+            Timer::Look if can_search => self.begin_search(out),
             // The guard does the work: `retry` resends the requests in flight, if there are any.
             Timer::Retry if self.session.retry(out) => {}
             _ => out.ignore(Ignored::NothingToDo),

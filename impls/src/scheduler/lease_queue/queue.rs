@@ -120,7 +120,11 @@ impl Queue {
 
     /// Parses the response to [`read`](Queue::read). Returns the task and its count of unseen
     /// claims, or `None` if the task is claimed or missing.
-    pub(super) fn free<'a>(&self, id: &Bytes, answer: &'a Answer) -> Option<(&'a KeyValue, u64)> {
+    pub(super) fn parse_unclaimed<'a>(
+        &self,
+        id: &Bytes,
+        answer: &'a Answer,
+    ) -> Option<(&'a KeyValue, u64)> {
         let [claim, task, unseen] = last_reads(answer);
         let task = task.filter(|task| task.key == self.key("task", id) && is_free(task, claim))?;
         // An older count belongs to an earlier task with the same ID.
@@ -143,7 +147,7 @@ impl Queue {
 
     /// Parses the claimed task from the response to [`claim`](Queue::claim). Returns `None` unless
     /// the claim has the lease `own`, as when another worker won the race.
-    pub(super) fn claimed(
+    pub(super) fn parse_claimed(
         &self,
         answer: &Answer,
         own: LeaseId,
@@ -193,21 +197,26 @@ impl Queue {
     pub(super) fn fail(&self, task: &Task, reason: Bytes) -> Txn {
         let changes = match task.attempt < self.max_attempts {
             true => vec![Operation::DeleteRange((&self.key("claim", &task.id)).into())],
-            false => self.bury(&task.id, task.payload.clone(), reason),
+            false => self.dead_letter(&task.id, task.payload.clone(), reason),
         };
         self.end(task, changes)
     }
 
     /// Returns the transaction that dead-letters an unclaimed task, or `None` if the task still has
     /// attempts left.
-    pub(super) fn bury_free(&self, task: &KeyValue, unseen_claims: u64) -> Option<Txn> {
+    pub(super) fn dead_letter_if_exhausted(
+        &self,
+        task: &KeyValue,
+        unseen_claims: u64,
+    ) -> Option<Txn> {
         let reason = "the last attempt ended without a result";
-        let changes = || self.bury(&self.id("task", task), task.value.clone(), reason.into());
+        let changes =
+            || self.dead_letter(&self.id("task", task), task.value.clone(), reason.into());
         (task.version.saturating_sub(unseen_claims) > self.max_attempts)
             .then(|| change(&task.key, task.mod_revision, changes(), Vec::new()))
     }
 
-    fn bury(&self, id: &Bytes, payload: Bytes, reason: Bytes) -> Vec<Operation> {
+    fn dead_letter(&self, id: &Bytes, payload: Bytes, reason: Bytes) -> Vec<Operation> {
         let mut changes = self.remove(id);
         changes.push(Put::new(&self.key("dead", id), payload).into());
         changes.push(Put::new(&self.key("result", id), reason).into());

@@ -112,30 +112,30 @@ impl Search {
         match (take(&mut self.stage), answer) {
             // The batch has changed, so the store sent its head instead of a listing.
             (Stage::List, Some(answer @ Answer::Txn { succeeded: false, .. })) => {
-                self.see(Head::of(answer));
+                self.update_head(Head::of(answer));
                 Next::Ask(self.begin(queue))
             }
-            (Stage::List, Some(answer)) => self.listed(worker, answer),
-            (Stage::Draw, Some(answer)) => self.drawn(queue, Head::of(answer)),
+            (Stage::List, Some(answer)) => self.handle_listing(worker, answer),
+            (Stage::Draw, Some(answer)) => self.handle_ticket(queue, Head::of(answer)),
             (Stage::Pages(ticket), Some(answer)) => {
                 // Cache the IDs with the ticket of the first one, which starts this ticket's page.
                 self.ahead = (entries(answer), ticket - ticket % PAGE);
-                self.entry(ticket).map_or(Next::Missed, |id| self.read(queue, &id))
+                self.cached_id(ticket).map_or(Next::Missed, |id| self.read(queue, &id))
             }
             // The old batch is deleted, so a new one can be stored.
             (Stage::Clear(unclaimed), Some(_)) => {
-                self.see(Head::default());
-                self.share(worker, unclaimed, 0)
+                self.update_head(Head::default());
+                self.store_or_pick(worker, unclaimed, 0)
             }
             (Stage::Store(unclaimed, stored), Some(_)) => {
-                self.share(worker, unclaimed, stored + STORED_AT_ONCE)
+                self.store_or_pick(worker, unclaimed, stored + STORED_AT_ONCE)
             }
             // The chunk exceeds the store's request limit, so try again with half as many IDs.
             (Stage::Store(mut unclaimed, _), None) => {
                 unclaimed.truncate(unclaimed.len() / 2);
-                self.share(worker, unclaimed, 0)
+                self.store_or_pick(worker, unclaimed, 0)
             }
-            (Stage::Read(id), Some(answer)) => self.choose(worker, id, answer),
+            (Stage::Read(id), Some(answer)) => self.claim_or_dead_letter(worker, id, answer),
             // A task that is too large to be dead-lettered must not stop the worker. If the store
             // rejected the request, later listings skip the task.
             (Stage::Bury(id), answer) => {
@@ -154,7 +154,7 @@ impl Search {
         }
     }
 
-    fn listed(&mut self, worker: Worker<'_>, answer: &Answer) -> Next {
+    fn handle_listing(&mut self, worker: Worker<'_>, answer: &Answer) -> Next {
         let mut view = worker.queue.view(answer);
         view.free.retain(|id| !self.oversized.contains(id));
         if view.free.is_empty() && view.more {
@@ -164,7 +164,7 @@ impl Search {
             self.stage = Stage::Clear(view.free);
             return Next::Ask(Batch(worker.queue).clear());
         }
-        self.share(worker, view.free, 0)
+        self.store_or_pick(worker, view.free, 0)
     }
 
     fn is_many(&self, unclaimed: &[Bytes]) -> bool {
@@ -176,7 +176,7 @@ impl Search {
     /// If there are many, stores the next chunk of them as a batch, after the first `stored`, and
     /// finally draws a ticket like any other worker. If there are few, reads the oldest. After a
     /// lost race it picks one by its lease ID instead, so that workers spread out.
-    fn share(&mut self, worker: Worker<'_>, unclaimed: Vec<Bytes>, stored: usize) -> Next {
+    fn store_or_pick(&mut self, worker: Worker<'_>, unclaimed: Vec<Bytes>, stored: usize) -> Next {
         let Worker { queue, lease, beaten } = worker;
         if !self.is_many(&unclaimed) {
             let index = lease.0.checked_rem(unclaimed.len() as u64).filter(|_| beaten).unwrap_or(0);
@@ -191,28 +191,28 @@ impl Search {
         Next::Ask(store)
     }
 
-    fn see(&mut self, head: Head) {
+    fn update_head(&mut self, head: Head) {
         if head.revision != self.head.revision {
             (self.misses, self.ahead) = Default::default();
         }
         (self.head, self.is_spent) = (head, head.tickets >= head.length);
     }
 
-    fn drawn(&mut self, queue: &Queue, head: Head) -> Next {
-        self.see(head);
+    fn handle_ticket(&mut self, queue: &Queue, head: Head) -> Next {
+        self.update_head(head);
         let Some(ticket) = head.tickets.checked_sub(1).filter(|it| *it < head.length) else {
             return Next::Ask(self.begin(queue));
         };
         // The ticket is useless until its task proves to be free.
         self.misses = self.misses.saturating_add(1);
-        if let Some(id) = self.entry(ticket) {
+        if let Some(id) = self.cached_id(ticket) {
             return self.read(queue, &id);
         }
         self.stage = Stage::Pages(ticket);
         Next::Ask(Batch(queue).pages(ticket))
     }
 
-    fn entry(&self, ticket: usize) -> Option<Bytes> {
+    fn cached_id(&self, ticket: usize) -> Option<Bytes> {
         let (ids, first) = &self.ahead;
         ids.get(ticket.checked_sub(*first)?).cloned()
     }
@@ -224,12 +224,14 @@ impl Search {
 
     /// Handles the read of task `id`. If the task is unclaimed, claims it, or dead-letters it if it
     /// has no attempts left.
-    fn choose(&mut self, worker: Worker<'_>, id: Bytes, answer: &Answer) -> Next {
+    fn claim_or_dead_letter(&mut self, worker: Worker<'_>, id: Bytes, answer: &Answer) -> Next {
         let Worker { queue, lease, .. } = worker;
-        let Some((task, unseen_claims)) = queue.free(&id, answer) else { return Next::Missed };
+        let Some((task, unseen_claims)) = queue.parse_unclaimed(&id, answer) else {
+            return Next::Missed;
+        };
         self.misses = 0;
 
-        match queue.bury_free(task, unseen_claims) {
+        match queue.dead_letter_if_exhausted(task, unseen_claims) {
             Some(txn) => {
                 self.stage = Stage::Bury(id);
                 Next::Ask(txn)

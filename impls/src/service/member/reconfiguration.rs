@@ -48,7 +48,7 @@ impl<C: Core, M: Machine> Server<C, M> {
                 Change { id, from, members, is_proposed: false, ticks: 0, heard: [self.me].into() }
             }
         };
-        if let Some(reply) = self.pursue(&mut change, out) {
+        if let Some(reply) = self.poll_change(&mut change, out) {
             self.change = earlier.filter(|earlier| earlier.id != id);
             return out.reply(None, reply);
         }
@@ -62,7 +62,7 @@ impl<C: Core, M: Machine> Server<C, M> {
     #[inline]
     pub(super) fn advance_change(&mut self, out: &mut impl Out<Member<C, M>>) {
         if let Some(mut change) = self.change.take() {
-            match self.pursue(&mut change, out) {
+            match self.poll_change(&mut change, out) {
                 Some(reply) => out.reply(None, reply),
                 None => self.change = Some(change),
             }
@@ -71,7 +71,11 @@ impl<C: Core, M: Machine> Server<C, M> {
 
     /// Proposes the stop entry of `change` once the next voters are ready. Returns the reply if the
     /// change is done or refused, and `None` while it must wait.
-    fn pursue(&mut self, change: &mut Change, out: &mut impl Out<Member<C, M>>) -> Option<Reply> {
+    fn poll_change(
+        &mut self,
+        change: &mut Change,
+        out: &mut impl Out<Member<C, M>>,
+    ) -> Option<Reply> {
         // `change.from` is the number of the configuration that the request wants to replace.
         let (current, is_leader) = (self.number(), self.leading().is_some());
         let removed = &self.state.configuration.removed;
@@ -89,7 +93,7 @@ impl<C: Core, M: Machine> Server<C, M> {
             return None;
         } else if let Some((id, _)) = change.members.iter().find(|(id, _)| removed.contains(id)) {
             Refusal::Removed(id)
-        } else if self.lacking(&change.members, is_ready).is_none() {
+        } else if self.blocking_voter(&change.members, is_ready).is_none() {
             change.is_proposed = true;
             self.propose_stop(change, out);
             return None;
@@ -100,7 +104,7 @@ impl<C: Core, M: Machine> Server<C, M> {
                 let silent_ticks = self.peers.get(&id).map_or(PATIENCE_TICKS, |peer| peer.silence);
                 id == self.me || silent_ticks.min(change.ticks) < PATIENCE_TICKS
             };
-            Refusal::Unreachable(self.lacking(&change.members, may_be_alive)?)
+            Refusal::Unreachable(self.blocking_voter(&change.members, may_be_alive)?)
         };
         Some(Reply::Refused(change.id, refusal))
     }
@@ -108,7 +112,11 @@ impl<C: Core, M: Machine> Server<C, M> {
     /// Returns a voter of `next` that blocks the change because it fails `condition`. Every new
     /// voter must meet the condition, and so must a majority of `next`. Without that majority, the
     /// next configuration could not even undo the change.
-    fn lacking(&self, next: &Membership, condition: impl Fn(NodeId) -> bool) -> Option<NodeId> {
+    fn blocking_voter(
+        &self,
+        next: &Membership,
+        condition: impl Fn(NodeId) -> bool,
+    ) -> Option<NodeId> {
         let failing = || next.voters().filter(|id| !condition(*id));
         let new = failing().find(|id| !self.members().is_voter(*id));
         new.or_else(|| failing().next().filter(|_| !next.has_majority(&condition)))

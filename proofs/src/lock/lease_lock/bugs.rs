@@ -406,7 +406,7 @@ fn waits_behind_any_key() -> Bug {
             "a client waits forever behind an unrelated key that has the lock's prefix and no \
              lease",
         )
-        .source("the search for the oldest contender in Client::look")
+        .source("the search for the oldest contender in Client::try_lock")
         .killed_by([simulated::<SimulatedLock>(code, WAITS_FOR_NOBODY)])
         .note("Only the code has a mutant, because the model has no unrelated keys.")
 }
