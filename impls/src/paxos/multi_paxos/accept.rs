@@ -59,14 +59,17 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let has_voted_in_ballot = ballot == promised && self.server.has_voted();
         if has_voted_in_ballot && accept.snapshot_beyond(self.server.log().last_index()).is_none() {
             self.extend_votes(accept);
-        } else if !self.replace_votes(accept) {
-            self.learn_equal_values(accept);
-            // Respond only to a heartbeat or to the ballot's first proposals, which end at
-            // the slot `opened`. Responses to later proposals would all say the same.
-            if accept.entries.is_empty() || accept.after < accept.opened {
-                self.send(from, Message::Behind(ballot, self.server.decided));
+        } else {
+            let could_vote = self.replace_votes(accept);
+            if !could_vote {
+                self.learn_equal_values(accept);
+                // Respond only to a heartbeat or to the ballot's first proposals, which end at
+                // the slot `opened`. Responses to later proposals would all say the same.
+                if accept.entries.is_empty() || accept.after < accept.opened {
+                    self.send(from, Message::Behind(ballot, self.server.decided));
+                }
+                return;
             }
-            return;
         }
 
         self.learn_up_to(accept.decided);

@@ -109,13 +109,15 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         // An acceptor's first batch in a ballot must reach its last vote or the leader's no-op, and
         // the leader does not know that vote. So after a failed attempt the leader doubles the
         // batch. If each attempt needs a snapshot, it sends all slots up to the no-op at once.
-        let must_reach = match peer.accepted == LogIndex(0)
-            && last_held < last_sent
-            && last_sent < no_op_slot
-        {
-            false => last_held,
-            true if last_held < log.discarded() => no_op_slot,
-            true => LogIndex(last_sent.0.saturating_add(last_sent.0 - last_held.0)).min(no_op_slot),
+        let first_batch_failed =
+            peer.accepted == LogIndex(0) && last_held < last_sent && last_sent < no_op_slot;
+        let must_reach = if !first_batch_failed {
+            last_held
+        } else if last_held < log.discarded() {
+            no_op_slot
+        } else {
+            let failed_slots = last_sent.0 - last_held.0;
+            LogIndex(last_sent.0.saturating_add(failed_slots)).min(no_op_slot)
         };
         self.send_batch(position, last_held, must_reach);
     }
@@ -124,32 +126,27 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// slot `must_reach`. Sends the snapshot instead of slots that the leader has discarded.
     fn send_batch(&mut self, position: usize, last_held: LogIndex, must_reach: LogIndex) {
         let (ballot, log) = (self.server.promised(), self.server.log());
-        let snapshot = log.snapshot().filter(|_| last_held < log.discarded()).cloned();
+        let snapshot = if last_held < log.discarded() { log.snapshot().cloned() } else { None };
         let after = snapshot.as_ref().map_or(last_held, |snapshot| snapshot.last_included_index);
         let missing = log.entries_from(after.next());
+        let commands = || missing.iter().map(|entry| &entry.command);
 
         // Propose each command in this ballot, whichever ballot the leader's own vote has.
-        let fitting_count =
-            Entries::count_within(self.batch_bytes, missing.iter().map(|entry| &entry.command));
+        let fitting_count = Entries::count_within(self.batch_bytes, commands());
         let required_count =
             usize::try_from(must_reach.0.saturating_sub(after.0)).unwrap_or(usize::MAX);
+        let count = fitting_count.max(required_count).max(1);
         let proposal = |entry: &Entry<C>| Entry { term: ballot, command: entry.command.clone() };
-        let entries: Entries<C> =
-            missing.iter().take(fitting_count.max(required_count).max(1)).map(proposal).collect();
+        let entries: Entries<C> = missing.iter().take(count).map(proposal).collect();
 
         // The larger the message, the more heartbeats pass before the leader may retransmit it.
         let is_retransmission = last_held.next() < self.server.peers[position].next;
-        let commands = missing.iter().map(|entry| &entry.command);
+        let packet_bytes = PACKET_BYTES.min(self.batch_bytes);
         let wait_heartbeats = match &snapshot {
-            Some(snapshot) if !Entries::fit(self.batch_bytes, snapshot.state.iter()) => {
-                SNAPSHOT_PATIENCE
-            }
-            None if is_retransmission
-                && Entries::fit(PACKET_BYTES.min(self.batch_bytes), commands) =>
-            {
-                0
-            }
-            _ => PATIENCE,
+            Some(snapshot) if Entries::fit(self.batch_bytes, snapshot.state.iter()) => PATIENCE,
+            Some(_) => SNAPSHOT_PATIENCE,
+            None if is_retransmission && Entries::fit(packet_bytes, commands()) => 0,
+            None => PATIENCE,
         };
 
         // The leader did not propose the slots that were decided before its ballot. The model needs

@@ -150,13 +150,14 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             let votes = promises.iter().filter_map(|votes| votes.get(slot));
             votes.max_by_key(|entry| entry.term)
         };
-        let mut slot = after;
-        let recovered = core::iter::from_fn(|| {
+        // Logs have no gaps, so the first slot without a vote is the end of all reported votes.
+        let mut entries = Vec::new();
+        let mut slot = after.next();
+        while let Some(vote) = highest_vote(slot) {
+            entries.push(Entry { term: ballot, command: vote.command.clone() });
             slot = slot.next();
-            highest_vote(slot).map(|entry| entry.command.clone())
-        });
-        let commands = recovered.chain([C::no_op()]);
-        let entries: Vec<_> = commands.map(|command| Entry { term: ballot, command }).collect();
+        }
+        entries.push(Entry { term: ballot, command: C::no_op() });
         let Some(last_index) = after.forward(entries.len()) else { return };
 
         // The leader votes for its proposals, and sends them while it writes these votes.

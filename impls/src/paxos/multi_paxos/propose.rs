@@ -108,12 +108,14 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Steps down if no majority has responded for an election timeout. Another node may lead by
     /// now.
     pub(super) fn check_quorum(&mut self) {
-        let peers = self.members.ids().iter().zip(&mut self.server.peers);
-        let heard = peers.filter_map(|(id, peer)| {
-            let active = core::mem::replace(&mut peer.active, false);
-            (active || *id == self.me).then_some(())
-        });
-        if self.members.is_majority(heard.count()) {
+        let peers = self.members.ids().iter().zip(&self.server.peers);
+        let active_count = peers.filter(|(id, peer)| peer.active || **id == self.me).count();
+        // Each member must respond again before the next check.
+        for peer in &mut self.server.peers {
+            peer.active = false;
+        }
+
+        if self.members.is_majority(active_count) {
             self.out.arm(Timer::Election);
         } else {
             self.follow(None);

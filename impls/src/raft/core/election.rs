@@ -34,10 +34,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         // The only server of a cluster wins at once. One write then stores its vote and its no-op.
         let has_won = self.has_majority_of_votes();
         let no_op = if has_won { self.append_no_op() } else { Entries::default() };
-        let record = Record { append: no_op.clone(), ..Record::default() };
+        let hard = Some(self.server.hard);
+        let record = Record { hard, append: no_op.clone(), ..Record::default() };
         // Every vote must survive a restart (`raft/forgotten-vote`). Otherwise S0 votes for itself
         // in term 2, restarts, and votes for S1 in the same term.
-        let written = self.write(true, record);
+        let written = self.write(record);
         self.out.arm(Timer::Election);
 
         self.record(|| Step::Timeout { server: me });
@@ -123,19 +124,19 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
         // Ignore a duplicated response. A grant may replace a refusal, but not the reverse.
         let vote = &mut self.server.peers[position].vote;
-        if *vote >= Some(response.vote_granted) {
+        if *vote == Some(true) || *vote == Some(response.vote_granted) {
             return self.out.ignore(Ignored::VoteCounted);
         }
         *vote = Some(response.vote_granted);
-
-        let has_won = self.has_majority_of_votes();
-        let no_op = if has_won { self.append_no_op() } else { Entries::default() };
-        let record = Record { append: no_op.clone(), ..Record::default() };
-        let written = (!no_op.is_empty()).then(|| self.write_behind(record));
-        self.record_receipt(from, message);
-        if has_won {
-            self.become_leader(&no_op, written);
+        if !self.has_majority_of_votes() {
+            return self.record_receipt(from, message);
         }
+
+        let no_op = self.append_no_op();
+        let record = Record { append: no_op.clone(), ..Record::default() };
+        let written = if no_op.is_empty() { None } else { Some(self.write_behind(record)) };
+        self.record_receipt(from, message);
+        self.become_leader(&no_op, written);
     }
 
     fn has_majority_of_votes(&self) -> bool {
@@ -188,7 +189,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.record_entries(no_op, written);
 
         self.out.arm(Timer::Heartbeat);
-        for position in 0..self.server.peers.len() {
+        for position in self.followers() {
             self.send_entries(position, Some(no_op));
         }
     }

@@ -47,10 +47,12 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// other rules.
     pub(super) fn append_entries(&mut self, leader: NodeId, request: AppendEntries<C>) {
         let current_term = self.server.hard.current_term;
-        let last_new = request.prev_log_index.forward(request.entries.len());
-        let Some(last_new) = last_new.filter(|_| has_terms_in_order(&request)) else {
+        let Some(last_new) = request.prev_log_index.forward(request.entries.len()) else {
             return self.out.ignore(Ignored::Malformed);
         };
+        if !has_terms_in_order(&request) {
+            return self.out.ignore(Ignored::Malformed);
+        }
         if request.term < current_term {
             let message = || Message::AppendEntries(request.clone());
             return self.reject(leader, request.prev_log_index, None, message);
@@ -143,12 +145,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         }
         self.server.log.append(new_entries);
 
-        let is_later_term = role_change.later_term;
-        if is_later_term || cut_after.is_some() || !new_entries.is_empty() {
+        if role_change.later_term || cut_after.is_some() || !new_entries.is_empty() {
             // If all entries are new, the write shares them with the message instead of copying.
             let append = if matched == 0 { request.entries.clone() } else { new_entries.into() };
-            let record = Record { append, ..Record::default() };
-            self.write(is_later_term, record);
+            let hard = role_change.later_term.then_some(self.server.hard);
+            self.write(Record { hard, append, ..Record::default() });
         }
         self.record_acceptance(leader, request, role_change, removed, new_entries.len());
 

@@ -1,4 +1,6 @@
 //! Log replication at the leader (section 5.3), with batching, pipelining and fast backtracking.
+//!
+//! A follower has a `position` among the members, an id (`peer`), and a replication `progress`.
 
 use super::Turn;
 use crate::consensus::{Opaque, Request};
@@ -8,7 +10,7 @@ use crate::raft::{
     LogIndex, Message, Node, Peer, Record, Role, Step, Timer,
 };
 
-impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
+impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
     /// Turns a client's request into entries at the end of the leader's log (Figure 2).
     pub(super) fn propose(&mut self, request: Request<C>) {
         let entries = request.entries(self.server.hard.current_term);
@@ -25,9 +27,12 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let record = Record { append: entries.clone(), ..Record::default() };
         let written = self.write_behind(record);
         self.record_entries(&entries, Some(written));
-        match self.count_that_fit(&entries) == entries.len() {
-            true => self.replicate_to_all(&entries),
-            false => self.replicate_to_all(&Entries::default()),
+
+        // If the entries fit into one message, the requests share them instead of copying the log.
+        let is_one_batch = self.count_that_fit(&entries) == entries.len();
+        let cached_tail = is_one_batch.then_some(&entries);
+        for position in self.followers() {
+            self.replicate(position, cached_tail);
         }
     }
 
@@ -38,79 +43,97 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// lost.
     pub(super) fn heartbeat(&mut self) {
         self.out.arm(Timer::Heartbeat);
-        for position in 0..self.server.peers.len() {
-            let idle = self.server.peers[position].in_flight == 0;
-            self.send_entries(position, idle.then_some(&Entries::default()));
+        for position in self.followers() {
+            if self.server.peers[position].in_flight == 0 {
+                let cached_tail = None;
+                self.send_entries(position, cached_tail);
+            } else if self.needs_snapshot(position) {
+                self.probe_snapshot(position);
+            } else {
+                self.send_append_entries(position, Entries::default());
+            }
         }
     }
 
-    /// Sends each follower the entries from its `nextIndex` on, if there are any (Figure 2).
-    /// `cached_tail` is empty, or holds the last entries of the log so that the requests can share them.
-    pub(super) fn replicate_to_all(&mut self, cached_tail: &Entries<C>) {
-        for position in 0..self.server.peers.len() {
-            self.replicate(position, cached_tail);
+    /// Returns the positions of all members except the leader.
+    pub(super) fn followers(&self) -> impl Iterator<Item = usize> + use<'t, C, O> {
+        let me = self.me;
+        let ids = self.config.members.ids();
+        (0..ids.len()).filter(move |&position| ids[position] != me)
+    }
+
+    /// Sends each follower the entries from its `nextIndex` on, if there are any (Figure 2). With
+    /// `eager_commit`, also sends it a new commit index.
+    pub(super) fn replicate_to_all(&mut self) {
+        for position in self.followers() {
+            self.replicate(position, None);
         }
     }
 
-    /// Sends the member at `position` the entries that it lacks, until its window of
-    /// unacknowledged messages is full. With `eager_commit`, also sends it a new commit index.
-    fn replicate(&mut self, position: usize, cached_tail: &Entries<C>) {
+    /// Sends a follower the entries that it lacks, until its window of unacknowledged messages is
+    /// full. With `eager_commit`, also sends it a new commit index.
+    fn replicate(&mut self, position: usize, cached_tail: Option<&Entries<C>>) {
         loop {
-            let (server, config) = (&*self.server, self.config);
-            let progress = &server.peers[position];
-            let lacks = progress.next_index <= server.log.last_index();
-            let uninformed = config.eager_commit && progress.told_commit < server.commit_index;
-            if progress.in_flight >= progress.allowed || !(lacks || uninformed) {
+            let progress = &self.server.peers[position];
+            if progress.in_flight >= progress.allowed {
                 return;
             }
-            if !lacks {
-                return self.send_commit_index(position);
+            if progress.next_index > self.server.log.last_index() {
+                break;
             }
-            if !self.send_entries(position, Some(cached_tail)) {
-                return;
-            }
+            self.send_entries(position, cached_tail);
+        }
+
+        let has_old_commit = self.server.peers[position].told_commit < self.server.commit_index;
+        if self.config.eager_commit && has_old_commit {
+            self.send_commit_index(position);
         }
     }
 
-    /// Sends one request to the member at `position`: its next batch of entries, or no
-    /// entries if `cached_tail` is `None`. If the leader has discarded those entries, asks how much of
-    /// the snapshot the member has instead.
+    /// Sends a follower its next batch of entries, which may be empty. If the leader has discarded
+    /// those entries, asks how much of the snapshot the follower has instead.
     ///
-    /// `cached_tail` may hold the last entries of the log, so that the request can share them. Returns
-    /// false, and sends nothing, if the member is the leader itself.
-    pub(super) fn send_entries(
-        &mut self,
-        position: usize,
-        cached_tail: Option<&Entries<C>>,
-    ) -> bool {
-        let (server, peer) = (self.me, self.config.members.ids()[position]);
-        if peer == server {
-            return false;
+    /// `cached_tail` is a batch that ends the log. It saves a copy, and never changes what is sent.
+    pub(super) fn send_entries(&mut self, position: usize, cached_tail: Option<&Entries<C>>) {
+        if self.needs_snapshot(position) {
+            self.probe_snapshot(position);
+        } else {
+            let entries = self.batch_from(self.server.peers[position].next_index, cached_tail);
+            self.send_append_entries(position, entries);
         }
-        let next = self.server.peers[position].next_index;
-        let prev_log_index = next.previous();
-        if prev_log_index < self.server.log.discarded() {
-            self.send_chunk(position, None);
-            return true;
-        }
-        let entries =
-            cached_tail.map(|cached_tail| self.batch_from(next, cached_tail)).unwrap_or_default();
+    }
+
+    /// Returns whether the leader has discarded the next entry that a follower needs.
+    pub(super) fn needs_snapshot(&self, position: usize) -> bool {
+        self.server.peers[position].next_index.previous() < self.server.log.discarded()
+    }
+
+    /// Sends a follower an AppendEntries request with `entries`, which start at its `nextIndex`.
+    fn send_append_entries(&mut self, position: usize, entries: Entries<C>) {
+        let server = self.me;
+        let peer = self.config.members.ids()[position];
         let count = entries.len();
-        let last = prev_log_index.forward(count).unwrap_or(prev_log_index);
-        let commit_index = self.server.commit_index;
+        let prev_log_index = self.server.peers[position].next_index.previous();
+        let last_sent = prev_log_index.forward(count).unwrap_or(prev_log_index);
+
         let request = self.request_after(prev_log_index, entries);
         self.record(|| Step::AppendEntries { server, peer, entries: count });
         self.send(peer, Message::AppendEntries(request));
+
         let progress = &mut self.server.peers[position];
-        progress.in_flight = progress.in_flight.saturating_add(usize::from(count > 0));
         if self.config.eager_commit {
-            progress.told_commit = progress.told_commit.max(commit_index.min(last));
+            // The follower commits nothing beyond the end of the request.
+            let commit_index = self.server.commit_index.min(last_sent);
+            progress.told_commit = progress.told_commit.max(commit_index);
         }
-        if !progress.is_probing() && count > 0 {
-            progress.next_index = last.next();
-            self.record(|| Step::SetNextIndex { server, peer, next: last.next() });
+        if count > 0 {
+            progress.in_flight = progress.in_flight.saturating_add(1);
+            // When pipelining, the leader assumes that the follower will accept the entries.
+            if !progress.is_probing() {
+                progress.next_index = last_sent.next();
+                self.record(|| Step::SetNextIndex { server, peer, next: last_sent.next() });
+            }
         }
-        true
     }
 
     /// Builds an AppendEntries request for `entries`, which follow the entry at `prev_log_index`.
@@ -124,28 +147,29 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         }
     }
 
-    /// Sends the commit index to the follower at `position`. The leader must already have
-    /// sent that follower its whole log.
+    /// Sends the commit index to a follower. The leader must already have sent it the whole log.
     fn send_commit_index(&mut self, position: usize) {
-        let (server, peer) = (self.me, self.config.members.ids()[position]);
+        let server = self.me;
+        let peer = self.config.members.ids()[position];
         let progress = &mut self.server.peers[position];
         progress.told_commit = self.server.commit_index;
-        let last = progress.next_index.previous();
-        if peer != server {
-            let request = self.request_after(last, Entries::default());
-            self.record(|| Step::AppendEntries { server, peer, entries: 0 });
-            self.send(peer, Message::CommitIndex(request));
-        }
+
+        let prev_log_index = progress.next_index.previous();
+        let request = self.request_after(prev_log_index, Entries::default());
+        self.record(|| Step::AppendEntries { server, peer, entries: 0 });
+        self.send(peer, Message::CommitIndex(request));
     }
 
-    /// Returns one batch of entries, starting at `next`. Reuses `cached_tail` without copying if it is
-    /// exactly that batch.
-    fn batch_from(&self, next: LogIndex, cached_tail: &Entries<C>) -> Entries<C> {
+    /// Returns one batch of entries, starting at `next_index`. Reuses `cached_tail` without copying
+    /// if it is exactly that batch.
+    fn batch_from(&self, next_index: LogIndex, cached_tail: Option<&Entries<C>>) -> Entries<C> {
         let log = &self.server.log;
-        if next.previous().forward(cached_tail.len()) == Some(log.last_index()) {
-            return cached_tail.clone();
+        if let Some(tail) = cached_tail
+            && next_index.previous().forward(tail.len()) == Some(log.last_index())
+        {
+            return tail.clone();
         }
-        let rest = log.entries_from(next);
+        let rest = log.entries_from(next_index);
         rest[..self.count_that_fit(rest)].into()
     }
 
@@ -180,6 +204,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let progress = &self.server.peers[position];
         let old_match_index = progress.match_index;
         let is_rejection = matches!(response.result, AppendResult::Failure { .. });
+        // Update the follower's progress. `model_next_index` serves only to record the steps.
         let model_next_index = match response.result {
             AppendResult::Partial { last_included_index, received } => {
                 let part = (last_included_index, received);
@@ -199,19 +224,16 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             }
         };
         self.server.peers[position].active = true;
-        self.record_append_response(
-            from,
-            response,
-            model_next_index,
-            self.server.peers[position].next_index,
-        );
+        let Peer { next_index, match_index, .. } = self.server.peers[position];
+        self.record_append_response(from, response, model_next_index, next_index);
 
-        if self.advance_commit_index() && self.config.eager_commit {
-            self.replicate_to_all(&Entries::default());
-        } else if is_rejection || self.server.peers[position].match_index > old_match_index {
+        let has_committed = self.advance_commit_index();
+        if has_committed && self.config.eager_commit {
+            self.replicate_to_all();
+        } else if is_rejection || match_index > old_match_index {
             // Send more only if the response changed something. Otherwise each duplicated response
             // would duplicate all later requests.
-            self.replicate(position, &Entries::default());
+            self.replicate(position, None);
         }
     }
 
@@ -230,18 +252,24 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     ///
     /// Returns the value that raft.tla would give `next_index`.
     fn handle_success(&mut self, position: usize, match_index: LogIndex) -> LogIndex {
-        let (progress, window) = (&mut self.server.peers[position], self.config.window);
-        // Only progress frees a slot of the window. Otherwise each duplicated response would cause
-        // another request, and the duplicates would multiply.
+        let progress = &mut self.server.peers[position];
         let has_advanced = match_index > progress.match_index;
-        progress.in_flight = progress.in_flight.saturating_sub(usize::from(has_advanced));
-        // Nothing is in flight: the follower has all entries, or a heartbeat shows their loss.
+
         if match_index.next() >= progress.next_index {
+            // Nothing is in flight: the follower has all entries, or a heartbeat shows their loss.
             progress.in_flight = 0;
+        } else if has_advanced {
+            // Only an advance frees a slot of the window. Otherwise each duplicated response would
+            // cause another request, and the duplicates would multiply.
+            progress.in_flight = progress.in_flight.saturating_sub(1);
         }
-        if progress.allowed < window && (has_advanced || progress.is_probing()) {
+
+        // Widen the window. A window above 1 ends probing.
+        if progress.allowed < self.config.window && (has_advanced || progress.is_probing()) {
             progress.allowed += 1;
         }
+
+        // A delayed response must not lower the indices.
         if match_index < progress.match_index {
             return progress.next_index;
         }
@@ -264,13 +292,18 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let hint = conflict.map(|conflict| self.next_after(conflict));
         let progress = &mut self.server.peers[position];
         let model_next_index = progress.next_index.previous().max(LogIndex(1));
-        let was_pipelining = !progress.is_probing();
+
         let first_unmatched = progress.match_index.next();
-        let retry_from = if was_pipelining { first_unmatched } else { prev_log_index };
-        progress.next_index =
-            hint.map_or(retry_from, |hint| hint.min(prev_log_index)).max(first_unmatched);
-        // The other messages in flight will be rejected as well.
-        (progress.in_flight, progress.allowed) = (0, 1);
+        let retry_from = match hint {
+            Some(hint) => hint.min(prev_log_index),
+            None if progress.is_probing() => prev_log_index,
+            None => first_unmatched,
+        };
+        progress.next_index = retry_from.max(first_unmatched);
+
+        // Go back to probing. The other messages in flight will be rejected as well.
+        progress.in_flight = 0;
+        progress.allowed = 1;
         model_next_index
     }
 

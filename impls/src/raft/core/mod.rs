@@ -10,7 +10,7 @@ mod leader;
 mod snapshot;
 mod steps;
 
-use super::{Config, Entries, Ignored, LogIndex, Message, Node, Record, Role, Server, Term, Timer};
+use super::{Config, Ignored, LogIndex, Message, Node, Record, Role, Server, Term, Timer};
 use crate::consensus::{Opaque, Request};
 use crate::protocol::{NodeId, Out, WriteId};
 
@@ -113,14 +113,12 @@ impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
 
     /// Writes the current term and vote to disk. Later messages wait for this write.
     fn write_hard_state(&mut self) {
-        self.write(true, Record::default());
+        self.write(Record { hard: Some(self.server.hard), ..Record::default() });
     }
 
-    /// Writes `record` to disk, together with the current term and vote if `hard` is true. Later
-    /// messages wait for this write.
-    fn write(&mut self, hard: bool, record: Record<C>) -> WriteId {
-        let hard = hard.then_some(self.server.hard);
-        self.out.write(Record { hard, last_index: self.server.log.last_index(), ..record })
+    /// Writes `record` to disk. Later messages wait for this write.
+    fn write(&mut self, record: Record<C>) -> WriteId {
+        self.out.write(Record { last_index: self.server.log.last_index(), ..record })
     }
 
     /// Writes `record` to disk in the background. Later messages do not wait for this write, so a
@@ -137,10 +135,12 @@ impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
             return self.out.ignore(Ignored::NoNews);
         }
 
-        // With `eager_commit`, the followers learn of a new commit index at once.
-        let is_leader = self.server.role == Role::Leader;
-        if is_leader && self.advance_commit_index() && self.config.eager_commit {
-            self.replicate_to_all(&Entries::default());
+        if self.server.role == Role::Leader {
+            let has_committed = self.advance_commit_index();
+            // With `eager_commit`, the followers learn of a new commit index at once.
+            if has_committed && self.config.eager_commit {
+                self.replicate_to_all();
+            }
         }
     }
 

@@ -29,30 +29,47 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.out.step(written, || Step::TakeSnapshot { server, last });
     }
 
-    /// Sends a snapshot chunk to the follower at `position`, which lacks entries that the
-    /// leader has discarded. The chunk starts after the first `after` commands of the snapshot. If
-    /// `after` is `None`, sends an empty chunk, which asks how much of the snapshot the follower
-    /// has.
-    pub(super) fn send_chunk(&mut self, position: usize, after: Option<usize>) {
-        let (server, peer) = (self.me, self.config.members.ids()[position]);
+    /// Asks the follower at `position` how much of the snapshot it has, by sending an empty chunk.
+    pub(super) fn probe_snapshot(&mut self, position: usize) {
         let Some(snapshot) = self.server.log.snapshot() else { return };
-        let Snapshot { last_included_index, last_included_term, ref state } = **snapshot;
-        let rest = after.and_then(|offset| state.get(offset..));
-        let data = rest.map_or(&[][..], |rest| {
-            &rest[..self.config.count_that_fit(usize::MAX, rest.iter().map(Size::size))]
-        });
-        let done = rest.is_some_and(|rest| rest.len() == data.len());
-        let request = InstallSnapshot {
+        // The last chunk may have been lost, so allow the response to ask for it again.
+        self.server.peers[position].chunk = None;
+        self.send_install_snapshot(position, self.empty_chunk(snapshot));
+    }
+
+    /// Sends the follower at `position` the chunk that starts after the first `offset` commands of
+    /// the snapshot. The chunk has as many commands as fit into `Config::max_bytes`.
+    fn send_chunk(&mut self, position: usize, offset: usize) {
+        let Some(snapshot) = self.server.log.snapshot() else { return };
+        let rest = snapshot.state.get(offset..).unwrap_or_default();
+        let count = self.config.count_that_fit(usize::MAX, rest.iter().map(Size::size));
+        let (data, done) = (rest[..count].into(), count == rest.len());
+        let request = InstallSnapshot { offset, data, done, ..self.empty_chunk(snapshot) };
+
+        self.server.peers[position].chunk = Some(offset);
+        self.send_install_snapshot(position, request);
+    }
+
+    /// Builds a request that names `snapshot`, but holds none of its commands.
+    fn empty_chunk(&self, snapshot: &Snapshot<C>) -> InstallSnapshot<C> {
+        InstallSnapshot {
             term: self.server.hard.current_term,
-            last_included_index,
-            last_included_term,
-            offset: after.unwrap_or_default(),
-            data: data.into(),
-            done,
-        };
-        let to = &mut self.server.peers[position];
-        (to.in_flight, to.allowed, to.chunk) = (1, 1, after);
-        let last = if done { last_included_index } else { LogIndex(0) };
+            last_included_index: snapshot.last_included_index,
+            last_included_term: snapshot.last_included_term,
+            offset: 0,
+            data: [].into(),
+            done: false,
+        }
+    }
+
+    /// Sends `request` to the follower at `position`, and shrinks its window to this one message.
+    fn send_install_snapshot(&mut self, position: usize, request: InstallSnapshot<C>) {
+        let (server, peer) = (self.me, self.config.members.ids()[position]);
+        let progress = &mut self.server.peers[position];
+        (progress.in_flight, progress.allowed) = (1, 1);
+
+        // The model has no chunks. It sees the last as the whole snapshot, and the others as empty.
+        let last = if request.done { request.last_included_index } else { LogIndex(0) };
         self.record(|| Step::InstallSnapshot { server, peer, last });
         self.send(peer, Message::InstallSnapshot(Box::new(request)));
     }
@@ -66,11 +83,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         response: AppendEntriesResponse,
         (last_included_index, received): (LogIndex, usize),
     ) {
-        let (log, progress) = (&self.server.log, &mut self.server.peers[position]);
-        let needs_it = progress.next_index.previous() < log.discarded();
-        let Some(snapshot) = log.snapshot().filter(|_| needs_it) else {
-            return self.out.ignore(Ignored::OldAnswer);
+        let snapshot = match self.server.log.snapshot() {
+            Some(snapshot) if self.needs_snapshot(position) => snapshot,
+            _ => return self.out.ignore(Ignored::OldAnswer),
         };
+        let progress = &mut self.server.peers[position];
 
         // Start again from 0 if the leader has taken a later snapshot in the meantime.
         let is_same_snapshot = snapshot.last_included_index == last_included_index;
@@ -88,7 +105,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             progress.next_index = LogIndex(1);
         }
         self.record_receipt(from, || Message::AppendEntriesResponse(response));
-        self.send_chunk(position, Some(offset));
+        self.send_chunk(position, offset);
     }
 
     /// Handles a snapshot chunk, by rules 1 to 7 of Figure 13. A chunk of an old term gets only a
@@ -121,18 +138,19 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
         let role_change = self.follow(leader, term);
         // An empty chunk that is not the last one only asks how much the follower has.
-        let has_content = done || !request.data.is_empty();
-        let snapshot =
-            (is_next_chunk && has_content).then(|| self.receive_chunk(&request)).flatten();
+        let is_probe = !done && request.data.is_empty();
+        let complete_snapshot =
+            if is_next_chunk && !is_probe { self.receive_chunk(&request) } else { None };
 
         // Install a complete snapshot. One write stores it together with a later term.
-        let compaction = snapshot.map(Compaction::installing);
+        let compaction = complete_snapshot.map(Compaction::installing);
         if let Some(compaction) = &compaction {
             self.server.log.compact(compaction);
             self.server.synced = self.server.synced.min(self.server.log.last_index());
         }
         if role_change.later_term || compaction.is_some() {
-            self.write(role_change.later_term, Record { compaction, ..Record::default() });
+            let hard = role_change.later_term.then_some(self.server.hard);
+            self.write(Record { hard, compaction, ..Record::default() });
         }
         self.record_change(leader, role_change, message);
         self.record_receipt(leader, message);

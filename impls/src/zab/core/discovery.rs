@@ -38,8 +38,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let latest = self.server.learners.iter().filter_map(|learner| learner.last_epoch).max();
         let latest = latest.unwrap_or_default();
         let accepted = latest.next().unwrap_or(latest);
-        let record = self.epochs(Epochs { accepted, ..self.server.epochs() });
-        self.write(record);
+        self.write_epochs(Epochs { accepted, ..self.server.epochs() });
     }
 
     /// f.1.2: a follower accepts the new epoch, and reports its current epoch and last transaction.
@@ -52,8 +51,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
         // A follower that reconnects may have stored this epoch already.
         if epoch > epochs.accepted {
-            let record = self.epochs(Epochs { accepted: epoch, ..epochs });
-            self.write(record);
+            self.write_epochs(Epochs { accepted: epoch, ..epochs });
         }
         self.server.phase = Phase::Synchronization;
         self.record(|| Step::FollowerProcessNEWEPOCH(from));
@@ -82,7 +80,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         if had_quorum {
             // Synchronization has begun, so a late follower gets the history at once.
             self.record(|| Step::LeaderProcessACKEPOCH(from));
-            self.send_history(from, theirs.1);
+            let (_, last_zxid) = theirs;
+            self.send_history(from, last_zxid);
         } else if self.has_quorum(has_acked_epoch) {
             // This follower completes the quorum. All that have waited now get the history.
             self.begin_synchronization();

@@ -15,7 +15,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
 
     /// Becomes a prospective leader, counts itself as its first follower, and invites the others.
     pub(super) fn lead(&mut self) {
-        let ours = self.epoch_and_last_zxid();
+        let (current_epoch, last_zxid) = self.epoch_and_last_zxid();
         (self.server.role, self.server.phase) = (Role::Leading, Phase::Discovery);
         self.server.learners.fill(Learner::default());
 
@@ -25,9 +25,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             self.server.learners[position] = Learner {
                 link: Link::Synchronized,
                 last_epoch: Some(self.server.epochs().accepted),
-                accepted: Some(ours),
+                accepted: Some((current_epoch, last_zxid)),
                 synchronized: true,
-                acked: ours.1.counter,
+                acked: last_zxid.counter,
             };
         }
 

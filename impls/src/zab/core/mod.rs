@@ -90,10 +90,10 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         self.out.write(record)
     }
 
-    /// A change of the epochs alone.
-    fn epochs(&self, epochs: super::Epochs) -> Record<C> {
+    /// Stores `epochs`, in memory and on disk. Later messages wait for this write.
+    fn write_epochs(&mut self, epochs: super::Epochs) {
         let last_index = self.server.history().last_index();
-        Record { hard: Some(epochs), last_index, ..Record::default() }
+        self.write(Record { hard: Some(epochs), last_index, ..Record::default() });
     }
 
     /// Sends a message as soon as all that was written is durable.

@@ -17,8 +17,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// If this write hangs, the driver must break the links, as `service::Member` does.
     pub(super) fn begin_synchronization(&mut self) {
         let accepted = self.server.epochs().accepted;
-        let record = self.epochs(Epochs { accepted, current: accepted });
-        self.write(record);
+        self.write_epochs(Epochs { accepted, current: accepted });
         self.server.phase = Phase::Synchronization;
         self.out.cancel(Timer::Election);
     }
@@ -29,22 +28,25 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// began.
     pub(super) fn send_history(&mut self, to: NodeId, follower_last: Zxid) {
         let history = self.server.history();
-        let mut after = history.last_up_to_term(follower_last.epoch).min(follower_last.counter);
-        let mut snapshot = None;
-        let later = |epoch| epoch > follower_last.epoch;
-        if after < history.discarded() || history.term_at(after).is_some_and(later) {
-            snapshot = history.snapshot().cloned();
-            after = snapshot.as_ref().map_or(after, |snapshot| snapshot.last_included_index);
-        }
-        let epoch = match &snapshot {
-            Some(snapshot) => snapshot.last_included_term,
-            None => history.term_at(after).unwrap_or_default(),
+        let last_common = history.last_up_to_term(follower_last.epoch).min(follower_last.counter);
+
+        // The follower needs the snapshot if the histories part within the discarded transactions.
+        // The search above stops at the last of those, even if its epoch is still too late.
+        let needs_snapshot = last_common < history.discarded()
+            || history.term_at(last_common).is_some_and(|epoch| epoch > follower_last.epoch);
+        let snapshot = if needs_snapshot { history.snapshot().cloned() } else { None };
+        let after = match &snapshot {
+            Some(snapshot) => {
+                Zxid { epoch: snapshot.last_included_term, counter: snapshot.last_included_index }
+            }
+            None => self.zxid(last_common),
         };
+
         let new_leader = NewLeader {
             epoch: self.server.epochs().current,
-            after: Zxid { epoch, counter: after },
+            after,
             snapshot,
-            entries: history.entries_from(after.next()).into(),
+            entries: history.entries_from(after.counter.next()).into(),
         };
         self.send(to, Message::NewLeader(Box::new(new_leader)));
     }
@@ -66,10 +68,11 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             }
             None => history.contains(after.counter, after.epoch),
         };
-        let last_index = after.counter.forward(entries.len());
-        let Some(last_index) =
-            last_index.filter(|_| has_prefix && after.counter >= self.server.committed)
-        else {
+        let cuts_committed = after.counter < self.server.committed;
+        if !has_prefix || cuts_committed {
+            return self.out.ignore(Ignored::Impossible);
+        }
+        let Some(last_index) = after.counter.forward(entries.len()) else {
             return self.out.ignore(Ignored::Impossible);
         };
 
