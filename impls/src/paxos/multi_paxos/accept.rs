@@ -30,11 +30,8 @@ impl<C: Clone> Accept<C> {
 
     /// Returns the request's snapshot, if it has one that ends after `slot`.
     fn snapshot_beyond(&self, slot: LogIndex) -> Option<&Arc<Snapshot<C>>> {
-        self.snapshot
-            .as_ref()?
-            .snapshot
-            .as_ref()
-            .filter(|snapshot| snapshot.last_included_index > slot)
+        let snapshot = self.snapshot.as_ref()?.snapshot.as_ref();
+        snapshot.filter(|snapshot| snapshot.last_included_index > slot)
     }
 }
 
@@ -102,8 +99,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let decided = snapshot.map_or(self.server.decided, |snapshot| snapshot.last_included_index);
         let Some(append) = accept.proposals_after(decided) else { return false };
 
-        // A vote in a higher ballot also promises that ballot.
         self.server.decided = decided;
+        // A vote in a higher ballot also promises that ballot.
         let new_promise = (accept.ballot > self.server.promised()).then_some(accept.ballot);
         let compaction = snapshot.cloned().map(Compaction::installing);
         self.vote(Record { hard: new_promise, append, last_index: last_proposal, compaction });

@@ -35,8 +35,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         }
     }
 
-    /// Returns whether this node is the leader of `ballot`. If so, marks the member at position
-    /// `position` as active. If not, reports the event as ignored.
+    /// Returns whether this node is the leader of `ballot`. If so, marks the member at `position`
+    /// as active. If not, reports the event as ignored.
     fn leads(&mut self, position: usize, ballot: Ballot) -> bool {
         let leads = self.server.role == Role::Leader && ballot == self.server.promised();
         if leads {

@@ -317,11 +317,8 @@ impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
     /// Steps down if no majority has responded for an election timeout. Another server may lead by
     /// now, and clients should go there (dissertation, section 6.2).
     pub(super) fn check_quorum(&mut self) {
-        let (me, ids) = (self.me, self.config.members.ids());
-        let heard = ids
-            .iter()
-            .zip(&self.server.peers)
-            .filter(|(id, progress)| progress.active || **id == me);
+        let members = self.config.members.ids().iter().zip(&self.server.peers);
+        let heard = members.filter(|(id, progress)| progress.active || **id == self.me);
         if self.config.members.is_majority(heard.count()) {
             self.server.peers.iter_mut().for_each(|progress| progress.active = false);
             return self.out.arm(Timer::Lease);

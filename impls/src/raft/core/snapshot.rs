@@ -32,7 +32,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// Asks the follower at `position` how much of the snapshot it has, by sending an empty chunk.
     pub(super) fn probe_snapshot(&mut self, position: usize) {
         let Some(snapshot) = self.server.log.snapshot() else { return };
-        // The last chunk may have been lost, so allow the response to ask for it again.
+        // The previous chunk may have been lost, so allow the response to ask for it again.
         self.server.peers[position].chunk = None;
         self.send_install_snapshot(position, self.empty_chunk(snapshot));
     }

@@ -40,7 +40,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
                 self.new_epoch(from, epoch);
             }
             Message::AckEpoch(epoch, last) if leads => {
-                self.ack_epoch(from, position, (epoch, last))
+                self.ack_epoch(from, position, (epoch, last));
             }
             Message::NewLeader(new) if follows && phase == Phase::Synchronization => {
                 self.new_leader(from, *new);

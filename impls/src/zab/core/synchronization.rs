@@ -30,8 +30,8 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         let history = self.server.history();
         let last_common = history.last_up_to_term(follower_last.epoch).min(follower_last.counter);
 
-        // The follower needs the snapshot if the histories part within the discarded transactions.
-        // The search above stops at the last of those, even if its epoch is still too late.
+        // The follower needs the snapshot if the histories diverge before the last discarded
+        // transaction. `last_up_to_term` cannot go back beyond that one, so check its epoch too.
         let needs_snapshot = last_common < history.discarded()
             || history.term_at(last_common).is_some_and(|epoch| epoch > follower_last.epoch);
         let snapshot = if needs_snapshot { history.snapshot().cloned() } else { None };
