@@ -1,10 +1,10 @@
 //! The hash ring beside the crates that a user would pick instead, in one run.
 //!
 //! `hash_ring/look-up/n`: one look-up of a key of 16 bytes among `n` nodes, with 100 virtual nodes
-//! each where a ring has them (160 points in ketama). `hash_ring/build/n`: the ring of `n` names;
-//! `hash_ring/add/n` and `hash_ring/remove/n`: one node more, and one less. `sorted-vec` is the
-//! obvious code: sorted points and a binary search, with xxh3. The memory of each ring and the keys
-//! that moved needlessly are printed before the times.
+//! each. `hash_ring/build/n`: the ring of `n` names; `hash_ring/add/n` and `hash_ring/remove/n`:
+//! one node more, and one less. `sorted-vec` is the obvious code: sorted points and a binary
+//! search, with xxh3. The memory of each ring and the keys that moved needlessly are printed before
+//! the times.
 
 mod rings;
 
@@ -14,9 +14,7 @@ use bisim_benches::allocations::{Counting, counted};
 use bisim_benches::few_samples;
 use criterion::{BatchSize, Criterion, criterion_group, criterion_main};
 
-use rings::{
-    Anchor, ConsistentHashRing, Hashring, Jump, Ketama, Ours, Rendezvous, Ring, SortedVec,
-};
+use rings::{ConsistentHashRing, Hashring, Ours, Ring, SortedVec};
 
 #[global_allocator]
 static ALLOCATOR: Counting = Counting;
@@ -103,23 +101,14 @@ fn all(criterion: &mut Criterion) {
     facts::<SortedVec>();
     facts::<Hashring>();
     facts::<ConsistentHashRing>();
-    facts::<Ketama>();
-    facts::<Rendezvous>();
-    facts::<Jump>();
-    facts::<Anchor>();
     for nodes in NODES {
         look_up::<Ours>(criterion, nodes);
         look_up::<SortedVec>(criterion, nodes);
         look_up::<Hashring>(criterion, nodes);
         look_up::<ConsistentHashRing>(criterion, nodes);
-        look_up::<Ketama>(criterion, nodes);
-        look_up::<Rendezvous>(criterion, nodes);
-        look_up::<Jump>(criterion, nodes);
-        look_up::<Anchor>(criterion, nodes);
         changes::<Ours>(criterion, nodes);
         changes::<SortedVec>(criterion, nodes);
         changes::<Hashring>(criterion, nodes);
-        changes::<Ketama>(criterion, nodes);
     }
 }
 

@@ -6,7 +6,7 @@ mod peers;
 use bisim::hash_ring::HashRing;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-pub(crate) use peers::{Anchor, ConsistentHashRing, Hashring, Jump, Ketama, Rendezvous};
+pub(crate) use peers::{ConsistentHashRing, Hashring};
 
 /// The virtual nodes of a node.
 const VIRTUAL_NODES: u64 = 100;
@@ -32,7 +32,7 @@ pub(crate) trait Ring: Sized {
     /// One node more.
     fn add(&mut self, name: &str);
 
-    /// One node less; where it must be the last one, the last.
+    /// One node less.
     fn remove(&mut self, name: &str);
 }
 
