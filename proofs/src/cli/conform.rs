@@ -28,7 +28,9 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
     let chosen: &'static [Target] = select(&args.targets, Folders::Always)?.leak();
     applies(args, chosen)?;
     name_skipped(args, chosen);
-    annotations::enable();
+    if !args.json && !args.verbose {
+        annotations::enable();
+    }
     let options = ConformOptions {
         exhaustive: args.exhaustive,
         weaken: args.weaken,

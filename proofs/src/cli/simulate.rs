@@ -54,7 +54,9 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
     if args.json {
         print_json(args, &simulation, &summary, took);
     } else if impossible.is_none() {
-        print(args, simulate, &simulation, &summary, took);
+        let states =
+            summary.failed.as_ref().map(|it| it.last_states(simulate, &simulation, interrupt));
+        print(args, &simulation, &summary, &states.unwrap_or_default(), took);
     }
     if let Some(path) = &args.html {
         let seed = summary.failed.as_ref().map_or(first, |failed| failed.seed);
@@ -110,9 +112,9 @@ fn factor(summary: &Summary, took: f64) -> f64 {
 
 fn print(
     args: &SimulateArgs,
-    simulate: Simulate,
     simulation: &Simulation,
     summary: &Summary,
+    last_states: &[String],
     took: f64,
 ) {
     let Simulation { first, nodes, .. } = simulation;
@@ -148,7 +150,7 @@ fn print(
     match &summary.failed {
         Some(failed) => {
             print!("{}", failed.counterexample());
-            failed.last_states(simulate, simulation).iter().for_each(|line| println!("  {line}"));
+            last_states.iter().for_each(|line| println!("  {line}"));
             println!("✗ {}: seed {}: {}", args.protocol, failed.seed, failed.why);
             let healed = args.healed.to_possible_value().expect("each has a name");
             println!(

@@ -69,14 +69,22 @@ impl Failed {
     }
 
     /// Describes the last state of each node after a stall, for which it runs the seed of the
-    /// simulation `of` again. Returns nothing for any other failure.
+    /// simulation `of` again. Returns nothing for any other failure, or after an interrupt.
     #[doc(hidden)]
-    pub fn last_states(&self, simulate: Simulate, of: &Simulation) -> Vec<String> {
+    pub fn last_states(
+        &self,
+        simulate: Simulate,
+        of: &Simulation,
+        interrupt: &AtomicBool,
+    ) -> Vec<String> {
         if !self.is_stall() {
             return Vec::new();
         }
         let again = Simulation { first: self.seed, lines: 1, ..*of };
-        let (_, timeline) = Timeline::record(simulate, &again, &AtomicBool::new(false));
+        let (summary, timeline) = Timeline::record(simulate, &again, interrupt);
+        if summary.interrupted {
+            return Vec::new();
+        }
         let describe = |(id, Sketch { role, term, decided, .. }): (usize, &Sketch)| {
             let mut text = format!("node {id} at the end: {role}");
             text.extend(term.map(|term| format!(", term or ballot {}", term.0)));

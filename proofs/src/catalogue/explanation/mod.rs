@@ -21,7 +21,8 @@ use source::SourceLine;
 
 /// The words after which a check lists the actions that the model would allow instead.
 const ALTERNATIVES: [&str; 2] = ["; the model allows ", "; these are: "];
-/// The length above which such a list would bury the reason.
+/// The length above which such a list would bury the reason. A short one often has the action that
+/// the code has omitted.
 const LONGEST_LIST_BYTES: usize = 160;
 
 /// A failure as it is printed.
@@ -42,11 +43,16 @@ impl Explanation {
         let why = source::with_plain_locations(why);
         let mut lines = why.lines().map(str::trim).filter(|line| !line.is_empty()).map(escaped);
         let mut headline = lines.next().unwrap_or_default();
-        if let Some(start) = ALTERNATIVES.iter().find_map(|words| headline.find(words)) {
-            headline.truncate(start);
+        let mut details: Vec<_> = lines.collect();
+        if let Some((reason, allowed)) = ALTERNATIVES.iter().find_map(|it| headline.split_once(it))
+        {
+            if allowed.len() <= LONGEST_LIST_BYTES {
+                details.push(format!("the model allows {allowed}"));
+            }
+            headline = reason.to_owned();
         }
         let suspects = why.split("panicked at ").skip(1).filter_map(SourceLine::parse).collect();
-        Self { headline, details: lines.collect(), suspects, run: None }
+        Self { headline, details, suspects, run: None }
     }
 
     /// Explains a failure of the named target, to which `trace` leads. Its last step gets `mark`.
@@ -63,10 +69,6 @@ impl Explanation {
             }
             (None, Some(run)) => {
                 explanation.locate(target, &run);
-                // Threads have few actions, among which is often the one that the code has omitted.
-                let allowed = why.lines().find_map(|line| line.split_once(ALTERNATIVES[1]));
-                let allowed = allowed.filter(|(_, actions)| actions.len() <= LONGEST_LIST_BYTES);
-                explanation.details.extend(allowed.map(|(_, it)| format!("the model allows {it}")));
                 Some(threads::run(target, &run, mark))
             }
             (None, None) => None,

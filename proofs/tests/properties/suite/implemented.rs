@@ -131,11 +131,12 @@ pub(super) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
     let seeds = u64::from(seeds - 1).min(u64::MAX - first) + 1;
     let simulation =
         Simulation { lines: usize::MAX, ..Simulation::of(first, seeds, Simulation::NODES) };
-    let summary = simulate(&simulation, &AtomicBool::new(false));
+    let never = AtomicBool::new(false);
+    let summary = simulate(&simulation, &never);
     match summary.failed {
         Some(failed) => {
             let failure =
-                Failure::of_simulation(&failed, failed.last_states(simulate, &simulation));
+                Failure::of_simulation(&failed, failed.last_states(simulate, &simulation, &never));
             Err(failure.with_variables(variables(failed.seed, 1)))
         }
         None if summary.runs < seeds => {

@@ -127,10 +127,10 @@ fn nodes_that_never_elect_are_found() {
         });
         simulate::<SimulatedRaft>(plan, Some(mute), stop)
     };
-    let plan = Simulation::of(0, 1, 3);
-    let failed = muted(&plan, &AtomicBool::new(false)).failed.expect("nobody is served");
+    let (plan, never) = (Simulation::of(0, 1, 3), AtomicBool::new(false));
+    let failed = muted(&plan, &never).failed.expect("nobody is served");
     assert!(failed.why.contains("no progress"), "{}", failed.why);
-    let states = failed.last_states(muted, &plan).join("\n");
+    let states = failed.last_states(muted, &plan, &never).join("\n");
     assert!(states.matches("follower").count() >= 2 && !states.contains("leader"), "{states}");
 }
 

@@ -15,6 +15,8 @@ use super::{Failure, Test};
 
 /// The most rules that a failure shows.
 const MOST: usize = 4;
+/// The beginnings of the lines that name actions which are not at fault.
+const CONTEXT: [&str; 2] = ["the scenario is", "the model allows"];
 
 /// The keys of a `rules.toml` that are needed here.
 #[derive(Default, Deserialize)]
@@ -131,7 +133,8 @@ impl Rule {
         let has_survived =
             self.bugs.iter().any(|slug| failure.what.split(' ').next() == Some(slug));
         let reported = Explanation::of_text(&failure.reported);
-        let details = reported.details.iter().filter(|line| !line.starts_with("the scenario is"));
+        let details =
+            reported.details.iter().filter(|line| !CONTEXT.iter().any(|it| line.starts_with(it)));
         // The values that differ may be messages, which have names too. The step comes before them.
         let (step, values) =
             reported.headline.split_once(", but ").unwrap_or((&reported.headline, ""));
