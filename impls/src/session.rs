@@ -125,8 +125,8 @@ impl<O> Sessions<O> {
         self.last.len() == 0
     }
 
-    /// Lets a command have its effect, unless it has had it before. Returns the answer, or `None`
-    /// if the client has had it, or its session has expired.
+    /// Runs `effect` unless the command has run before, and returns the command's output. Returns
+    /// `None` instead if the client has already received that output, or its session has expired.
     #[inline]
     pub fn once(
         &mut self,
@@ -139,7 +139,8 @@ impl<O> Sessions<O> {
         }
 
         // `latest` is the pair of the client's greatest sequence number and that command's output.
-        // `Err` means that the client has no session: it has expired, or the client is new.
+        // `Err` means that the client has no session. `expired` is the greatest client ID whose
+        // session was forgotten, so only a client above it is certain to be new.
         let latest = match self.last.entry(client) {
             Ok(latest) => latest,
             Err(_) if Some(client) <= self.expired => return None,

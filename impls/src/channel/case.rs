@@ -96,13 +96,14 @@ impl<T, R, F: FnOnce(Result<T, Closed>) -> R> Case<R> for Receive<'_, T, F> {
             self.seat = Some(state.receivers.join(Caller::Select(Arc::clone(call), case), None));
             state.note(Step::WaitToReceive { timed });
         } else if call.give_up() {
-            // The channel is ready. By giving up its wait, this thread has claimed the call, so no
-            // other thread can complete one of the cases that are already in queues.
+            // The channel is ready, and `give_up` has won the call for this case: no other thread
+            // can complete it now. `done` is false if the sender was a select that chose another
+            // case.
             return Joined::Ready { done: self.recv(state) };
         }
 
-        // Either this case is in the queue, or `give_up` failed because another thread has
-        // completed an earlier case. Then the caller's wait returns that case at once.
+        // If the channel was not ready, this case is now in its queue. If `give_up` failed, another
+        // thread has completed an earlier case, which the caller's wait returns at once.
         Joined::Waits
     }
 

@@ -99,8 +99,8 @@ impl Client {
         self.seen.last.filter(|last| last.number >= add.number)
     }
 
-    /// Replies if the current add has been applied, and otherwise sends it to the store. The
-    /// request depends only on the last response, so a retry is identical to the first attempt.
+    /// Replies if the current add has been applied, and otherwise sends it to the store. A retry is
+    /// identical to the previous attempt as long as `seen` has not changed.
     fn reply_or_send<O: Out<Client>>(&mut self, out: &mut O) {
         let Some(add) = self.adding else { return };
         if let Some(applied) = self.outcome(add) {

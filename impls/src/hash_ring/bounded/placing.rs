@@ -97,8 +97,9 @@ where
         }
     }
 
-    /// Walks clockwise to the next node that takes a key, extends the key's path to that node, and
-    /// returns it. The full nodes on the way record that the key has passed them.
+    /// Walks clockwise to the next node that takes a key, extends the key's path to it, and returns
+    /// that node. Even a full node takes the key if it holds a later one, which the caller then
+    /// displaces. The nodes that refuse the key record that it has passed them.
     ///
     /// As in the paper, a key is a *ball*, and `bins[node]` is the *bin* that holds a node's keys.
     fn search(&mut self, ball: &Ball<K>) -> Option<u32> {

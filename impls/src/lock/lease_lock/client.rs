@@ -221,9 +221,10 @@ impl Client {
             (Timer::Renew, Phase::Waiting(lease) | Phase::Holding(lease, _)) => {
                 self.session.renew(lease, out);
             }
-            // It is probably the client's turn, and a read is cheaper than a transaction.
+            // The client has already put its key into the queue, so a read can show whether it is
+            // its turn. A read is cheaper than the transaction of `enter`.
             (Timer::Look, Phase::Waiting(_)) => self.session.ask(self.oldest(1).into(), out),
-            // The guard does the work: `retry` resends the requests in flight, if there are any.
+            // The match guard resends the requests in flight. It is false if there are none.
             (Timer::Retry, _) if self.session.retry(out) => {}
             _ => out.ignore(Ignored::NothingToDo),
         }

@@ -64,12 +64,13 @@ pub enum Outcome {
 
 /// Reads the outcome of a [`fenced`] transaction from the store's response.
 pub fn outcome(txn: &Txn, response: &Response) -> Outcome {
-    // The outer transaction succeeds if the fence exists and is below this write.
+    // The outer transaction succeeds if the fence exists and is below this write, and the `also`
+    // comparisons of `fenced` hold.
     let Answer::Txn { succeeded: false, answers } = &response.answer else {
         return Outcome::Accepted;
     };
 
-    // Otherwise the store ran the nested transaction, which succeeds if there is no fence yet.
+    // Otherwise the store ran the nested one, which succeeds if there is no fence and `also` holds.
     match &answers[..] {
         [Answer::Txn { succeeded: true, .. }] => Outcome::Accepted,
         // Both failed, and the nested one read the fence. If the fence has the value that `txn`

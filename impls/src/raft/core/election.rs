@@ -110,6 +110,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     ) {
         let message = || Message::RequestVoteResponse(response);
         if self.enter_later_term(response.term) {
+            // The server is now a follower. Persist the later term, and discard the response.
             return self.leave_term(from, message);
         }
         // Without this check (`raft/stale-vote`): S1 votes for S0 in term 2, and the response is
@@ -132,6 +133,7 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
             return self.record_receipt(from, message);
         }
 
+        // The candidate has won. If `Config::no_op` is off, `no_op` is empty and needs no write.
         let no_op = self.append_no_op();
         let record = Record { append: no_op.clone(), ..Record::default() };
         let written = if no_op.is_empty() { None } else { Some(self.write_behind(record)) };

@@ -62,8 +62,8 @@ impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
         (0..ids.len()).filter(move |&position| ids[position] != me)
     }
 
-    /// Sends each follower the entries from its `nextIndex` on, if there are any (Figure 2). With
-    /// `eager_commit`, also sends it a new commit index.
+    /// Sends each follower the entries from its `nextIndex` on (Figure 2), as far as its window
+    /// allows. With `eager_commit`, also sends it a new commit index.
     pub(super) fn replicate_to_all(&mut self) {
         for position in self.followers() {
             self.replicate(position, None);
@@ -256,7 +256,7 @@ impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
         let has_advanced = match_index > progress.match_index;
 
         if match_index.next() >= progress.next_index {
-            // Nothing is in flight: the follower has all entries, or a heartbeat shows their loss.
+            // Nothing is in flight: all sent entries have arrived, or a heartbeat shows their loss.
             progress.in_flight = 0;
         } else if has_advanced {
             // Only an advance frees a slot of the window. Otherwise each duplicated response would
@@ -301,7 +301,7 @@ impl<'t, C: Opaque, O: Out<Node<C>>> Turn<'t, C, O> {
         };
         progress.next_index = retry_from.max(first_unmatched);
 
-        // Go back to probing. The other messages in flight will be rejected as well.
+        // Go back to probing, and stop counting the other messages in flight.
         progress.in_flight = 0;
         progress.allowed = 1;
         model_next_index

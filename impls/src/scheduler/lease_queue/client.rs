@@ -294,7 +294,7 @@ impl Client {
             Timer::Lease(_) if self.has_lease() => self.lose(out),
             Timer::Renew if self.has_lease() => self.session.renew(self.lease, out),
             Timer::Look if can_search => self.begin_search(out),
-            // The guard does the work: `retry` resends the requests in flight, if there are any.
+            // The match guard resends the requests in flight. It is false if there are none.
             Timer::Retry if self.session.retry(out) => {}
             _ => out.ignore(Ignored::NothingToDo),
         }

@@ -106,7 +106,8 @@ impl Search {
     }
 
     /// Handles the response to the request in flight, and returns the next action. `answer` is
-    /// `None` if the store rejected the request.
+    /// `None` if the store rejected the request. A *batch* is a list of task IDs that the workers
+    /// share in the store. The worker that draws *ticket* `n` tries the task in entry `n`.
     pub(super) fn answer(&mut self, worker: Worker<'_>, answer: Option<&Answer>) -> Next {
         let queue = worker.queue;
         match (take(&mut self.stage), answer) {
@@ -118,7 +119,7 @@ impl Search {
             (Stage::List, Some(answer)) => self.handle_listing(worker, answer),
             (Stage::Draw, Some(answer)) => self.handle_ticket(queue, Head::of(answer)),
             (Stage::Pages(ticket), Some(answer)) => {
-                // Cache the IDs with the ticket of the first one, which starts this ticket's page.
+                // Cache the IDs that were read. They begin at the start of this ticket's page.
                 self.ahead = (entries(answer), ticket - ticket % PAGE);
                 self.cached_id(ticket).map_or(Next::Missed, |id| self.read(queue, &id))
             }
@@ -130,7 +131,7 @@ impl Search {
             (Stage::Store(unclaimed, stored), Some(_)) => {
                 self.store_or_pick(worker, unclaimed, stored + STORED_AT_ONCE)
             }
-            // The chunk exceeds the store's request limit, so try again with half as many IDs.
+            // The chunk may be too large. Halve the whole batch, and start again from entry 0.
             (Stage::Store(mut unclaimed, _), None) => {
                 unclaimed.truncate(unclaimed.len() / 2);
                 self.store_or_pick(worker, unclaimed, 0)

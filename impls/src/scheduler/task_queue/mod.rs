@@ -245,10 +245,11 @@ impl TaskQueue {
 
         if how == Shutdown::Cancel {
             let _cancelling = self.cancelling.enter();
-            // Report all cancellations first: the destructor of one task may join a later one.
+            // Keep only `job.task`. Dropping `job.run` reports the cancellation to the handle. All
+            // reports come first, because the destructor of one task may join a later one.
             let tasks: Vec<_> = self.receiver.take_remaining().map(|job| job.task).collect();
-            // `names` holds the IDs of the threads that a shutdown waits for. List this thread
-            // there while it drops the tasks, because a destructor may call `shutdown` again.
+            // `names` holds the IDs of the threads in which `shutdown` must not wait. List this
+            // thread there while it drops the tasks, because a destructor may call `shutdown`.
             as_runner(&self.names, || tasks.iter().for_each(|task| task.cancel()));
         }
 
@@ -260,7 +261,8 @@ impl TaskQueue {
         // A concurrent shutdown holds this lock until the executors have ended.
         let mut executors = self.executors.lock();
         executors.drain(..).for_each(Thread::join);
-        // The executors have found the queue empty, so every call that has taken a task is counted.
+        // Wait for other `shutdown` calls to drop their cancelled tasks. Each enters `cancelling`
+        // before it takes any, and the queue is empty by now, so this wait misses none.
         self.cancelling.wait();
     }
 }

@@ -101,23 +101,25 @@ impl<C: Core, M: Machine> Server<C, M> {
             .or(self.election.expected.map(|(id, _)| id))
     }
 
-    /// Passes a timeout to the consensus core. An election timeout starts a pre-vote instead, if
-    /// the core needs the member to run one.
+    /// Passes a timeout to the consensus core, with two exceptions for an election timeout. It
+    /// starts a pre-vote if the core needs the member to run one. Otherwise it only rearms the
+    /// timer if the campaign in progress gets more time.
     pub(super) fn timeout(&mut self, timeout: Timeout, out: &mut impl Out<Member<C, M>>) {
         if timeout == Timeout::Election && self.core.as_ref().is_some_and(C::needs_pre_vote) {
-            // Start a pre-vote. With `waited` at its limit, the old leader counts as silent
-            // although the timer is rearmed. The empty list of grants opens the count.
+            // Start a pre-vote, with no grants yet. Setting `waited` to its limit makes
+            // `heard_leader` treat the old leader as silent, although the timer is rearmed.
             (self.election.waited, self.election.granted) =
                 (Some(ELECTION_TICKS), Some(Vec::new()));
             out.arm(Timer::Core(timeout));
             self.send_to_voters(&Body::PreVote(self.number()), out);
             self.count_pre_vote(self.me, out);
         } else if timeout == Timeout::Election && self.extend_candidacy() {
-            // The campaign in progress gets more time, so the core does not see this timeout.
+            // An earlier campaign ended in a resignation, so this one gets more time.
             out.arm(Timer::Core(timeout));
         } else if let Some((timer, _)) = C::timers().find(|(_, purpose)| *purpose == timeout) {
             self.give_core(Event::Fired(timer), out);
             if timeout == Timeout::Heartbeat {
+                // A prospective Zab leader resigns if it has waited too long for its own disk.
                 self.review_candidacy(out);
             }
         }

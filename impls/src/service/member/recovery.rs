@@ -35,7 +35,8 @@ impl<C: Core, M: Machine> Server<C, M> {
         out.arm(Timer::Tick);
     }
 
-    /// Rebuilds the state, and returns the durable state of its configuration's core.
+    /// Rebuilds the replicated state, `self.state`, from the journal. Returns what the consensus
+    /// core of the last configuration had persisted.
     fn replay(&mut self, records: &[Record<C::Hard>]) -> Result<C::Durable, Fault> {
         if records.windows(2).any(|pair| pair[0].serial.checked_add(1) != Some(pair[1].serial)) {
             return Err(Fault::DamagedJournal);
@@ -46,6 +47,8 @@ impl<C: Core, M: Machine> Server<C, M> {
             // Reapply the entries that the member had applied when it wrote this record. They come
             // from the core's log as it was before the record.
             while self.state.index < record.decided {
+                // The next entry is `index + 1`, and the core's log counts from `base`. A stop
+                // entry begins a new configuration, so `replay_entry` then resets `core`.
                 let entry = core.log.get(LogIndex(self.state.index + 1 - self.state.base));
                 self.replay_entry(entry.ok_or(Fault::DamagedJournal)?.command.clone(), &mut core);
             }

@@ -19,8 +19,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
         (self.server.role, self.server.phase) = (Role::Leading, Phase::Discovery);
         self.server.learners.fill(Learner::default());
 
-        // Fill in what the leader would report as a follower: `last_epoch` in CEPOCH, `accepted` in
-        // ACKEPOCH, and `acked` in ACKLD.
+        // The leader counts itself in the quorums for CEPOCH, ACKEPOCH and ACKLD. The field
+        // `last_epoch` holds its CEPOCH, which reports the accepted epoch (f.p). The field
+        // `accepted` holds its ACKEPOCH, which reports the current epoch (f.a) and the last zxid.
         if let Some(position) = self.members.place(self.me) {
             self.server.learners[position] = Learner {
                 link: Link::Synchronized,
