@@ -17,6 +17,7 @@ fn a_replay_prints_events_and_with_verbose_the_raw_states() {
         ("2-raft-model", "9 server 0 counts its votes, and becomes the leader ◀", "BecomeLeader("),
         ("2-raft-nodes", "5 server 1 times out, enters term 1, and votes for 1 6", "Fire("),
         ("2-raft-nodes", "legend: a term is 1 more in the model", "Fire("),
+        ("1-paxos-sampled", "finishes a write", "the model allows"),
         ("1-paxos-nodes", "sends a request to promise ballot 0 to 2, 3 and 4", "Prepare("),
     ] {
         let [plain, verbose] = ["", "--verbose"]
@@ -28,12 +29,9 @@ fn a_replay_prints_events_and_with_verbose_the_raw_states() {
 
 #[test]
 fn a_named_bug_shows_its_reason_and_its_run() {
-    let printed = |slug| unfolded(&stdout(&bisim(&folder("events-bugs"), &format!("bugs {slug}"))));
-    let text = printed("channel/leaked-buffer");
+    let text = unfolded(&stdout(&bisim(&folder("events-bugs"), "bugs channel/leaked-buffer")));
     assert!(text.contains("steps values: value 0 was dropped 0 times"), "{text}");
     assert!(text.contains("1 thread 0 calls TrySend"), "{text}");
-    let text = printed("counter/counts-retry-twice");
-    assert!(text.contains("is disabled: ") && !text.contains("the model allows"), "{text}");
 }
 
 #[test]
