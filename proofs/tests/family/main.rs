@@ -26,7 +26,7 @@ mod shared;
 #[path = "../../src/cli"]
 mod cli {
     mod baseline;
-    pub use baseline::{Baseline, change as baseline_change};
+    pub use baseline::{Baseline, Known};
 }
 
 #[cfg(feature = "counter")]

@@ -35,7 +35,8 @@ pub(super) fn find_every_bug(target: &Target) -> Checked {
         return Ok(Completion::Completed);
     }
     let missed = missed.join(", ");
-    Err(format!("no default check finds {missed}: add bounds that do to DefaultChecks").into())
+    let path = "proofs/src/catalogue/default_checks.rs";
+    Err(format!("no default check finds {missed}: add bounds that do to {path}").into())
 }
 
 /// Describes a default check in which the mutant fails a property.

@@ -3,11 +3,11 @@
 use std::collections::HashSet;
 
 use bisim_models::common::{Params, Preset};
-use bisim_models::scope::Scope;
+use bisim_models::scope::{Method, Scope};
 use bisim_proofs::checker::{
-    Engine, Options, PropertyVerdict, Untyped, UntypedAction, UntypedModel,
+    Engine, Options, PropertyVerdict, Untyped, UntypedAction, UntypedModel, Verdict,
 };
-use bisim_proofs::cli::{Baseline, baseline_change};
+use bisim_proofs::cli::{Baseline, Known};
 use bisim_proofs::evidence::{CheckReport, Target};
 use bisim_proofs::targets::{DefaultChecks, scoped};
 use libtest_mimic::Completion;
@@ -28,7 +28,7 @@ pub(super) fn quick(target: &Target) -> Checked {
         (outcome.distinct, outcome.generated, outcome.depth, outcome.actions.clone())
     };
     let is_same = figures(&one) == figures(&two);
-    is_the_baseline(Preset::Quick, two)?;
+    is_the_baseline(target, Preset::Quick.name(), &two)?;
     if !is_same || one.outcome.cut.is_some() {
         return Err(format!(
             "the searches with one and with two workers have different counts:\n{}",
@@ -54,6 +54,19 @@ pub(super) fn quick(target: &Target) -> Checked {
     offers_every_enabled_action(target)
 }
 
+/// The standard preset has the counts of its baseline. A scope that lacks its baseline is searched
+/// too, so that the failure has the lines to record.
+pub(super) fn long(target: &Target) -> Checked {
+    at_preset(target, Preset::Standard)?;
+    let baseline = Baseline::read(target.name())?.unwrap_or_default();
+    for scope in scoped(target).into_iter().flat_map(|model| model.scopes) {
+        if scope.method == Method::Search && baseline.named(scope.name).is_none() {
+            in_scope(target, scope)?;
+        }
+    }
+    Ok(Completion::Completed)
+}
+
 /// The search of a scope reaches the scope's situations, and matches its baseline.
 fn in_scope(target: &Target, scope: &Scope) -> Result<(), Failure> {
     let model = scoped(target).expect("the target has a scope");
@@ -66,39 +79,60 @@ fn in_scope(target: &Target, scope: &Scope) -> Result<(), Failure> {
         scope.reaches.contains(&situation.info.name)
             && situation.verdict != PropertyVerdict::Reached
     });
-    let baseline = Baseline::read(model.name)?.unwrap_or_default();
-    let known = baseline.named(scope.name).map(|known| (known.distinct, known.depth));
-    let why = match missed {
-        _ if !report.holds_within_boundary() => report.verdict.to_string(),
-        Some(situation) => format!("\"{}\" is never reached", situation.info.name),
-        None if known == Some((report.outcome.distinct, report.outcome.depth)) => return Ok(()),
-        None => "the state count or the search depth differs from the baseline".to_owned(),
-    };
-    let why = format!("in the scope {} of {}: {why}", scope.name, model.name);
-    Err(Failure::of_model(&report).unwrap_or_else(|| why.into()))
+    if let Some(situation) = missed.filter(|_| report.holds_within_boundary()) {
+        let name = situation.info.name;
+        return Err(format!("the scope {} never reaches \"{name}\"", scope.name).into());
+    }
+    is_the_baseline(target, scope.name, &report)
 }
 
-pub(super) fn at_preset(target: &Target, preset: Preset) -> Checked {
-    is_the_baseline(preset, search(target, preset, Engine::Bisim, 2))
+fn at_preset(target: &Target, preset: Preset) -> Result<(), Failure> {
+    is_the_baseline(target, preset.name(), &search(target, preset, Engine::Bisim, 2))
 }
 
-fn search(target: &Target, preset: Preset, engine: Engine, workers: usize) -> CheckReport {
+pub(super) fn search(
+    target: &Target,
+    preset: Preset,
+    engine: Engine,
+    workers: usize,
+) -> CheckReport {
     let params = Params::preset(target.model.parameters, preset);
     let model = target.model.at(&params).expect("a preset makes a model");
     model.run(&params, None, &Options { engine, workers, ..Options::default() })
 }
 
-fn is_the_baseline(preset: Preset, mut report: CheckReport) -> Checked {
-    if let Some(change) = baseline_change(preset, &report) {
-        return Err(Failure::of_model(&report).unwrap_or_else(|| change.into()));
+fn is_the_baseline(target: &Target, bounds: &str, report: &CheckReport) -> Result<(), Failure> {
+    compare(bounds, report, Baseline::read(target.name())?.unwrap_or_default().named(bounds))
+}
+
+/// The model holds at the preset or scope `bounds`, and has the `known` counts.
+pub(super) fn compare(
+    bounds: &str,
+    report: &CheckReport,
+    known: Option<&Known>,
+) -> Result<(), Failure> {
+    if !report.holds_within_boundary() {
+        let undecided = || format!("the search {bounds} does not pass\n{}", report.conclusion());
+        return Err(Failure::of_model(report).unwrap_or_else(|| undecided().into()));
     }
-    // Without a baseline no count is a change.
-    report.outcome.distinct += 1;
-    if baseline_change(preset, &report).is_none() {
-        let bless = format!("check {} --preset {} --bless", report.target, preset.name());
-        return Err(format!("there is no baseline: run `cargo run --release -- {bless}`").into());
-    }
-    Ok(Completion::Completed)
+    let (distinct, depth) = (report.outcome.distinct, report.outcome.depth);
+    let path = format!("proofs/baselines/{}.toml", report.target);
+    let found = (Verdict::Holds, distinct, depth);
+    let why = match known {
+        Some(known) if (known.verdict, known.distinct, known.depth) == found => return Ok(()),
+        Some(known) if known.source != "own" => format!(
+            "the model has {distinct} states and depth {depth}, unlike [{bounds}] in {path}\n\
+             those counts are published ({}), so correct the model",
+            known.source
+        ),
+        _ => format!(
+            "the model holds, but its baseline is missing or differs\n\
+             if the model is as intended, set this table in {path}:\n\
+             [{bounds}]\nsource = \"own\"\nverdict = \"holds\"\n\
+             distinct = {distinct}\ndepth = {depth}"
+        ),
+    };
+    Err(why.into())
 }
 
 /// A model says twice which actions are enabled: it offers candidates, and `step` refuses some of

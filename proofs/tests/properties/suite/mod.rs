@@ -145,9 +145,7 @@ impl Suite {
         }
         let check = move || default_checks::find_every_bug(target);
         self.add(family, name, "long_mutants_in_default_checks", check);
-        self.add(family, name, "long_explored", move || {
-            explored::at_preset(target, Preset::Standard)
-        });
+        self.add(family, name, "long_explored", move || explored::long(target));
         if target.evidence().contains(&Evidence::Interleaved) {
             self.add(family, name, "long_orderings", move || implemented::orderings(target));
         }

@@ -1,14 +1,16 @@
-//! The tests of the failures themselves, named `failures::long_*`.
+//! The tests of the failures themselves, named `failures::*`.
 //!
-//! Each runs a failing check in a child process, as a named test does, and reads the text.
+//! A long one runs a failing check in a child process, as a named test does, and reads the text.
 
 use std::hint::{black_box, spin_loop};
 use std::sync::{Barrier, mpsc};
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
+use bisim_models::common::Preset;
 use bisim_models::scheduler::timing_wheel::{Action, State, TimingWheel};
-use bisim_proofs::checker::heartbeat;
+use bisim_proofs::checker::{Engine, Options, heartbeat};
+use bisim_proofs::cli::{Baseline, Known};
 use bisim_proofs::evidence::{BugOptions, ConformOptions, ConformReport, Evidence, Target};
 use bisim_proofs::sequences::{Bounds, Failed, Sequences, Sequential};
 use libtest_mimic::{Completion, Trial};
@@ -17,7 +19,7 @@ use proptest::strategy::{Just, Strategy};
 use super::failure::{Failure, MOST_LINES, Test};
 use super::process::{Job, Outcome};
 use super::watchdog::Limits;
-use super::{Check, Checked, Suite, implemented};
+use super::{Check, Checked, Suite, explored, implemented};
 
 const LIMITS: Limits = Limits { cpu_seconds: 1, blocked_seconds: 1, ..Limits::QUICK };
 
@@ -134,6 +136,13 @@ pub(super) fn add(suite: &mut Suite, targets: &'static [Target]) {
             is_in_manual,
         );
     }
+    if let Some(target) = targets.iter().find(|target| target.name() == "semaphore") {
+        let test = suite.test(target.folder, "semaphore::explored", false);
+        suite.trials.push(Trial::test("failures::baselines", move || {
+            offers_only_own_counts_that_hold(target, &test);
+            Ok(())
+        }));
+    }
 }
 
 impl Suite {
@@ -186,6 +195,29 @@ fn is_in_manual(outcome: Outcome, test: &Test) {
     let example = page.split("```").find_map(|block| block.strip_prefix("text"));
     let example = words(example.expect("the page has an example"));
     has_in_order(&words(&text(outcome, test)), &Vec::from_iter(example.split(" … ")));
+}
+
+fn offers_only_own_counts_that_hold(target: &Target, test: &Test) {
+    let shown = |report, known: Option<Known>| {
+        text(explored::compare("quick", report, known.as_ref()).map(|()| None), test)
+    };
+    let right = explored::search(target, Preset::Quick, Engine::Bisim, 1);
+    let offer = shown(&right, None);
+    let table = offer.lines().skip_while(|line| line.trim() != "[quick]").take(5);
+    let pasted: Baseline = toml::from_str(&Vec::from_iter(table).join("\n")).expect(&offer);
+    let known = pasted.known(Preset::Quick).expect(&offer);
+    assert!(explored::compare("quick", &right, Some(known)).is_ok());
+    assert_eq!(shown(&right, Some(Known { depth: 0, ..known.clone() })), offer);
+    let published = Known { source: "a paper".to_owned(), distinct: 0, ..known.clone() };
+    assert!(!shown(&right, Some(published)).contains("distinct ="));
+
+    let (mutant, from) = target.bugs[0].model().expect("the bug is seeded in the model");
+    let params = mutant.params(from);
+    let wrong = mutant.at(&params).run(&params, None, &Options::default());
+    let (distinct, depth) = (wrong.outcome.distinct, wrong.outcome.depth);
+    for known in [None, Some(Known { verdict: wrong.verdict, distinct, depth, ..known.clone() })] {
+        has_in_order(&shown(&wrong, known), &["the model violates", "trace: "]);
+    }
 }
 
 fn goes_to_a_file(outcome: Outcome, test: &Test) {

@@ -92,7 +92,7 @@ fn name_of(path: &Path) -> String {
 fn candidates(test: &Test) -> Vec<Rule> {
     let subject = test.name.split("::").next().unwrap_or_default();
     let family = test.root.join("proofs/src").join(test.family);
-    let has_target = family.join(subject).join("rules.toml").exists();
+    let has_target = family.join(subject).join("mod.rs").exists();
     let mut rules = Vec::new();
     for folder in entries(&test.root.join("proofs/src")).iter().flat_map(|it| entries(it)) {
         let text = fs::read_to_string(folder.join("rules.toml")).unwrap_or_default();
