@@ -22,8 +22,8 @@ pub struct Known {
 }
 
 /// Starts the description of a published or textbook bug. `slug` is its name on the command line,
-/// which starts with its group of algorithms, as in `lock/name`. `row` is its id in the catalogue
-/// of known bugs, such as `L12`, or `own` if it has none.
+/// which starts with its group of algorithms, as in `lock/name`. `row` is a short label,
+/// such as `L12`, or `own` if it has none.
 #[track_caller]
 pub fn known(slug: &'static str, row: &'static str) -> Known {
     Known { slug, row, title: "", source: "", record: Location::caller() }
@@ -66,7 +66,7 @@ pub struct Bug {
     /// The bug's name on the command line: its group of algorithms, such as `lock`, a slash, and
     /// its own name.
     pub slug: &'static str,
-    /// The bug's id in the catalogue of known bugs, such as `L12`, or `own` if it has none.
+    /// A short label for the bug, such as `L12`, or `own` if it has none.
     pub row: &'static str,
     /// A one-line description of the bug.
     pub title: &'static str,
@@ -98,7 +98,7 @@ impl Bug {
 /// A known bug that cannot be seeded yet, because the algorithm lacks the feature that it breaks.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Deferred {
-    /// The bug's id in the catalogue of known bugs.
+    /// A short label for the bug.
     pub row: &'static str,
     /// A one-line description of the bug.
     pub title: &'static str,
@@ -110,7 +110,7 @@ pub struct Deferred {
     pub reason: &'static str,
 }
 
-/// Describes a known bug that cannot be seeded yet, by its catalogue id `row` and a one-line title.
+/// Describes a known bug that cannot be seeded yet, by its label `row` and a one-line title.
 pub const fn deferred(row: &'static str, title: &'static str) -> Deferred {
     Deferred { row, title, source: "", with: "", reason: "" }
 }

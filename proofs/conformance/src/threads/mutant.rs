@@ -87,8 +87,11 @@ impl<A: Algorithm> CodeMutant<A> {
                 orderings(&groups, &Arc::default()).into_iter().filter(|o| o.releases());
             let place = format!(" in {function},");
             let release = releases.find(|ordering| ordering.to_string().contains(&place));
-            let release = release.expect("the function has a release");
-            release.weaker().remove(0).1
+            let cure = format!(
+                "the scenario reaches no release in {function}, or SOURCES in \
+                 impls/src/sync/probe.rs lacks its file"
+            );
+            release.expect(&cure).weaker().remove(0).1
         });
         let model = self.compared.then(|| {
             let model = model_of::<A>(std::slice::from_ref(scenario));

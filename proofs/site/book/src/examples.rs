@@ -7,6 +7,7 @@ macro_rules! chapters {
     )*};
 }
 
+// The suite's tests `tidy` write this list, with `BLESS=1`.
 chapters! {
     actor_lock "actor-lock.md"
     channel "channel.md"
@@ -22,8 +23,8 @@ chapters! {
     mutual_exclusion "mutual-exclusion.md"
     paxos "paxos.md"
     permits "permits.md"
-    raft "raft.md"
     raft_elections "raft-elections.md"
+    raft "raft.md"
     replicated_counter "replicated-counter.md"
     resource_allocator "resource-allocator.md"
     rpc "rpc.md"

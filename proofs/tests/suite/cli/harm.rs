@@ -93,7 +93,8 @@ fn each_bug_shows_its_harm(name: &str, is_slow: bool) {
             let harm = format!("run {verb} \"{}\"", mutant.check);
             let rest = after(&text, &[" bug ", " source ", &harm, " rule ", " chapter "]);
             let path = root.join(rest.split(' ').next().unwrap_or_default());
-            let chapter = fs::read_to_string(path).expect(&text);
+            let cure = format!("name the chapter in proofs/src/cli/lesson/rules.rs: {text}");
+            let chapter = fs::read_to_string(path).expect(&cure);
             assert!(chapter.contains(bug.slug), "the chapter lacks the bug: {text}");
             assert!(!text.ends_with("(outside the boundary)"), "{text}");
             assert!(!text.contains("]("), "a Markdown link is left: {text}");
@@ -231,6 +232,7 @@ fn the_list_explains_each_property_whose_name_is_one_word() {
     let list = stdout(&bisim(&folder("harm-list"), "list all"));
     for property in targets().iter().flat_map(|target| target.model.properties()) {
         let is_opaque = property.kind != "sometimes" && !property.name.contains(' ');
-        assert!(!is_opaque || list.contains(&format!(" {}: ", property.name)), "{property:?}");
+        let is_clear = !is_opaque || list.contains(&format!(" {}: ", property.name));
+        assert!(is_clear, "explain {} in proofs/src/cli/lesson/notes.toml", property.name);
     }
 }

@@ -5,12 +5,16 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use bisim_models::common::Preset;
 use bisim_proofs::cli::Exit;
+use bisim_proofs::evidence::Evidence;
+use bisim_proofs::report::count;
 use bisim_proofs::targets::targets;
 use bisim_test_support::Process;
 use serde_json::Value;
 
 use super::{bisim, command, exit, folder, stderr, stdout, traces};
+use crate::models::recorded_states;
 
 #[test]
 fn a_search_ends_with_a_verdict_before_the_memory_does() {
@@ -173,8 +177,10 @@ fn long_the_first_screen_has_a_row_for_each_family() {
         assert!(row.contains(" states ") && !row.contains(['✗', '!']), "{row}");
         assert!(!row.contains(" 0 "), "{row}");
     }
+    let locks = Vec::from_iter(targets().into_iter().filter(|it| it.folder == "lock"));
+    let states: u64 = locks.iter().map(|it| recorded_states(it, Preset::Quick)).sum();
     for part in [
-        "✓ 9 models, 8,355 states",
+        format!("✓ {} models, {} states", locks.len(), count(states)).as_str(),
         "2 nodes, 1 election",
         "; 1 undecided\n",
         "\n! bakery: ",
@@ -206,7 +212,9 @@ fn deep_verbose_prints_every_check() {
         assert!(row.matches('✓').count() >= target.evidence().len(), "{row}");
     }
     // Raft's covered and excused pairs, and the share of the locks that are covered.
-    for part in ["340,174 ✓ 1/2  290,100", "✓ 1/9"] {
+    let locks = Vec::from_iter(targets().into_iter().filter(|it| it.folder == "lock"));
+    let covered = locks.iter().filter(|it| it.evidence().contains(&Evidence::Covered)).count();
+    for part in ["340,174 ✓ 1/2  290,100", &format!("✓ {covered}/{}", locks.len())] {
         assert!(text.contains(part), "{text}");
     }
 }

@@ -13,6 +13,7 @@ mod temporal;
 
 use bisim_models::common::{Params, Preset};
 use bisim_proofs::checker::{Options, Verdict};
+use bisim_proofs::cli::Baseline;
 use bisim_proofs::evidence::{CheckReport, Target};
 use bisim_proofs::targets::targets;
 
@@ -25,6 +26,14 @@ fn target(name: &str) -> Target {
 fn params(target: &Target, constants: &[(&str, u32)]) -> Params {
     let quick = Params::preset(target.model.parameters, Preset::Quick);
     constants.iter().fold(quick, |params, &(name, value)| params.with(name, value))
+}
+
+/// The number of distinct states in a target's baseline.
+pub(crate) fn recorded_states(target: &Target, preset: Preset) -> u64 {
+    let (name, table) = (target.name(), preset.name());
+    let baseline = Baseline::read(name).expect("baselines can be read").unwrap_or_default();
+    let cure = format!("add [{table}] to proofs/baselines/{name}.toml: see docs/contributing.md");
+    baseline.known(preset).expect(&cure).distinct
 }
 
 fn check(target: &Target, params: &Params, options: &Options) -> CheckReport {

@@ -45,7 +45,8 @@ fn worded_actions(target: &Target, constants: &[(&str, u32)]) -> BTreeSet<String
                 let title = in_words(target.name(), &raw).map(|it| it.stem[0].title());
                 let is_sentence =
                     |it: String| it.starts_with(char::is_lowercase) && !it.contains('=');
-                assert!(title.is_some_and(is_sentence), "{}: {}", target.name(), render(&raw, ""));
+                let cure = format!("{}/words.rs needs a sentence for", target.proofs());
+                assert!(title.is_some_and(is_sentence), "{cure}\n{}", render(&raw, ""));
             }
             // Raft may restart at any time, so a walk with restarts hardly ever commits an entry.
             steps.retain(|(action, next)| {
@@ -75,7 +76,7 @@ fn every_action_of_a_model_with_code_has_a_sentence() {
     }
     // Only a seeded bug enables this action.
     missed.retain(|it| *it != ("zab", "FilterNonexistentMessage"));
-    assert_eq!(missed, [], "no walk reaches these actions: extend VARIANTS");
+    assert_eq!(missed, [], "no walk reaches these actions: extend VARIANTS in {}", file!());
 }
 
 pub(crate) fn has_code(target: &Target) -> bool {

@@ -104,18 +104,3 @@ fn is_stale_when_damaged(name: &str, slug: &str, damages: &[(&str, u32)]) {
         assert!(is_stale(&|file| _ = file.params.remove(bound)), "no {bound}");
     }
 }
-
-/// Every row of the catalogue of known bugs, from `{letter}1` on, is seeded, or waits for a
-/// feature; none is both.
-fn every_row_is_decided(folder: &str, letter: char, rows: u32) {
-    let mut all = targets();
-    // The layer around the cores has the rows on reads and members.
-    all.retain(|target| [folder, "service"].contains(&target.folder));
-    let bugs: Vec<_> = all.iter().flat_map(|target| &target.bugs).collect();
-    let deferred: Vec<_> = all.iter().flat_map(|target| target.deferred).collect();
-    for row in (1..=rows).map(|number| format!("{letter}{number}")) {
-        let seeded = bugs.iter().any(|bug| bug.row == row);
-        let waits = deferred.iter().any(|deferred| deferred.row == row);
-        assert!(seeded != waits, "{row} is seeded: {seeded}, waits: {waits}");
-    }
-}

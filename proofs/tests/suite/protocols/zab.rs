@@ -27,11 +27,6 @@ fn random_schedules_conform_and_the_seed_decides_them() {
     super::conforms_on_schedules::<Nodes<ZabNodes>>();
 }
 
-#[test]
-fn every_row_of_the_catalogue_is_decided() {
-    super::every_row_is_decided("zab", 'Z', 17);
-}
-
 fn any_message() -> impl Strategy<Value = Message<Add>> {
     let zxid = || (term(), index()).prop_map(|(epoch, counter)| Zxid { epoch, counter });
     let new_leader = (term(), zxid(), any::suffix()).prop_map(|(epoch, after, suffix)| {

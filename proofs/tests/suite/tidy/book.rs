@@ -1,6 +1,5 @@
 //! The rules name what exists, leave out no action, and stand in the chapters.
 
-use std::fs;
 use std::process::Command;
 use std::sync::LazyLock;
 
@@ -8,7 +7,7 @@ use bisim_book::{Book, Chapter};
 use bisim_test_support::output;
 
 use super::tables::is_fresh;
-use super::{root, text};
+use super::{files, root, text};
 
 /// The chapters, or the faults of the rules.
 static CHAPTERS: LazyLock<Result<Vec<Chapter>, String>> = LazyLock::new(|| {
@@ -28,11 +27,13 @@ fn the_rules_resolve_and_the_chapters_show_them() {
 
 #[test]
 fn the_examples_of_every_chapter_are_doctests() {
+    let line = |path: &String| {
+        let file = path.rsplit('/').next().unwrap();
+        format!("    {} {file:?}\n", file.trim_end_matches(".md").replace('-', "_"))
+    };
+    let lines: String = files(bisim_book::CHAPTERS, ".md").iter().map(line).collect();
     let examples = "proofs/site/book/src/examples.rs";
-    let listed = text(examples);
-    for entry in fs::read_dir(root().join(bisim_book::CHAPTERS)).unwrap() {
-        let name = entry.unwrap().file_name().into_string().unwrap();
-        let is_listed = listed.contains(&format!("\"{name}\""));
-        assert!(is_listed || !name.ends_with(".md"), "add {name} to {examples}");
-    }
+    let found = text(examples);
+    let (head, _) = found.split_once("chapters! {").unwrap();
+    is_fresh(examples, &format!("{head}chapters! {{\n{lines}}}\n"));
 }

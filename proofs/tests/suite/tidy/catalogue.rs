@@ -4,8 +4,6 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use bisim_models::common::Preset;
-use bisim_proofs::cli::Baseline;
 use bisim_proofs::targets::{scoped, targets};
 use bisim_proofs::theorems::theorems;
 
@@ -148,15 +146,7 @@ fn every_target_has_the_same_files() {
 }
 
 #[test]
-fn every_target_has_its_baseline() {
-    for target in targets() {
-        let baseline = Baseline::read(target.name()).expect("baselines can be read");
-        let baseline = baseline.unwrap_or_else(|| panic!("{} has no baseline", target.name()));
-        for preset in [Preset::Quick, Preset::Standard] {
-            let known = baseline.known(preset);
-            assert!(known.is_some(), "{}: no baseline at {}", target.name(), preset.name());
-        }
-    }
+fn every_baseline_has_its_target() {
     let names: BTreeSet<_> = targets().iter().map(|target| target.name().to_owned()).collect();
     for path in files("proofs/baselines", ".toml") {
         let name = Path::new(&path).file_stem().and_then(|stem| stem.to_str()).expect("UTF-8");

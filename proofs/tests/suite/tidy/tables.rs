@@ -3,7 +3,6 @@
 use std::{env, fs};
 
 use bisim_models::common::{Kind, Params, Preset};
-use bisim_proofs::cli::Baseline;
 use bisim_proofs::evidence::{Bug, Deferred, Target};
 use bisim_proofs::report::count;
 use bisim_proofs::targets::targets;
@@ -11,6 +10,7 @@ use bisim_proofs::theorems::theorems;
 
 use super::book::chapters;
 use super::{root, text};
+use crate::models::recorded_states;
 
 const COMMAND: &str = "BLESS=1 cargo test --release -p bisim-proofs-tests tidy";
 
@@ -45,7 +45,6 @@ fn bounds(target: &Target) -> String {
 }
 
 fn target_row(target: &Target) -> String {
-    let baseline = Baseline::read(target.name()).ok().flatten().expect("checked elsewhere");
     let mut evidence: Vec<_> = target.evidence().iter().map(ToString::to_string).collect();
     if theorems().iter().any(|theorem| theorem.target() == target.name()) {
         evidence.push("proved".into());
@@ -56,7 +55,7 @@ fn target_row(target: &Target) -> String {
         target.name(),
         chapter.expect("every target has a chapter").path.trim_start_matches("docs/"),
         bounds(target),
-        count(baseline.known(Preset::Standard).expect("checked elsewhere").distinct),
+        count(recorded_states(target, Preset::Standard)),
         evidence.join(", "),
     )
 }
@@ -67,6 +66,21 @@ fn the_page_of_algorithms_lists_the_targets() {
     let mut lines = vec![head.to_owned()];
     lines.extend(targets().iter().map(target_row));
     is_current("docs/algorithms.md", &lines);
+}
+
+#[test]
+fn the_readme_counts_the_catalogue() {
+    let (targets, mut page) = (targets(), text("README.md"));
+    let seeded = targets.iter().flat_map(|it| &it.bugs).filter(|bug| !bug.mutants.is_empty());
+    for (number, link) in [
+        (targets.len(), " models](docs/algorithms.md#targets)"),
+        (theorems().len(), " safety theorems](docs/proofs.md)"),
+        (seeded.count(), " seeded bugs](docs/known-bugs.md)"),
+    ] {
+        let (before, after) = page.split_once(link).expect(link);
+        page = format!("{}{number}{link}{after}", before.trim_end_matches(char::is_numeric));
+    }
+    is_fresh("README.md", &page);
 }
 
 /// Returns a bug's line. The site finds it by its beginning, and adds the description.

@@ -85,6 +85,8 @@ fn every_page_of_the_manual_is_in_an_index() {
         let index = if is_chapter { algorithms.as_str() } else { for_contributors };
         let is_listed = links(index).contains(&page.trim_start_matches("docs/"))
             || links(&readme).contains(&page.as_str());
-        assert!(is_listed, "add {page} to the index of README.md, or to the one for contributors");
+        let place =
+            if is_chapter { "docs/algorithms.md" } else { "README.md or docs/contributing.md" };
+        assert!(is_listed, "add {page} to the index of {place}");
     }
 }

@@ -11,20 +11,23 @@ use std::fs;
 
 use serde_json::Value;
 
-const CHAPTERS: &str = "raft paxos multi-paxos zab service mutex counter hash-ring executor \
-    lease-lock lease-queue rw-lock wait-group channel select actor-lock condvar semaphore rpc";
+const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../docs/algorithms");
 
 /// Reads a file, given its path from the folder of the chapters.
 fn read(path: &str) -> String {
-    let path = format!("{}/../../../docs/algorithms/{path}", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{FOLDER}/{path}");
     fs::read_to_string(&path).expect(&path)
 }
 
-/// Returns the text below a heading, in each chapter.
+/// Returns the text below a heading, in each chapter that shows wrong rules.
 fn sections(heading: &str) -> impl Iterator<Item = String> {
-    CHAPTERS.split(' ').map(move |name| {
-        let text = read(&format!("{name}.md"));
-        let (_, below) = text.split_once(&format!("\n### {heading}\n")).expect(name);
+    let files = fs::read_dir(FOLDER).expect(FOLDER).flatten();
+    let texts = files.flat_map(|file| fs::read_to_string(file.path()));
+    let texts: Vec<_> = texts.filter(|text| text.contains("\n### How it breaks\n")).collect();
+    assert!(texts.len() >= 19, "a chapter has lost its section \"How it breaks\"");
+    texts.into_iter().map(move |text| {
+        let missing = format!("the chapter {:?} lacks {heading:?}", until(&text, "\n"));
+        let (_, below) = text.split_once(&format!("\n### {heading}\n")).expect(&missing);
         until(below, "\n#").to_owned()
     })
 }

@@ -172,8 +172,3 @@ fn a_trace_with_damaged_bounds_no_longer_applies() {
     ];
     super::is_stale_when_damaged("paxos", "paxos/sends-before-write", &damages);
 }
-
-#[test]
-fn every_row_of_the_catalogue_is_decided() {
-    super::every_row_is_decided("paxos", 'X', 17);
-}

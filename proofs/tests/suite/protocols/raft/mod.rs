@@ -136,8 +136,3 @@ fn a_trace_with_damaged_bounds_no_longer_applies() {
     let damages: Vec<_> = bounds.iter().map(|(name, _)| (name, u32::MAX)).collect();
     super::is_stale_when_damaged("raft", "raft/answers-before-write", &damages);
 }
-
-#[test]
-fn every_row_of_the_catalogue_is_decided() {
-    super::every_row_is_decided("raft", 'T', 36);
-}
