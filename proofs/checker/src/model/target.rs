@@ -1,11 +1,9 @@
 //! The model of a command-line target, before its parameter values are chosen.
 
-use std::sync::Arc;
-
 use bisim_models::common::{ActionClass, Parameter, ParameterError, Params, Preset, Spec};
 
 use crate::report::{PropertyInfo, Replayed, TraceError, TraceFile};
-use crate::{Classes, Instance, UntypedModel, stale};
+use crate::{Instance, stale};
 
 /// A type-erased description of a model, which can create the model for any parameter values.
 #[derive(Clone, Copy, Debug)]
@@ -17,14 +15,13 @@ pub struct TargetModel {
     /// The classes into which the model divides its actions, usually one for each variant.
     pub actions: &'static [ActionClass],
     make: fn(&Params) -> Result<Instance, ParameterError>,
-    plain: fn(&Params) -> Result<UntypedModel, ParameterError>,
 }
 
 impl TargetModel {
     /// Creates the description of the model `S`.
     pub fn of<S: Spec>() -> Self {
-        let (make, plain) = (Instance::new::<S>, plain::<S>);
-        Self { name: S::NAME, parameters: S::PARAMETERS, actions: S::ACTIONS, make, plain }
+        let make = Instance::new::<S>;
+        Self { name: S::NAME, parameters: S::PARAMETERS, actions: S::ACTIONS, make }
     }
 
     /// Creates the model with the parameter values `params`.
@@ -33,12 +30,6 @@ impl TargetModel {
     /// If the model rejects this combination of values.
     pub fn at(&self, params: &Params) -> Result<Instance, ParameterError> {
         (self.make)(params)
-    }
-
-    /// Creates the model as Stateright sees it, with the derived properties that `at` replaces.
-    #[doc(hidden)]
-    pub fn plain_at(&self, params: &Params) -> Result<UntypedModel, ParameterError> {
-        (self.plain)(params)
     }
 
     /// Returns the properties of the model when its parameters have their `standard` preset values.
@@ -58,15 +49,6 @@ impl TargetModel {
         let model = self.at(&params_of(self.parameters, file)?);
         model.map_err(|why| stale(why.to_string()))?.replay(file)
     }
-}
-
-fn plain<S: Spec>(params: &Params) -> Result<UntypedModel, ParameterError> {
-    let spec = S::new(params)?;
-    let mut classes = Classes::of_spec(&spec);
-    classes.steps.clear();
-    classes.defers_deadlock = true;
-    classes.initial = |spec| Box::new(S::initial(spec).into_iter());
-    Ok(UntypedModel::new(Arc::new(spec), &classes, None).0)
 }
 
 /// Returns the parameter values that `file` records, after validating them against `parameters`.

@@ -1,5 +1,6 @@
 //! Every model on the routes that know only Stateright's `Model`.
 
+use std::fs;
 use std::sync::Arc;
 
 use bisim_conformance::{Operations, Test};
@@ -8,48 +9,102 @@ use bisim_models::common::{
     StateProperty, StepProperty,
 };
 use bisim_models::hash_ring::ring::{Action, HashRing, State};
-use bisim_models::{classics, counter, lock, paxos, raft, scheduler, zab};
-use bisim_proofs::targets::targets;
+use bisim_models::{
+    channel, classics, counter, hash_ring, lock, paxos, raft, rpc, scheduler, service, zab,
+};
 use proptest::strategy::Just;
 use stateright::{Checker, Model};
 
-use super::{params, recorded_states};
+const BASELINES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../baselines");
 
 fn quick<S: Spec>() -> Params {
     Params::preset(S::PARAMETERS, Preset::Quick)
 }
 
+fn check<S: Spec>() {
+    let largest = S::PARAMETERS.iter().fold(quick::<S>(), |params, it| match it.kind {
+        Kind::Count { max, .. } => params.with(it.name, max),
+        _ => params,
+    });
+    let refusal = S::new(&largest).err().filter(|error| error.0.contains("does not fit the model"));
+    assert_eq!(refusal, None, "the declared ranges of {} must fit", S::NAME);
+
+    let model = S::new(&quick::<S>()).expect("a preset makes a model");
+    let mut expected: Vec<_> = model.state_properties().iter().map(|it| it.name()).collect();
+    let steps = model.step_properties().into_iter();
+    expected.extend(steps.filter(|it| it.expectation == Expectation::Always).map(|it| it.name));
+    expected.push("no deadlock");
+    assert_eq!(model.properties().iter().map(|it| it.name).collect::<Vec<_>>(), expected);
+
+    let baseline = fs::read_to_string(format!("{BASELINES}/{}.toml", S::NAME));
+    let baseline: toml::Table = baseline.expect("it exists").parse().expect("it is TOML");
+    let distinct = baseline["quick"]["distinct"].as_integer();
+    let checker = model.checker().spawn_bfs().join();
+    checker.assert_properties();
+    assert_eq!(Some(checker.unique_state_count() as i64), distinct, "{}", S::NAME);
+}
+
 #[test]
 fn stateright_checks_every_model_to_its_baseline() {
-    for target in targets() {
-        let (name, quick) = (target.name(), params(&target, &[]));
-        let parameters = target.model.parameters.iter();
-        let largest = parameters.fold(quick.clone(), |params, it| match it.kind {
-            Kind::Count { max, .. } => params.with(it.name, max),
-            _ => params,
-        });
-        let refusal = target.model.plain_at(&largest).err();
-        let refusal = refusal.filter(|error| error.0.contains("does not fit the model"));
-        assert_eq!(refusal, None, "the declared ranges of {name} must fit");
-
-        let instance = target.model.at(&quick).unwrap();
-        let prepared = instance.prepared();
-        let mut expected: Vec<_> = prepared.model.properties().iter().map(|it| it.name).collect();
-        let steps = prepared.classes.steps.iter();
-        expected.extend(steps.filter(|it| it.expectation == Expectation::Always).map(|it| it.name));
-        expected.push("no deadlock");
-        let model = target.model.plain_at(&quick).unwrap();
-        let found: Vec<_> = model.properties().iter().map(|it| it.name).collect();
-        assert_eq!(found, expected, "{name}: give its `spec_model!` the form `all_invariants`");
-
-        let checker = model.checker().spawn_bfs().join();
-        checker.assert_properties();
-        assert_eq!(
-            checker.unique_state_count() as u64,
-            recorded_states(&target, Preset::Quick),
-            "{name}"
-        );
-    }
+    let checks = [
+        check::<channel::blocking_queue::BlockingQueue>,
+        check::<channel::channel::Channel>,
+        check::<channel::fifo::Fifo>,
+        check::<channel::rendezvous::Rendezvous>,
+        check::<channel::select::Select>,
+        check::<classics::mutual_exclusion::abstract_lock::AbstractLock>,
+        check::<classics::mutual_exclusion::bakery::Bakery>,
+        check::<classics::mutual_exclusion::dijkstra::DijkstraMutex>,
+        check::<classics::mutual_exclusion::lamport::LamportMutex>,
+        check::<classics::mutual_exclusion::readers_writers::ReadersWriters>,
+        check::<classics::peterson::Peterson>,
+        check::<classics::termination_detection::TerminationDetection>,
+        check::<classics::two_phase_commit::TwoPhaseCommit>,
+        check::<counter::Counter>,
+        check::<counter::gossip::Gossip<counter::gossip::EscrowCounter>>,
+        check::<counter::gossip::Gossip<counter::gossip::GCounter>>,
+        check::<counter::gossip::Gossip<counter::gossip::PnCounter>>,
+        check::<counter::replicated_counter::ReplicatedCounter>,
+        check::<counter::shared::SharedCounter>,
+        check::<counter::striped::StripedCounter>,
+        check::<hash_ring::bounded_load::BoundedLoad>,
+        check::<HashRing>,
+        check::<lock::actor_lock::ActorLock>,
+        check::<lock::condvar::Condvar>,
+        check::<lock::lease_lock::LeaseLock>,
+        check::<lock::mutex::Mutex>,
+        check::<lock::permits::Permits>,
+        check::<lock::rw_lock::RwLock>,
+        check::<lock::semaphore::Semaphore>,
+        check::<lock::ticket_lock::TicketLock>,
+        check::<lock::wait_group::WaitGroup>,
+        check::<paxos::consensus::Consensus>,
+        check::<paxos::multi_paxos::MultiPaxos>,
+        check::<paxos::paxos::Paxos>,
+        check::<paxos::voting::Voting>,
+        check::<raft::Raft>,
+        check::<bisim_models::raft_elections::RaftElections>,
+        check::<rpc::alternating_bit::AlternatingBit>,
+        check::<rpc::rpc::Rpc>,
+        check::<scheduler::executor::Executor>,
+        check::<scheduler::fork_join::ForkJoin>,
+        check::<scheduler::lease_queue::LeaseQueue>,
+        check::<scheduler::resource_allocator::ResourceAllocator>,
+        check::<scheduler::sleep_protocol::SleepProtocol>,
+        check::<scheduler::task_queue::TaskQueue>,
+        check::<scheduler::timers::Timers>,
+        check::<scheduler::timing_wheel::TimingWheel>,
+        check::<scheduler::work_stealing::WorkStealing>,
+        check::<service::journal::Journal>,
+        check::<service::read_index::ReadIndex>,
+        check::<service::reconfiguration::Reconfiguration>,
+        check::<zab::Zab>,
+    ];
+    let files = fs::read_dir(BASELINES).unwrap().map(|file| file.unwrap().path());
+    let models = files.filter(|it| it.extension() == Some("toml".as_ref())).count();
+    // The catalogue erases the types of the models, and with them their plain properties.
+    assert_eq!(checks.len(), models, "add the type of each model to `checks` in {}", file!());
+    checks.iter().for_each(|check| check());
 }
 
 #[test]
@@ -160,11 +215,4 @@ fn a_sampler_checks_the_invariants_of_steps_or_says_that_it_does_not() {
     let drawn = operations().strategy(|_| Just(Action::LookUp { key: 0, node: None }));
     let report = test.run(&drawn).to_string();
     assert!(report.contains("not checked, because a strategy"), "{report}");
-}
-
-#[test]
-fn the_macro_keeps_every_property_of_states() {
-    let model = raft::Raft::new(&quick::<raft::Raft>()).unwrap();
-    let stated: Vec<_> = model.state_properties().iter().map(|it| it.name()).collect();
-    assert!(Vec::from_iter(model.properties().iter().map(|it| it.name)).starts_with(&stated));
 }
