@@ -39,11 +39,8 @@ pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exi
         quick: false,
         interrupt: Arc::clone(interrupt),
     };
-    let of_target = |target: &'static Target| {
-        let systems = target.systems.iter();
-        systems.map(|system| (target.name(), &**system))
-    };
-    let systems: Vec<_> = chosen.iter().flat_map(of_target).collect();
+    let systems = chosen.iter().flat_map(|of| of.systems.iter().map(|it| (of.name(), &**it)));
+    let systems: Vec<_> = systems.collect();
     let conform = move |(_, system): (_, &dyn Conformance)| system.conform(&options);
     let mut ended = side_by_side(systems.clone(), conform, interrupt);
     let mut exit = Exit::Holds;

@@ -3,7 +3,7 @@
 //!
 //! The `use` below provides what those files import from `crate` and `super`.
 
-#![allow(dead_code, reason = "the files' other users are missing")]
+#![allow(dead_code, unreachable_pub, reason = "the files' other users are missing")]
 
 use bisim_proofs::{checker, cli as exit, evidence, lock, report, targets};
 
