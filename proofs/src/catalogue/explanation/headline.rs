@@ -26,8 +26,8 @@ fn after_step(text: &str) -> Option<&str> {
     Some(message)
 }
 
-/// Names the fields in which two structs differ. `model` is the `Debug` form of one, and `code` ends
-/// with that of the other. Returns `None` unless both are structs of one name.
+/// Names the fields in which two structs differ. `model` is the `Debug` form of one, and `code`
+/// ends with that of the other. Returns `None` unless both are structs of one name.
 fn differing_fields(code: &str, model: &str) -> Option<String> {
     let opening = &model[..=model.find('{')?];
     let code = &code[code.find(opening)?..];
@@ -49,7 +49,7 @@ fn a_headline_names_what_differs() {
             "b is 0 in the code, but 2 in the model",
         ),
         (
-            "Put: the queue is Some(Seen { closed: true }), in the model Some(Seen { closed: false })",
+            "Put: it is Some(Seen { closed: true }), in the model Some(Seen { closed: false })",
             "closed is true in the code, but false in the model",
         ),
         (

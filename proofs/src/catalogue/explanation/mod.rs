@@ -1,8 +1,8 @@
 //! The printer of an implementation's failures, for the named tests and for the commands `conform`,
 //! `replay` and `bugs`.
 //!
-//! It shows the code beside its model, from the [`annotations`] of a counterexample. It only rewords
-//! what a check has reported, because stored traces are compared with the checks' own texts.
+//! It shows the code beside its model, from the [`annotations`] of a counterexample. The checks'
+//! own texts are reworded only here, because stored traces are compared with them.
 
 mod headline;
 mod operations;
@@ -85,7 +85,7 @@ impl Explanation {
         if let Kind::Diverged { before } = kind {
             self.headline = headline::of_divergence(&self.headline, trace.len());
             if let Some(state) = described(target, before) {
-                // A description may begin with a line on a fault, which suits only a mutant of the model.
+                // The first line may name a fault, which suits only a mutant of the model.
                 let state = state.rsplit(NEXT_LINE).next().unwrap_or_default();
                 lines.push(format!("in the model, before step {}, {state}", trace.len()));
             }
