@@ -118,15 +118,19 @@ pub(super) fn compare(
     let (distinct, depth) = (report.outcome.distinct, report.outcome.depth);
     let path = format!("proofs/baselines/{}.toml", report.target);
     let found = (Verdict::Holds, distinct, depth);
+    let recorded = known.map_or("is missing".to_owned(), |known| {
+        format!("has {} states and depth {} ({})", known.distinct, known.depth, known.verdict)
+    });
     let why = match known {
         Some(known) if (known.verdict, known.distinct, known.depth) == found => return Ok(()),
         Some(known) if known.source != "own" => format!(
-            "the model has {distinct} states and depth {depth}, unlike [{bounds}] in {path}\n\
+            "the model has {distinct} states and depth {depth}, but [{bounds}] in {path} \
+             {recorded}\n\
              those counts are published ({}), so correct the model",
             known.source
         ),
         _ => format!(
-            "the model holds, but its baseline is missing or differs\n\
+            "the model holds, but its baseline {recorded}\n\
              if the model is as intended, set this table in {path}:\n\
              [{bounds}]\nsource = \"own\"\nverdict = \"holds\"\n\
              distinct = {distinct}\ndepth = {depth}"

@@ -207,7 +207,8 @@ fn offers_only_own_counts_that_hold(target: &Target, test: &Test) {
     let pasted: Baseline = toml::from_str(&Vec::from_iter(table).join("\n")).expect(&offer);
     let known = pasted.known(Preset::Quick).expect(&offer);
     assert!(explored::compare("quick", &right, Some(known)).is_ok());
-    assert_eq!(shown(&right, Some(Known { depth: 0, ..known.clone() })), offer);
+    let changed = shown(&right, Some(Known { depth: 0, ..known.clone() }));
+    has_in_order(&changed, &["depth 0", &format!("depth = {}", known.depth)]);
     let published = Known { source: "a paper".to_owned(), distinct: 0, ..known.clone() };
     assert!(!shown(&right, Some(published)).contains("distinct ="));
 
