@@ -6,8 +6,14 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
 use super::{anomaly::anomaly, pass};
-use crate::searching::{explain::refute, part::explains};
-use crate::{Answer, Limits, Object, Observed, Options, Specification, check, search};
+use crate::budget::Budget;
+use crate::interpreting::plan::Plan;
+use crate::object::Object;
+use crate::options::Options;
+use crate::reading::{edn::Edn, parse::parse};
+use crate::searching::search::{Answer, Limits, search};
+use crate::searching::{explain::refute, observed::Observed, part::explains};
+use crate::specification::Specification;
 
 /// Writes a history with one operation for each step, which holds its kind, an element, and the
 /// times from its invocation to its effect and from there to its response.
@@ -48,13 +54,12 @@ proptest! {
         initial in prop::collection::btree_set(0..5_u8, 0..2),
         steps in prop::collection::vec((0..18_u8, 0..5_u8, 0..6, 0..4), 1..14),
     ) {
-        let options = Options {
-            object: Some(Object::Set),
-            initial: Some(format!("#{initial:?}")),
-            ..Options::default()
-        };
-        let report = check(history(initial, &steps).as_bytes(), &options).unwrap();
-        let key = &report.plan.subhistories[0];
+        let options = Options { object: Some(Object::Set), ..Options::default() };
+        let budget = Budget::new(options.memory, &|| false);
+        let start = Some(Edn::argument(&format!("#{initial:?}")).unwrap());
+        let parsed = parse(history(initial, &steps).as_bytes(), start.as_ref(), &budget).unwrap();
+        let plan = Plan::new(parsed, &options, start.as_ref(), &budget).unwrap();
+        let key = &plan.subhistories[0];
         let all = &key.operations;
         let set = Observed::new(Object::Set, key.initial.1.as_ref(), all);
         match (pass(all, set.initial().list(), &|| false), search(&set, all, Limits::default())) {
