@@ -39,7 +39,8 @@ fn a_drain_shows_a_lost_element() {
 
 /// Returns a folder with a history that calls `f` for each number and then reads.
 fn sequential(f: &str, numbers: u32, answer: Value) -> PathBuf {
-    let calls = (0..numbers).map(|number| (f, json!(number), json!(number)));
+    let value = |number: u32| if f == "append" { json!(number.to_string()) } else { json!(number) };
+    let calls = (0..numbers).map(|number| (f, value(number), value(number)));
     let lines = calls.chain([("read", Value::Null, answer)]).flat_map(|(f, input, answer)| {
         [("invoke", input), ("ok", answer)].map(|(kind, value)| {
             json!({ "process": 0, "type": kind, "f": f, "value": value }).to_string() + "\n"
@@ -68,8 +69,15 @@ fn three_operations_explain_a_stale_read_among_ten_thousand() {
 }
 
 #[test]
-fn large_states_count_towards_the_memory() {
+fn a_large_set_needs_little_memory() {
     let folder = sequential("add", 8_000, (0..8_000).collect());
+    assert_eq!(exit(&bisim(&folder, "history --memory 50 long.jsonl")), 0);
+}
+
+#[test]
+fn large_states_count_towards_the_memory() {
+    let text: String = (0..8_000).map(|number| number.to_string()).collect();
+    let folder = sequential("append", 8_000, text.into());
     let output = bisim(&folder, "history --memory 50 long.jsonl");
     assert_eq!(exit(&output), 4);
     assert!(stdout(&output).contains("raise --memory"), "{}", stdout(&output));

@@ -23,7 +23,7 @@ use bisim_proofs::raft::raft::SimulatedRaft;
 use bisim_proofs::rpc::rpc::SimulatedRpc;
 use bisim_proofs::scheduler::lease_queue::{QueueNode, SimulatedQueue};
 use bisim_proofs::simulation::{
-    FROM_SLEEPERS, Invariants, Rng, Simulated, Simulation, Summary, View, simulate,
+    FROM_SLEEPERS, Invariants, Rng, Simulated, Simulation, Summary, View, shipped, simulate,
 };
 
 type Store = KeyValue<u32, u64>;
@@ -120,18 +120,23 @@ fn a_log_that_is_not_written_is_found() {
 
 #[test]
 fn nodes_that_never_elect_are_found() {
-    let muted = |plan: &Simulation, stop: &AtomicBool| {
-        let mute = NodeMutation::on_event(|_, event| match event {
-            Event::Fired(_) => Vec::new(),
-            _ => vec![event],
-        });
-        simulate::<SimulatedRaft>(plan, Some(mute), stop)
-    };
-    let (plan, never) = (Simulation::of(0, 1, 3), AtomicBool::new(false));
-    let failed = muted(&plan, &never).failed.expect("nobody is served");
-    assert!(failed.why.contains("no progress"), "{}", failed.why);
-    let states = failed.last_states(muted, &plan, &never).join("\n");
-    assert!(states.matches("follower").count() >= 2 && !states.contains("leader"), "{states}");
+    let mute = NodeMutation::on_event(|_, event| match event {
+        Event::Fired(_) => Vec::new(),
+        _ => vec![event],
+    });
+    let summary = run(0, 1, 3, Some(mute));
+    let why = summary.failed.expect("nobody is served").why;
+    assert!(why.contains("no progress"), "{why}");
+}
+
+#[test]
+fn a_stall_shows_the_last_state_of_each_node() {
+    let (simulate, never) = (shipped::<SimulatedRaft>, AtomicBool::new(false));
+    let impatient = Simulation { patience: 0, ..Simulation::of(0, 1, 3) };
+    let failed = simulate(&impatient, &never).failed.expect("nobody is served at once");
+    let states = failed.last_states(simulate, &impatient, &never);
+    assert_eq!(states.len(), 3, "{}", failed.why);
+    assert!(states.concat().contains("follower, term or ballot"), "{states:?}");
 }
 
 type Calls = <SimulatedRpc as Simulated>::Node;
