@@ -1,5 +1,6 @@
 //! Weakens each memory ordering of the implementation in turn, to test with loom that it is needed.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
@@ -13,6 +14,8 @@ use crate::evidence::{ConformReport, Evidence};
 /// Weakens each memory ordering of the algorithm in turn, and requires that loom then finds a
 /// failure, unless the ordering is listed in `survivors`. Returns a report for each weakening, and
 /// for each entry of `survivors` that matches no ordering.
+///
+/// A scenario that also fails with the original orderings is reported as a violation.
 pub fn weaken<A: Algorithm>(
     survivors: &[Survivor],
     interrupt: &Arc<AtomicBool>,
@@ -26,8 +29,9 @@ pub fn weaken<A: Algorithm>(
         return vec![interrupted(A::Model::NAME, "interrupted while collecting the orderings")];
     }
     let (own, others) = met.into_iter().partition(|ordering| ordering.file().contains(A::SOURCE));
-    let run = |weakening| run(&groups, weakening, interrupt);
-    weaken_each(A::Model::NAME, (own, others), survivors, &run, interrupt)
+    let mut controls = Controls::new();
+    let mut run = |weakening| run(&groups, weakening, &mut controls, interrupt);
+    weaken_each(A::Model::NAME, (own, others), survivors, &mut run, interrupt)
 }
 
 /// Weakens each ordering in `own` in turn, and reports on each. Not generic, to compile only once.
@@ -35,7 +39,7 @@ fn weaken_each(
     target: &'static str,
     (own, others): (Vec<Ordered>, Vec<Ordered>),
     survivors: &[Survivor],
-    run: &dyn Fn(Weakening) -> Weakened,
+    run: &mut dyn FnMut(Weakening) -> Weakened,
     interrupt: &AtomicBool,
 ) -> Vec<ConformReport> {
     let mut reports = gone(target, survivors, &own);
@@ -80,20 +84,33 @@ struct Weakened {
     executions: u64,
     /// The scenario that failed under the weaker ordering and its error, or `None` if all passed.
     killed: Option<(String, String)>,
+    /// The error of the scenario in `killed` with the original orderings, if it fails then too.
+    control_error: Option<String>,
 }
+
+/// The error, if any, of each scenario that has run with the original orderings. The key holds the
+/// indices of the group and of the scenario.
+type Controls = BTreeMap<(usize, usize), Option<String>>;
 
 fn run<A: Algorithm>(
     groups: &[Group<A>],
     weakening: Weakening,
+    controls: &mut Controls,
     interrupt: &Arc<AtomicBool>,
 ) -> Weakened {
     let mut weakened = Weakened::default();
-    for group in groups {
+    for (group_index, group) in groups.iter().enumerate() {
         let bounds = group.bounds(interrupt);
-        for scenario in &group.scenarios {
-            let seen = explore::<A, A::OnLoom>(scenario, &bounds, Some(weakening), Unobserved);
+        for (index, scenario) in group.scenarios.iter().enumerate() {
+            let run = |weakening| explore::<A, A::OnLoom>(scenario, &bounds, weakening, Unobserved);
+            let seen = run(Some(weakening));
             weakened.executions += seen.executions;
             weakened.killed = seen.failure.map(|failure| (scenario.to_string(), failure.what));
+            if weakened.killed.is_some() {
+                let control = || run(None).failure.map(|failure| failure.what);
+                weakened.control_error =
+                    controls.entry((group_index, index)).or_insert_with(control).clone();
+            }
             if weakened.killed.is_some() || interrupt.load(Relaxed) {
                 return weakened;
             }
@@ -123,6 +140,13 @@ fn gone(target: &'static str, survivors: &[Survivor], orderings: &[Ordered]) -> 
 
 fn judge(report: &mut ConformReport, seen: Weakened, known: Option<&Survivor>) {
     report.figure("executions", seen.executions);
+    if let (Some((scenario, _)), Some(error)) = (&seen.killed, seen.control_error) {
+        report.verdict = Verdict::Violated;
+        report.divergence = Some(format!(
+            "the code fails even with its own orderings, so fix that first: {error}, in {scenario}"
+        ));
+        return;
+    }
     match (seen.killed, known) {
         (Some((scenario, what)), None) => {
             report.figure("killed by", what);

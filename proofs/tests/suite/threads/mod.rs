@@ -8,6 +8,7 @@ mod real;
 mod replays;
 mod shutdown;
 mod task_queue;
+mod weakened;
 mod wrong;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
