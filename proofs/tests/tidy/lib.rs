@@ -27,7 +27,7 @@ pub fn files(folder: &str, ending: &str) -> Vec<String> {
                 folders.push(path);
             } else if name.ends_with(ending) {
                 let path = path.strip_prefix(root()).expect("it is below the root");
-                found.push(path.to_str().expect("paths are UTF-8").to_owned());
+                found.push(path.to_str().expect("paths are UTF-8").replace('\\', "/"));
             }
         }
     }

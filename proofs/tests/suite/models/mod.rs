@@ -13,7 +13,7 @@ mod temporal;
 
 use bisim_models::common::{Params, Preset};
 use bisim_proofs::checker::{Options, Verdict};
-use bisim_proofs::cli::Baseline;
+use bisim_proofs::cli::{Baseline, baseline_change};
 use bisim_proofs::evidence::{CheckReport, Target};
 use bisim_proofs::targets::targets;
 
@@ -55,4 +55,13 @@ fn the_variants_that_mappings_use_hold() {
     assert_eq!(counts("shared-counter", &[("wraps", 1)]), (1_015, 11));
     assert_eq!(counts("read-index", &[("rotation", 0), ("crashes", 1)]), (37_195, 18));
     assert_eq!(counts("zab", &[("links", 1)]), (4_470, 26));
+}
+
+#[test]
+fn only_another_count_is_a_change_of_the_baseline() {
+    let target = target("semaphore");
+    let mut report = check(&target, &params(&target, &[]), &Options::default());
+    assert_eq!(baseline_change(Preset::Quick, &report), None);
+    report.outcome.distinct += 1;
+    assert!(baseline_change(Preset::Quick, &report).unwrap().starts_with("baseline changed"));
 }

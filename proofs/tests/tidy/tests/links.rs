@@ -78,11 +78,12 @@ fn every_link_leads_somewhere() {
 fn every_page_of_the_manual_is_in_an_index() {
     let [readme, algorithms, contributing] =
         ["README.md", "docs/algorithms.md", "docs/contributing.md"].map(text);
-    // The pages for contributors are listed above the first section. Later links are no index.
-    let (for_contributors, _) = contributing.split_once("\n## ").expect("it has sections");
+    // Each index stands above the first section. Later links, such as generated ones, do not count.
+    let [chapters, for_contributors] = [&algorithms, &contributing]
+        .map(|page| page.split_once("\n## ").expect("it has sections").0);
     for page in files("docs", ".md") {
         let is_chapter = page.starts_with("docs/algorithms/");
-        let index = if is_chapter { algorithms.as_str() } else { for_contributors };
+        let index = if is_chapter { chapters } else { for_contributors };
         let is_listed = links(index).contains(&page.trim_start_matches("docs/"))
             || links(&readme).contains(&page.as_str());
         let place =

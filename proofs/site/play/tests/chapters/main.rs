@@ -19,12 +19,13 @@ fn read(path: &str) -> String {
     fs::read_to_string(&path).expect(&path)
 }
 
-/// Returns the text below a heading, in each chapter that shows wrong rules.
+/// Returns the text below a heading, in each chapter that has any part of "Why it works".
 fn sections(heading: &str) -> impl Iterator<Item = String> {
     let files = fs::read_dir(FOLDER).expect(FOLDER).flatten();
     let texts = files.flat_map(|file| fs::read_to_string(file.path()));
-    let texts: Vec<_> = texts.filter(|text| text.contains("\n### How it breaks\n")).collect();
-    assert!(texts.len() >= 19, "a chapter has lost its section \"How it breaks\"");
+    let marks = ["\n## Why it works\n", "\n### How it breaks\n", "\n### The argument\n"];
+    let texts: Vec<_> = texts.filter(|text| marks.iter().any(|mark| text.contains(mark))).collect();
+    assert!(texts.len() >= 19, "a chapter has lost its section \"Why it works\"");
     texts.into_iter().map(move |text| {
         let missing = format!("the chapter {:?} lacks {heading:?}", until(&text, "\n"));
         let (_, below) = text.split_once(&format!("\n### {heading}\n")).expect(&missing);
