@@ -58,7 +58,7 @@ fn the_variants_that_mappings_use_hold() {
 }
 
 #[test]
-fn only_another_count_is_a_change_of_the_baseline() {
+fn another_count_is_a_change_of_the_baseline() {
     let target = target("semaphore");
     let mut report = check(&target, &params(&target, &[]), &Options::default());
     assert_eq!(baseline_change(Preset::Quick, &report), None);
