@@ -1,7 +1,8 @@
 //! Pauses between attempts, and randomness.
 
-use std::hash::{BuildHasher, Hasher, RandomState};
-use std::time::Duration;
+use std::hash::{BuildHasher, RandomState};
+use std::process;
+use std::time::{Duration, SystemTime};
 
 use tokio::time::sleep;
 
@@ -33,7 +34,11 @@ pub(crate) fn jitter(most: Duration) -> Duration {
     most * (random() % 1024) as u32 / 1024
 }
 
+/// Returns a number from the system's generator, so that forked workers get different ids.
 pub(crate) fn random() -> u64 {
-    // Each `RandomState` has different keys, so even the hash of no input is random.
-    RandomState::new().build_hasher().finish()
+    getrandom::u64().unwrap_or_else(|_| {
+        // Forked children repeat the keys of `RandomState`. The time separates two children that
+        // have the same process id.
+        RandomState::new().hash_one((process::id(), SystemTime::now()))
+    })
 }

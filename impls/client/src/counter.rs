@@ -41,6 +41,9 @@ impl Counter {
     /// Each call creates a client with a random id. A client that adds leaves a key of about 30
     /// bytes in etcd, under `NAME/`.
     ///
+    /// A fork copies that id, and additions may be refused if two processes use it. So create the
+    /// `Counter` of a forked child in that child.
+    ///
     /// # Panics
     /// Panics if called outside a Tokio runtime.
     pub fn new(etcd: &Etcd, name: &str) -> Self {

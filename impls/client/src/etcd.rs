@@ -89,6 +89,7 @@ impl Etcd {
     /// A forked child can use an inherited client on a new runtime, and then opens connections of
     /// its own. But a fork is safe only while that thread is idle: no request may be in flight, and
     /// no watch, guard or worker may exist. If you can, fork before you connect.
+    /// Each child needs [a `Counter` of its own](crate::Counter::new).
     ///
     /// # Errors
     /// [`Error::Address`] if an endpoint is malformed, [`Error::Unanswered`] if none responds, or

@@ -74,6 +74,8 @@ fn main() -> std::process::ExitCode {
         security::tests(),
         stored::tests(),
         #[cfg(target_os = "linux")]
+        table::forks::tests(),
+        #[cfg(target_os = "linux")]
         table::lookups::tests(),
         #[cfg(target_os = "linux")]
         table::reopening::tests(),

@@ -3,6 +3,7 @@
 
 // The modules. Each imports only those above it in this list.
 //
+// - `random`: the source of ids and nonces.
 // - `cluster`, `encoding`, `machine`: identities and statuses; the user's values as bytes, and the
 //   search for fields that decoding would lose; the user's state machine.
 // - `storage`, `backup`: a member's folder; backups and restores.
@@ -20,6 +21,7 @@ mod machine;
 mod member;
 mod network;
 mod node;
+mod random;
 mod storage;
 #[cfg(test)]
 mod tests;

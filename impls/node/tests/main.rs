@@ -11,6 +11,7 @@ mod demo;
 mod driver;
 mod example;
 mod faults;
+mod forks;
 mod format;
 mod host;
 mod manual;

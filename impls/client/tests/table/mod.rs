@@ -4,6 +4,7 @@
 //! combination of its conditions. A combination is called a cell. The tests use only the public
 //! interface, so they also run on earlier releases.
 
+pub(crate) mod forks;
 pub(crate) mod lookups;
 pub(crate) mod reopening;
 pub(crate) mod runtimes;

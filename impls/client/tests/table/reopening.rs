@@ -21,7 +21,7 @@ tests! {
 }
 
 unsafe extern "C" {
-    fn fork() -> i32;
+    pub(super) fn fork() -> i32;
 }
 
 /// Reads on four threads at once, and then acquires and releases a lock.
@@ -43,6 +43,13 @@ fn grep_proc(folder: &str, suffix: &str, text: &str) -> Vec<String> {
     String::from_iter(files).lines().filter(|it| it.contains(text)).map(String::from).collect()
 }
 
+/// Connects on a runtime that then ends, and waits until the client's thread sleeps.
+pub(super) fn connect_and_idle(endpoint: &str) -> Etcd {
+    let etcd = block_on(Etcd::connect([endpoint])).unwrap();
+    block_on(until(async || !grep_proc("task", "/stat", "(bisim-client) S").is_empty()));
+    etcd
+}
+
 /// Repeats `test` in a process of its own, which connects, drops its runtime and forks. The forked
 /// child calls `in_child` with the inherited client and its endpoint.
 async fn check_fork(test: &str, in_child: fn(Etcd, &str)) {
@@ -52,8 +59,7 @@ async fn check_fork(test: &str, in_child: fn(Etcd, &str)) {
         return run_in_child(test, &[(ENDPOINT, &server.endpoint)]);
     };
     let outside_runtime = thread::spawn(move || {
-        let etcd = block_on(Etcd::connect([&endpoint])).unwrap();
-        block_on(until(async || !grep_proc("task", "/stat", "(bisim-client) S").is_empty()));
+        let etcd = connect_and_idle(&endpoint);
         let wake_ups = || grep_proc("fdinfo", "", "eventfd-count");
         let before = wake_ups();
 

@@ -3,7 +3,6 @@
 //! A restored folder looks like that of a member that joined later and has caught up. Its member
 //! accepts only peers with the same origin (cluster identifier).
 
-use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 use std::{fs, io};
 
@@ -17,6 +16,7 @@ use crate::ErrorKind::Refused;
 use crate::cluster::check_members;
 use crate::encoding::{Loss, compact};
 use crate::machine::Encoded;
+use crate::random::random;
 use crate::storage::{self, Seed, failed};
 use crate::{Algorithm, Error, Identity, Membership, StateMachine};
 
@@ -52,7 +52,7 @@ pub(crate) fn restore_cluster<M: StateMachine>(
     let identity = |(id, address)| Identity::joiner(cluster, algorithm, id, address);
     let identities = Vec::from_iter(founders.iter().map(identity));
     identities.iter().try_for_each(Identity::check)?;
-    let seed = seed::<M>(algorithm, founders, backup, RandomState::new().hash_one(()))?;
+    let seed = seed::<M>(algorithm, founders, backup, random())?;
 
     fs::create_dir_all(parent).map_err(|why| failed(parent, &why))?;
     let mut created = Vec::new();

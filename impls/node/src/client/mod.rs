@@ -21,6 +21,7 @@ use crate::ErrorKind::{Busy, Machine, Refused};
 use crate::cluster::{check_members, host_of};
 use crate::machine::{Nonce, pack, unpack};
 use crate::network::wire::{Answer, Ask, LARGE_OUTPUT};
+use crate::random::random;
 use crate::{Error, Membership, NodeId, Security, StateMachine, Status};
 use retry::in_doubt;
 use router::Router;
@@ -94,7 +95,7 @@ impl<M: StateMachine> Client<M> {
         let (_turn, deadline) = self.turn().await?;
         loop {
             let (mut lease, mut doubt) = (self.sessions.lease(), false);
-            let Session { client, sequence, nonce } = lease.session;
+            let Session { client, sequence, nonce, .. } = lease.session;
             let ask = Ask::Call(Command { client, sequence, command: pack(nonce, &command)? });
             let taken = match self.router.ask(&ask, deadline, &mut doubt).await? {
                 Answer::Value(output) if output.starts_with(&nonce) => {
@@ -112,7 +113,7 @@ impl<M: StateMachine> Client<M> {
                 other => return Err(in_doubt(doubt, refusal(other))),
             };
             lease.owns_id = false;
-            self.sessions.skip(ClientId(taken.0.saturating_add(fastrand::u64(..1 << 20))));
+            self.sessions.skip(ClientId(taken.0.saturating_add(random() % (1 << 20))));
             if doubt {
                 let why = "the client's session expired during a retry: check whether the command \
                     was applied before you send it again";

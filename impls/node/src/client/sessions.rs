@@ -5,7 +5,7 @@
 //! command is applied first. The response contains that process's nonce, so the other process
 //! detects the collision.
 
-use std::hash::{BuildHasher as _, RandomState};
+use std::process;
 use std::sync::Mutex;
 use std::time::UNIX_EPOCH;
 
@@ -13,12 +13,16 @@ use bisim::session::{ClientId, SequenceNumber};
 
 use super::lock;
 use crate::machine::Nonce;
+use crate::random::random;
 
 #[derive(Clone, Copy)]
 pub(crate) struct Session {
     pub(crate) client: ClientId,
     pub(crate) sequence: SequenceNumber,
     pub(crate) nonce: Nonce,
+    /// The process that has created the session, and that alone may use it. If a forked child
+    /// repeated a sequence number, the cluster would take its command for a retry, and drop it.
+    process_id: u32,
 }
 
 #[derive(Default)]
@@ -37,16 +41,17 @@ pub(super) struct Lease<'a> {
 }
 
 impl Sessions {
-    /// Takes an idle session or creates one, and advances it to its next odd sequence number. The
-    /// leader uses the even numbers for the commands that free stored outputs.
+    /// Takes an idle session of this process or creates one, and advances it to its next odd
+    /// sequence number. The leader uses the even numbers for the commands that free stored outputs.
     pub(super) fn lease(&self) -> Lease<'_> {
-        let idle = lock(&self.idle).pop();
+        let process_id = process::id();
+        let idle = lock(&self.idle).pop().filter(|session| session.process_id == process_id);
         let mut session = idle.unwrap_or_else(|| {
             let now = UNIX_EPOCH.elapsed().map_or(0, |time| time.as_nanos() as u64);
             let mut last = lock(&self.last);
             *last = now.max(last.saturating_add(1));
-            let nonce = RandomState::new().hash_one(now).to_le_bytes();
-            Session { client: ClientId(*last), sequence: SequenceNumber(0), nonce }
+            let nonce = random().to_le_bytes();
+            Session { client: ClientId(*last), sequence: SequenceNumber(0), nonce, process_id }
         });
         session.sequence.0 = (session.sequence.0 + 1) | 1;
         Lease { session, owns_id: idle.is_some(), pool: self }

@@ -7,8 +7,6 @@
 //! Release 0.1.1 uses wire version 1. It ignores any bytes after a message, so new fields go at the
 //! end. Newer processes never send it an enum variant that it does not know.
 
-use std::hash::{BuildHasher as _, RandomState};
-
 use bisim::session::{ClientId, SequenceNumber};
 use bisim::state_machine::Command;
 use bytes::Bytes;
@@ -17,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use crate::encoding::compact::{decode, encode};
 use crate::machine::digests::Digest;
+use crate::random::random;
 use crate::storage::Origin;
 use crate::{Identity, Membership, NodeId, Status};
 
@@ -40,7 +39,7 @@ pub(crate) struct Process {
 
 impl Process {
     pub(crate) fn new() -> Self {
-        Self { version: 2, instance: RandomState::new().hash_one(()) }
+        Self { version: 2, instance: random() }
     }
 
     pub(crate) fn is_current(self) -> bool {

@@ -6,6 +6,7 @@ use bytes::Bytes;
 
 use crate::network::Outbox;
 use crate::network::wire::Answer;
+use crate::random::random;
 
 /// The maximum size in bytes of one chunk of a download.
 const PART: usize = 256 << 10;
@@ -27,7 +28,7 @@ impl Downloads {
         if self.0.len() >= DOWNLOADS {
             return Answer::Busy;
         }
-        let (backup, bytes) = (fastrand::u64(..), Bytes::from(take()));
+        let (backup, bytes) = (random(), Bytes::from(take()));
         let size = bytes.len() as u64;
         self.0.insert(connection.id(), (backup, bytes));
         Answer::Backup { backup, size, warning }
