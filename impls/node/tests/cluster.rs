@@ -37,7 +37,8 @@ pub(crate) async fn soon(mut condition: impl AsyncFnMut() -> bool) -> bool {
     false
 }
 
-/// A child process whose output is captured. Dropping it kills the process.
+/// A child process whose output is captured. Dropping it kills the process, and asserts that it
+/// has not warned of an invalid message from a peer.
 pub(crate) struct Process {
     pub(crate) child: bisim_test_support::Process,
     output: NamedTempFile,
@@ -85,8 +86,11 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
+        let output = self.output();
         if std::thread::panicking() {
-            eprintln!("{}", self.output());
+            eprintln!("{output}");
+        } else {
+            assert!(!output.contains("ignored a message from member"), "{output}");
         }
     }
 }

@@ -17,7 +17,7 @@ use bisim_conformance::simulation::{Clock, Hardware, Micros};
 use bytes::{Buf as _, Bytes};
 use serde::{Deserialize, Serialize};
 
-use crate::driver::{Action, Driver, Frame, Tuning};
+use crate::driver::{Action, Driver, Frame, Reason, Tuning};
 
 /// The time in microseconds for which a host collects input before it calls `Driver::flush`.
 const BATCH: Micros = 10;
@@ -99,6 +99,8 @@ pub(crate) struct Options {
     pub(crate) backlog_bytes: usize,
     /// Whether the host tells the driver when a connection breaks.
     pub(crate) notices_breaks: bool,
+    /// Whether copies of members send frames too. Otherwise an invalid message fails the test.
+    pub(crate) has_copies: bool,
 }
 
 impl Default for Options {
@@ -111,6 +113,7 @@ impl Default for Options {
             held_bytes: 8 << 20,
             backlog_bytes: 64 << 20,
             notices_breaks: true,
+            has_copies: false,
         }
     }
 }
@@ -137,7 +140,7 @@ pub(crate) struct Host<C: Core> {
     pub(crate) long_steps: Vec<Work>,
 }
 
-impl<C: Core> Host<C> {
+impl<C: Core<Ignored: Reason>> Host<C> {
     pub(crate) fn member(&self) -> Option<&Member<C, Store>> {
         self.driver.as_ref().map(Driver::member)
     }
@@ -179,15 +182,15 @@ impl<C: Core> Host<C> {
     }
 }
 
-impl<C: Core> PartialEq for Host<C> {
+impl<C: Core<Ignored: Reason>> PartialEq for Host<C> {
     fn eq(&self, other: &Self) -> bool {
         self.member() == other.member()
     }
 }
 
-impl<C: Core> Eq for Host<C> {}
+impl<C: Core<Ignored: Reason>> Eq for Host<C> {}
 
-impl<C: Core> Hash for Host<C> {
+impl<C: Core<Ignored: Reason>> Hash for Host<C> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.member().hash(state);
     }
@@ -199,7 +202,7 @@ impl<C: Core> fmt::Debug for Host<C> {
     }
 }
 
-impl<C: Core> Protocol for Host<C> {
+impl<C: Core<Ignored: Reason>> Protocol for Host<C> {
     type Durable = Journal<C::Hard>;
     type Record = Vec<Record<C::Hard>>;
     /// A frame, or `None` for a fragment of a frame that is still arriving.
@@ -218,7 +221,10 @@ impl<C: Core> Protocol for Host<C> {
         match (event, &mut self.driver) {
             (Event::Recover(journal), _) => self.recover(journal),
             (Event::Fired(_), _) => return self.flush(out),
-            (Event::Message { from, message: Some(frame) }, Some(it)) => it.receive(from, frame),
+            (Event::Message { from, message: Some(frame) }, Some(driver)) => {
+                let invalid = driver.receive(from, frame);
+                assert!(invalid.is_none() || self.options.has_copies, "{invalid:?} from {from}");
+            }
             (Event::Message { from, message: None }, Some(driver)) => driver.hearing(from),
             (Event::Request(request), Some(driver)) => driver.request(request),
             (Event::Durable(_), Some(driver)) => driver.synced(),

@@ -21,6 +21,7 @@ use bisim_conformance::simulation::{
 use bisim_node::Algorithm;
 use bytes::{Buf as _, Bytes};
 
+use crate::driver::Reason;
 use crate::host::{Host, Options, WEIGHT, order};
 
 const USERS: usize = 4;
@@ -31,7 +32,7 @@ struct Hosts<C> {
     core: PhantomData<C>,
 }
 
-impl<C: Core> Simulated for Hosts<C>
+impl<C: Core<Ignored: Reason>> Simulated for Hosts<C>
 where
     Host<C>: Checked<Request = Request, Reply = Reply, Timer = Micros>,
 {
@@ -81,7 +82,7 @@ where
 
 struct NoFault;
 
-impl<C: Core> Invariants<Host<C>> for NoFault
+impl<C: Core<Ignored: Reason>> Invariants<Host<C>> for NoFault
 where
     Host<C>: Checked,
 {

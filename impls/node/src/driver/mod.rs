@@ -2,6 +2,7 @@
 //! FIFO links, backpressure and the scheduling of the state machine. Both a real node and the
 //! simulation tests run it.
 
+mod ignored;
 pub(crate) mod link;
 mod snapshots;
 mod timers;
@@ -14,12 +15,13 @@ use std::time::Duration;
 use bisim::protocol::{Effect, Effects, Event, NodeId, Out as _, Protocol as _, WriteId};
 use bisim::replica;
 use bisim::service::{
-    Body, Core, Entry, Journal, Machine, Member, Message, Record, Refusal, Reply, Request,
+    Body, Core, Entry, Ignored, Journal, Machine, Member, Message, Record, Refusal, Reply, Request,
 };
 use bisim::state_machine::Command;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use ignored::Reason;
 use link::{Link, Stamp};
 use snapshots::{HANDOVER, Schedule};
 use timers::Timers;
@@ -158,9 +160,15 @@ impl<C: Core, M: Machine> Driver<C, M> {
     /// Handles a frame from a peer, or drops it if the driver is overloaded. If the algorithm uses
     /// FIFO links, drops a consensus message (or a part of one) that is not next in sequence on the
     /// current link. Other messages need no order.
-    pub(crate) fn receive(&mut self, from: NodeId, frame: Frame<C::Message>) {
+    ///
+    /// Returns the core's reason if it has ignored the message as one that no correct member sends.
+    #[must_use]
+    pub(crate) fn receive(&mut self, from: NodeId, frame: Frame<C::Message>) -> Option<C::Ignored>
+    where
+        C::Ignored: Reason,
+    {
         if self.is_overloaded() {
-            return;
+            return None;
         }
         self.snapshots.closed.remove(&from);
         let arrival = frame.stamp.map(|stamp| self.link(from).arrive(stamp));
@@ -169,11 +177,18 @@ impl<C: Core, M: Machine> Driver<C, M> {
             self.give(Event::Disconnected(from));
         }
         let is_next = arrival.is_none_or(|arrival| arrival.is_next);
-        if let Some(message) = frame.message
-            && (is_next || !matches!(message.body, Body::Core(..) | Body::Part(..)))
-        {
-            self.give(Event::Message { from, message });
+        let message = frame.message?;
+        if !is_next && matches!(message.body, Body::Core(..) | Body::Part(..)) {
+            return None;
         }
+
+        self.member.handle(Event::Message { from, message }, &mut self.effects);
+        let invalid = self.effects.list().iter().find_map(|effect| match effect {
+            Effect::Ignore(Ignored::Core(why)) if why.is_invalid_message() => Some(why.clone()),
+            _ => None,
+        });
+        self.take_effects();
+        invalid
     }
 
     /// Notes that a fragment of a large frame has arrived, which shows that `from` is alive.

@@ -15,7 +15,7 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use super::context::Context;
 use super::requests::Requests;
-use crate::driver::Action;
+use crate::driver::{Action, Reason};
 use crate::network::wire::{self, Note};
 use crate::network::{Input, Outbox, Receiver};
 use crate::{Error, ErrorKind, NodeId, Options, Role, StateMachine, Status};
@@ -74,7 +74,9 @@ pub(crate) struct Engine<C: Core, M: StateMachine> {
     view: Option<(u64, Role, Option<NodeId>)>,
 }
 
-impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, M> {
+impl<C: Core<Message: Serialize + DeserializeOwned, Ignored: Reason>, M: StateMachine>
+    Engine<C, M>
+{
     pub(crate) fn new(
         context: Context<C, M>,
         inputs: Receiver<(Outbox, Input)>,
@@ -206,7 +208,15 @@ impl<C: Core<Message: Serialize + DeserializeOwned>, M: StateMachine> Engine<C, 
             _ if !peers.is_heard(&connection, hub) => {}
             (Input::Progress, Some(from)) => driver.hearing(from),
             (Input::Frame(bytes), Some(from)) => match wire::decode(&bytes) {
-                Some(frame) => driver.receive(from, frame),
+                Some(frame) => {
+                    if let Some(why) = driver.receive(from, frame) {
+                        hub.warn(format!(
+                            "ignored a message from member {} as {why:?}: no correct member sends \
+                             it, so check for a copied data folder, or a disk that has lost writes",
+                            from.0
+                        ));
+                    }
+                }
                 None => {
                     let cure = "run matching versions on all members";
                     hub.warn(format!(

@@ -14,7 +14,7 @@ use tokio::sync::watch;
 use super::context::Context;
 use super::engine::{Control, Disk, Engine};
 use super::watchdog;
-use crate::driver::{Driver, Tuning};
+use crate::driver::{Driver, Reason, Tuning};
 use crate::machine::{Encoded, NONCE};
 use crate::network::{Hub, listen};
 use crate::storage::{Origin, Store};
@@ -31,6 +31,7 @@ where
     C: Core<
             Hard: Serialize + DeserializeOwned + Send + Sync,
             Message: Serialize + DeserializeOwned,
+            Ignored: Reason,
         >,
     M: StateMachine,
 {

@@ -8,6 +8,7 @@ pub(crate) mod dialing;
 mod driver;
 mod encoding;
 mod healthy;
+mod invalid;
 mod losses;
 #[path = "../../examples/kv/ports.rs"]
 mod ports;

@@ -110,10 +110,12 @@ async fn loses_a_write(algorithm: Algorithm, size: u32, cuts: u64, answers_early
 
 #[tokio::test]
 async fn a_power_cut_loses_no_acknowledged_write() {
+    probe::capture_log();
     for algorithm in Algorithm::ALL {
         let [one, three] = [1, 3].map(|size| loses_a_write(*algorithm, size, 4, false));
         assert_eq!(tokio::join!(one, three), (false, false), "{algorithm}");
     }
+    invalid::assert_none_logged();
 }
 
 #[tokio::test]

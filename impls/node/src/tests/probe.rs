@@ -158,8 +158,11 @@ impl Cluster {
     }
 }
 
+/// Runs `test` for all algorithms at once. Asserts that no member warns of an invalid message.
 pub(super) async fn for_all(test: impl AsyncFn(Algorithm)) {
+    capture_log();
     tokio::join!(test(Algorithm::Raft), test(Algorithm::Zab), test(Algorithm::MultiPaxos));
+    invalid::assert_none_logged();
 }
 
 pub(super) async fn soon(mut condition: impl AsyncFnMut() -> bool) {

@@ -14,7 +14,7 @@ use bisim::state_machine::Command;
 use super::*;
 use crate::backup::Undecided;
 use crate::backup::folders::{Source, merge};
-use crate::driver::{Action, Driver, Frame, Tuning};
+use crate::driver::{Action, Driver, Frame, Reason, Tuning};
 use crate::machine::{Encoded, pack, unpack};
 
 const TICK: Duration = Duration::from_millis(100);
@@ -79,7 +79,7 @@ struct World<C: Core> {
     acknowledged: BTreeMap<usize, u64>,
 }
 
-impl<C: Undecided> World<C> {
+impl<C: Undecided<Ignored: Reason>> World<C> {
     fn new(seed: u64) -> Self {
         let mut rng = fastrand::Rng::with_seed(seed);
         let hosts = (0..NODES).map(|id| Host::start(id, Journal::default(), rng.u64(..))).collect();
@@ -119,7 +119,7 @@ impl<C: Undecided> World<C> {
         let id = self.rng.u32(..NODES);
         let host = &mut self.hosts[id as usize];
         for (from, frame) in host.inbox.drain(..) {
-            host.driver.receive(from, frame);
+            assert_eq!(host.driver.receive(from, frame), None, "{from} sent an invalid message");
         }
         if host.driver.member().role() == Role::Leader && self.rng.u32(..4) == 0 {
             self.commands += 1;
@@ -165,7 +165,7 @@ impl<C: Undecided> World<C> {
     }
 }
 
-fn a_backup_without_a_warning_has_every_write<C: Undecided>() {
+fn a_backup_without_a_warning_has_every_write<C: Undecided<Ignored: Reason>>() {
     let (mut whole, mut lacking, mut changes) = (0, 0, 0);
     for seed in 0..6 {
         let mut world = World::<C>::new(seed);
@@ -203,7 +203,7 @@ fn a_backup_without_a_warning_has_every_write_with_multi_paxos() {
 }
 
 /// Member 3 replaces the founders. Member 1 stores that change, but never sees it decided.
-fn a_majority_of_former_voters_warns<C: Undecided>() {
+fn a_majority_of_former_voters_warns<C: Undecided<Ignored: Reason>>() {
     let mut world = World::<C>::new(0);
     (0..300).for_each(|_| world.step());
     world.isolated.insert(2);

@@ -18,6 +18,7 @@ use bisim_conformance::simulation::{
 use bisim_conformance::spec::Value;
 use bytes::Bytes;
 
+use crate::driver::Reason;
 use crate::host::{Host, Options, Store, order};
 
 pub(super) const MB: u64 = 1_000_000;
@@ -31,9 +32,9 @@ const STEP: Micros = 5_000;
 pub(super) type Outcome<T = ()> = Result<T, String>;
 
 /// A consensus core that the simulator can run.
-pub(super) trait Subject: Core<Hard: Value> + Checked {}
+pub(super) trait Subject: Core<Hard: Value, Ignored: Reason> + Checked {}
 
-impl<C: Core<Hard: Value> + Checked> Subject for C {}
+impl<C: Core<Hard: Value, Ignored: Reason> + Checked> Subject for C {}
 
 /// Three founders and a spare node, with disks of 125 MB/s, and at first links of 1 Gbit/s.
 pub(super) struct Setup<C>(Options, PhantomData<C>);

@@ -52,7 +52,7 @@ impl<C: Core> Duplicate<C> {
 
 /// Lets the copies of two followers form their own majority and decide over 1,000 entries, which is
 /// far more than the real cluster will. Then restarts the copies.
-fn fork<C: Core>(mut copies: [Duplicate<C>; 2]) -> [Duplicate<C>; 2] {
+fn fork<C: Subject>(mut copies: [Duplicate<C>; 2]) -> [Duplicate<C>; 2] {
     for step in 0..2_000 {
         for (from, other) in [(0, 1), (1, 0)] {
             let id = copies[from].id();
@@ -63,7 +63,7 @@ fn fork<C: Core>(mut copies: [Duplicate<C>; 2]) -> [Duplicate<C>; 2] {
             }
             for (to, frame) in copies[from].flush(step * STEP) {
                 if to == copies[other].id() {
-                    copies[other].driver.receive(id, frame);
+                    assert_eq!(copies[other].driver.receive(id, frame), None);
                 }
             }
         }
@@ -77,7 +77,8 @@ fn fork<C: Core>(mut copies: [Duplicate<C>; 2]) -> [Duplicate<C>; 2] {
 /// entries on their own. The real cluster must keep committing afterwards.
 pub(super) fn copies_of_the_followers_do_no_lasting_harm<C: Subject>(seed: u64) -> Outcome {
     for has_forked in [false, true] {
-        let mut cluster = Cluster::<C>::start(seed)?;
+        let mut cluster =
+            Cluster::<C>::with(Options { seed, has_copies: true, ..Options::default() })?;
         let [_, first, second] = cluster.founders();
         let copies =
             [first, second].map(|id| Duplicate::start(id, cluster.script.disk(id).clone()));
