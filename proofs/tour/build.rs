@@ -8,6 +8,10 @@ const GUARD: &str = "require(me.term_at(index) == me.term)?;";
 
 fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed={MODEL}");
+    // An absolute path makes cargo build the tour again in a copied or moved clone, as
+    // `bisim-clone` explains.
+    let package = env::var("CARGO_MANIFEST_DIR").expect("cargo sets CARGO_MANIFEST_DIR");
+    println!("cargo::rerun-if-changed={package}/build.rs");
     let source = fs::read_to_string(MODEL)?;
     // A reader may have changed that line. The tour then skips its seeded bug.
     println!("cargo::rustc-env=REMOVED_GUARD={}", if source.contains(GUARD) { GUARD } else { "" });

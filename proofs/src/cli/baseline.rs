@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use bisim_models::common::Preset;
 use serde::{Deserialize, Serialize};
@@ -86,9 +86,17 @@ impl Baseline {
     }
 }
 
-/// The folder of the baselines in the checkout that the program was built from.
+/// Returns the folder of the baselines in the clone that holds the current folder. Outside any
+/// clone, returns that of the checkout from which the program was built.
 fn folder() -> Result<PathBuf, String> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("baselines");
+    let here = std::env::current_dir().unwrap_or_default();
+    let mut packages = here.ancestors().map(|root| root.join("proofs"));
+    let is_this_package = |package: &PathBuf| {
+        let manifest = std::fs::read_to_string(package.join("Cargo.toml"));
+        manifest.is_ok_and(|text| text.contains("name = \"bisim-proofs\""))
+    };
+    let package = packages.find(is_this_package);
+    let folder = package.unwrap_or_else(|| env!("CARGO_MANIFEST_DIR").into()).join("baselines");
     // A `.cargo-ok` file marks sources in Cargo's cache, which must not be modified.
     let cached = folder.ancestors().any(|parent| parent.join(".cargo-ok").exists());
     if folder.is_dir() && !cached {

@@ -89,7 +89,8 @@ pub(crate) struct CheckArgs {
     #[arg(long, value_name = "SLUG")]
     pub(crate) bug: Option<String>,
     /// Save this run's verdict, state count and depth as the baseline (the expected result) of the
-    /// preset or scope. Requires a checkout of the repository.
+    /// preset or scope. It writes to the clone in which it is typed, or else to the one that the
+    /// command was built from.
     #[arg(long, conflicts_with_all = ["set", "bug", "max_states", "max_depth"])]
     #[arg(hide_short_help = true)]
     pub(crate) bless: bool,

@@ -125,3 +125,15 @@ fn a_mutant_of_a_temporal_property_is_no_survivor_of_walks() {
     assert_eq!(exit(&output), 0);
     assert!(String::from_utf8_lossy(&output.stderr).contains("skipped lock/late-sleeper"));
 }
+
+#[test]
+fn a_baseline_is_recorded_in_the_clone_in_which_the_command_is_typed() {
+    let package = folder("another-clone").join("proofs");
+    let baselines = package.join("baselines");
+    std::fs::create_dir_all(&baselines).unwrap();
+    std::fs::write(package.join("Cargo.toml"), include_str!("../../../Cargo.toml")).unwrap();
+
+    let output = bisim(&baselines, "check counter --preset quick --bless");
+    assert_eq!(exit(&output), 0, "{}", stderr(&output));
+    assert!(std::fs::read_to_string(baselines.join("counter.toml")).unwrap().contains("[quick]"));
+}

@@ -1,6 +1,7 @@
 //! The rules for sources, manifests and pages that can be checked by reading the files.
 
 mod commands;
+mod copies;
 mod links;
 mod packages;
 mod pairs;
@@ -67,7 +68,8 @@ fn models_and_implementations_do_not_see_each_other() {
     }
     assert!(!text("models/Cargo.toml").contains("\nbisim"));
     assert!(!text("models/small/Cargo.toml").contains("\nbisim"));
-    assert!(!text("impls/Cargo.toml").contains("\nbisim-"));
+    // That crate is empty, and only the library's tests depend on it.
+    assert!(!text("impls/Cargo.toml").replace("bisim-clone.", "").contains("\nbisim-"));
 }
 
 #[test]
