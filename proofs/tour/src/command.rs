@@ -91,17 +91,22 @@ fn whole_tour(out: &mut dyn Write) -> io::Result<Outcome> {
 fn check(pairs: &[&Pair], heading: &str, out: &mut dyn Write) -> io::Result<Outcome> {
     let names: Vec<_> = pairs.iter().map(|pair| pair.name).collect();
     let Some(programs) = programs::build(&names)? else { return Ok(Outcome::NotBuilt) };
-    let start = |program: &PathBuf| Ok((Running::search(program)?, Running::sample(program)?));
-    let running = programs.iter().map(start).collect::<io::Result<Vec<_>>>()?;
+    let start = |(name, program): (&&str, &PathBuf)| {
+        Ok((Running::search(name, program)?, Running::sample(name, program)?))
+    };
+    let running = names.iter().zip(&programs).map(start).collect::<io::Result<Vec<_>>>()?;
 
     write!(out, "{heading}")?;
     let mut failed = Vec::new();
     for (name, (model, code)) in names.into_iter().zip(running) {
         writeln!(out, "{name}")?;
-        let model_holds = show("model", model.wait()?.map(|it| prefix("holds in ", &it)), out)?;
+        let searched = model.wait(&mut io::stderr())?;
+        let model_holds = show("model", searched.map(|it| prefix("holds in ", &it)), out)?;
         // A comparison with a wrong model would say nothing about the code.
-        let passes =
-            model_holds && show("code", code.wait()?.map(|it| prefix("follows it in ", &it)), out)?;
+        let passes = model_holds && {
+            let sampled = code.wait(&mut io::stderr())?;
+            show("code", sampled.map(|it| prefix("follows it in ", &it)), out)?
+        };
         let folders = ["models/small/src", "impls/small/src", "proofs/tour/tests"];
         writeln!(out, "  read   {}", folders.map(|it| format!("{it}/{name}.rs")).join("  "))?;
         if model_holds && !passes && !WITHOUT_FULL_CHECK.contains(&name) {

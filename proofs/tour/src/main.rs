@@ -5,6 +5,7 @@
 mod command;
 #[cfg(test)]
 mod lost_update;
+mod panics;
 mod programs;
 mod seeded_bug;
 

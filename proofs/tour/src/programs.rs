@@ -1,6 +1,6 @@
 //! Builds the test programs with cargo, runs their tests, and reads the results.
 
-use std::io::{self, Read};
+use std::io::{self, Read, Write};
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
@@ -8,14 +8,19 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 use std::{env, fs};
 
+use crate::panics::failure;
+
 /// The extent of a check that has passed, or the reason why it has failed.
 pub(crate) type Verdict = Result<String, String>;
 
 /// The processor time after which the tour gives up a property test. One that passes needs about a
 /// second. A search has no such limit, because a reader may have raised its bounds.
 const SAMPLE_LIMIT: Duration = Duration::from_secs(60);
-/// Where the processor time is unknown, the tour counts the time that it has waited. The limit is
-/// then this many times as long, to allow for a busy machine.
+/// The processor time after which the tour says why a search may be slow. The longest unchanged
+/// search needs less than half of it on a slow machine.
+const SLOW_SEARCH: Duration = Duration::from_secs(90);
+/// Where the processor time is unknown, the tour counts the time that it has waited. Both times
+/// above are then this many times as long, to allow for a busy machine.
 const WAITING_FACTOR: u32 = 5;
 /// The time between two polls of a running test.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -66,18 +71,27 @@ pub(crate) struct Running {
     /// The threads that collect the standard output and the standard error, in that order.
     readers: Vec<JoinHandle<String>>,
     processor_limit: Duration,
+    /// A note that is still to be printed, and the processor time at which it is due.
+    note: Option<(String, Duration)>,
 }
 
 impl Running {
     /// Starts the search of a pair's model.
-    pub(crate) fn search(program: &Path) -> io::Result<Self> {
-        Self::start(program, "the_model_is_safe", Duration::MAX)
+    pub(crate) fn search(pair: &str, program: &Path) -> io::Result<Self> {
+        let test = format!("{pair}_model_is_safe");
+        let mut running = Self::start(program, &test, Duration::MAX)?;
+        let note = format!(
+            "note: the search goes on, and its memory grows. A new step or field multiplies the \
+             states.\nIf you have added one, press Ctrl-C, and lower the bounds in `{test}`."
+        );
+        running.note = Some((note, SLOW_SEARCH));
+        Ok(running)
     }
 
     /// Starts the property test of a pair's code. Each requested case adds a second to its limit.
-    pub(crate) fn sample(program: &Path) -> io::Result<Self> {
+    pub(crate) fn sample(pair: &str, program: &Path) -> io::Result<Self> {
         let limit = SAMPLE_LIMIT + Duration::from_secs(requested_cases()?.unwrap_or(0));
-        Self::start(program, "the_code_follows_the_model", limit)
+        Self::start(program, &format!("{pair}_code_follows_the_model"), limit)
     }
 
     fn start(program: &Path, test: &str, processor_limit: Duration) -> io::Result<Self> {
@@ -91,17 +105,23 @@ impl Running {
         }
         let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let readers = [child.stdout.take().map(collect), child.stderr.take().map(collect)];
-        Ok(Self { child, readers: readers.into_iter().flatten().collect(), processor_limit })
+        let readers = readers.into_iter().flatten().collect();
+        Ok(Self { child, readers, processor_limit, note: None })
     }
 
-    pub(crate) fn wait(mut self) -> io::Result<Verdict> {
+    /// Waits for the test's verdict. If the test is slow, writes its note to `notes`.
+    pub(crate) fn wait(mut self, notes: &mut dyn Write) -> io::Result<Verdict> {
         // Unlike a clock, this sum leaves out the time for which the tour is suspended.
         let mut waited = Duration::ZERO;
         while self.child.try_wait()?.is_none() {
-            let (used, limit, measure) = match self.processor_time() {
-                Some(used) => (used, self.processor_limit, "processor time"),
-                None => (waited, self.processor_limit.saturating_mul(WAITING_FACTOR), "waiting"),
+            let (used, factor, measure) = match self.processor_time() {
+                Some(used) => (used, 1, "processor time"),
+                None => (waited, WAITING_FACTOR, "waiting"),
             };
+            if let Some((note, _)) = self.note.take_if(|(_, due)| used >= *due * factor) {
+                writeln!(notes, "{note}")?;
+            }
+            let limit = self.processor_limit.saturating_mul(factor);
             if used > limit {
                 let seconds = limit.as_secs();
                 let why = format!("undecided after {seconds} s of {measure}: does a call loop?");
@@ -147,23 +167,6 @@ fn collect(mut pipe: impl Read + Send + 'static) -> JoinHandle<String> {
     })
 }
 
-/// Returns the message of a test's last panic. The earlier ones belong to cases before shrinking.
-fn failure(stderr: &str) -> Option<String> {
-    let (_place, message) = stderr.rsplit_once(" panicked at ")?.1.split_once('\n')?;
-    let message = message.split("note: run with").next()?.trim();
-    Some(match message.strip_prefix("Test failed: ") {
-        // The numbered steps say more than the input from which they came.
-        Some(why) if why.starts_with("counterexample") => {
-            why.split(".\nminimal failing input").next()?.to_owned()
-        }
-        Some(why) => format!("counterexample: the code panics: {why}"),
-        None if message.starts_with("the sample is vacuous") => {
-            format!("{message}. If you have set PROPTEST_CASES, raise it.")
-        }
-        None => message.to_owned(),
-    })
-}
-
 #[test]
 fn a_wrong_variable_is_refused_with_a_cure() {
     assert_eq!(parse("CASES", "9", 1..=9).unwrap(), 9);
@@ -172,10 +175,14 @@ fn a_wrong_variable_is_refused_with_a_cure() {
     }
 }
 
+#[cfg(unix)]
 #[test]
-fn a_failure_is_the_shrunk_counterexample() {
-    let stderr = "thread 'a' panicked at a.rs:1:1:\nlarge\n\nthread 'a' panicked at a.rs:2:2:\n\
-                  Test failed: counterexample:\n   1  a step\nwrong.\nminimal failing input: 1\n";
-    assert_eq!(failure(stderr).as_deref(), Some("counterexample:\n   1  a step\nwrong"));
-    assert_eq!(failure("killed"), None);
+fn a_slow_test_prints_its_note_while_it_runs() {
+    // `cat` waits for its input, so only the error of the full buffer ends the wait.
+    let child = Command::new("cat").stdin(Stdio::piped()).spawn().unwrap();
+    let note = Some(("slow".to_owned(), Duration::ZERO));
+    let running = Running { child, readers: Vec::new(), processor_limit: Duration::MAX, note };
+    let mut buffer = [0; 4];
+    assert!(running.wait(&mut &mut buffer[..]).is_err());
+    assert_eq!(&buffer, b"slow");
 }

@@ -33,7 +33,7 @@ use stateright::{Checker, HasDiscoveries, Model};
 // 1. The search.
 
 #[test]
-fn the_model_is_safe() {
+fn counter_model_is_safe() {
     let counter = Counter { threads: 3, limit: 3 };
     let checker = counter.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     checker.assert_properties();
@@ -267,7 +267,7 @@ fn explore(program: Program) -> Result<(), String> {
 }
 
 #[test]
-fn the_code_follows_the_model() {
+fn counter_code_follows_the_model() {
     let config =
         Config { rng_seed: RngSeed::Fixed(0), failure_persistence: None, ..Config::default() };
     proptest!(config, |(program in programs())| explore(program).map_err(TestCaseError::fail)?);

@@ -20,7 +20,7 @@ use stateright::{Checker, HasDiscoveries, Model};
 // 1. The search.
 
 #[test]
-fn the_model_is_safe() {
+fn hash_ring_model_is_safe() {
     let ring = HashRing { nodes: 3, max_points: 2, circle: 4 };
     let checker = ring.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     checker.assert_properties();
@@ -158,7 +158,7 @@ fn run(salt: u8, calls: &[Call]) -> Checked<bool> {
 }
 
 #[test]
-fn the_code_follows_the_model() {
+fn hash_ring_code_follows_the_model() {
     let config =
         Config { rng_seed: RngSeed::Fixed(0), failure_persistence: None, ..Config::default() };
     let (cases, collisions) = (Cell::new(0), Cell::new(0));

@@ -19,7 +19,7 @@ use stateright::{Checker, Expectation, HasDiscoveries, Model};
 // 1. The search.
 
 #[test]
-fn the_model_is_safe() {
+fn lease_lock_model_is_safe() {
     let model = LeaseLock { clients: 2, ttl: 3, margin: 1, max_token: 3 };
     let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     for invariant in invariants(&model) {
@@ -289,7 +289,7 @@ fn run(settings: Settings, events: &[Event]) -> Checked<bool> {
 }
 
 #[test]
-fn the_code_follows_the_model() {
+fn lease_lock_code_follows_the_model() {
     let config = Config {
         cases: 1_000,
         max_shrink_iters: 20_000,

@@ -20,7 +20,7 @@ use stateright::{Checker, Expectation, HasDiscoveries, Model};
 // 1. The search.
 
 #[test]
-fn the_model_is_safe() {
+fn lease_queue_model_is_safe() {
     let model = LeaseQueue { ttl: 3, backoff: 2, max_attempts: 3 };
     let checker = model.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     for invariant in invariants(&model) {
@@ -279,7 +279,7 @@ fn run(settings: Settings, events: &[Event]) -> Checked<bool> {
 }
 
 #[test]
-fn the_code_follows_the_model() {
+fn lease_queue_code_follows_the_model() {
     let config = Config {
         cases: 1_000,
         max_shrink_iters: 20_000,

@@ -19,7 +19,7 @@ use stateright::{Checker, Expectation, HasDiscoveries, Model};
 // 1. The search.
 
 #[test]
-fn the_model_is_safe() {
+fn paxos_model_is_safe() {
     // Three ballots let a proposer choose between two reported votes.
     let paxos = Paxos { acceptors: 3, values: 2, max_ballot: 3 };
     let checker = paxos.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
@@ -294,7 +294,7 @@ fn counterexample(size: usize, trace: &[(Id, Input)]) -> String {
 }
 
 #[test]
-fn the_code_follows_the_model() {
+fn paxos_code_follows_the_model() {
     let config = Config {
         cases: 1_000,
         max_shrink_iters: 20_000,

@@ -20,7 +20,7 @@ use stateright::{Checker, Expectation, HasDiscoveries, Model, Property};
 // 1. The search.
 
 #[test]
-fn the_model_is_safe() {
+fn raft_model_is_safe() {
     let empty = vec![Server::default(); 3];
     let in_term_2 = |log| Server { term: 2, log, ..Server::default() };
     let divergent = [vec![1, 1], vec![2], vec![]].map(in_term_2).to_vec();
@@ -471,7 +471,7 @@ fn counterexample(servers: usize, trace: &[(Id, Input)]) -> String {
 }
 
 #[test]
-fn the_code_follows_the_model() {
+fn raft_code_follows_the_model() {
     let config = Config {
         cases: 1_000,
         max_shrink_iters: 20_000,

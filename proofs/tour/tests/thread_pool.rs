@@ -37,7 +37,7 @@ use stateright::{Checker, HasDiscoveries, Model};
 // 1. The search.
 
 #[test]
-fn the_model_is_safe() {
+fn thread_pool_model_is_safe() {
     let pool = ThreadPool { workers: 3, capacity: 2, max_tasks: 5 };
     let checker = pool.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     checker.assert_properties();
@@ -296,7 +296,7 @@ fn explore(program: Program) -> Result<(), String> {
 }
 
 #[test]
-fn the_code_follows_the_model() {
+fn thread_pool_code_follows_the_model() {
     let config = Config {
         cases: 96,
         rng_seed: RngSeed::Fixed(0),

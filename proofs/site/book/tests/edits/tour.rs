@@ -33,8 +33,9 @@ lto = 'off'
 triples = { opt-level = 1, incremental = true, debug-assertions = true, overflow-checks = true }
 ";
 
-const MODEL_TEST: &str = "the_model_is_safe";
-const CODE_TEST: &str = "the_code_follows_the_model";
+/// The endings of the names of each pair's two tests. The names begin with that of the pair.
+const MODEL_TEST: &str = "_model_is_safe";
+const CODE_TEST: &str = "_code_follows_the_model";
 
 fn root() -> PathBuf {
     let here = env::current_dir().expect("there is a current folder");
