@@ -11,6 +11,8 @@ mod managed;
 mod members;
 pub mod quorum;
 mod snapshot;
+#[cfg(test)]
+mod tests;
 
 pub use durable::{Durable, Record};
 pub use entries::Entries;

@@ -77,7 +77,17 @@ fn sorted(ids: impl IntoIterator<Item = NodeId>) -> Vec<NodeId> {
 
 #[cfg(test)]
 mod tests {
-    use super::Members;
+    use super::{Members, NodeId};
+
+    /// Otherwise two proposers whose lists differ could have one rank, and so share their ballots.
+    #[test]
+    fn the_order_and_the_duplicates_of_each_role_do_not_matter() {
+        let members =
+            Members::new([1, 0, 1].map(NodeId), [4, 2, 4, 3].map(NodeId), [6, 5, 6].map(NodeId));
+        assert_eq!(members.proposers(), [0, 1].map(NodeId));
+        assert_eq!(members.acceptors(), [2, 3, 4].map(NodeId));
+        assert_eq!(members.learners(), [5, 6].map(NodeId));
+    }
 
     #[test]
     fn two_quorums_always_meet() {

@@ -1,6 +1,8 @@
 //! The executor's worker threads.
 
 mod join;
+#[cfg(all(test, not(any(model_loom, model_shuttle))))]
+mod tests;
 
 use std::cell::Cell;
 use std::mem;

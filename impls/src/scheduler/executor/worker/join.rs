@@ -104,7 +104,7 @@ impl Worker {
 
     /// Removes the job that `is_wanted` matches from the deque, and keeps the other jobs in order.
     /// Returns `false` if it is not there.
-    fn lift_out(&self, is_wanted: impl Fn(&JobRef) -> bool) -> bool {
+    pub(super) fn lift_out(&self, is_wanted: impl Fn(&JobRef) -> bool) -> bool {
         let mut above = Vec::new();
         let mut found = false;
         while !found && let Some(job) = self.subtasks.take() {
