@@ -126,7 +126,8 @@ impl<M: StateMachine + Data + Default> Protocol for Server<M> {
                 from,
                 message: Message::Call { id, first: oldest_pending, bound: bound_epoch, command },
             } => {
-                // A call that is not bound to this epoch may have executed before a crash.
+                // A call that is bound to an earlier epoch may have executed before a crash. An
+                // unbound call has never executed, and the refusal tells its client the epoch.
                 if self.semantics == Semantics::AtMostOnce && bound_epoch != self.state.epoch {
                     let refusal =
                         Message::Refusal { id, bound: bound_epoch, epoch: self.state.epoch };

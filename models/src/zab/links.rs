@@ -11,8 +11,8 @@
 //! - A follower tells its last epoch and transaction alone. A leader that is not ahead of a quorum
 //!   cannot go on, nor can one whose epoch a follower would refuse. Only leaders know who has
 //!   acknowledged what.
-//! - A follower that had accepted the same epoch before does not count when a leader looks for a
-//!   quorum (step f.1.2 of the paper). It may have done so for another leader.
+//! - A leader without a quorum cannot process the ACKEPOCH of a follower that had accepted the same
+//!   epoch before (step f.1.2 of the paper). That follower may have done so for another leader.
 //! - The number in a zxid is the place in the history. It does not begin anew with an epoch.
 //! - A leader also commits what ACKLD acknowledges. As published, a transaction that is under way
 //!   when a follower comes back can remain uncommitted for ever, and all after it: the follower

@@ -61,8 +61,9 @@ impl<C: Opaque, O: Out<Node<C>>> Turn<'_, C, O> {
     /// l.1.2: the leader records a follower's current epoch and last transaction. With a quorum it
     /// begins to synchronize. Its own history must be the latest in that quorum, or it gives up.
     ///
-    /// A follower that had already accepted this epoch may have done so for another leader, so it
-    /// does not count (f.1.2). If it counted, both leaders could be established.
+    /// A follower that had already accepted this epoch may have done so for another leader (f.1.2).
+    /// If it counted towards the quorum, both leaders could be established. So the leader gives up
+    /// if such a follower replies before there is a quorum. After that, the follower may join.
     pub(super) fn ack_epoch(&mut self, from: NodeId, position: usize, theirs: (Epoch, Zxid)) {
         // Of a learner's fields, `last_epoch` holds its CEPOCH, and `accepted` its ACKEPOCH.
         let has_acked_epoch = |learner: &Learner| learner.accepted.is_some();
