@@ -1,6 +1,6 @@
 //! The small Raft passes, and each property fails when a wrapper around that Raft breaks it.
 //!
-//! The seeded edits of the file itself are tested in `proofs/small`.
+//! The seeded edits of the file itself are tested in `proofs/tests/small`.
 
 #[path = "../examples/test_raft/adapter.rs"]
 mod adapter;

@@ -89,9 +89,9 @@ const FAMILIES: &[&[shared::entry::Entry]] = &[
     classics::ENTRIES,
 ];
 
-#[path = "../properties/suite/mod.rs"]
-mod suite;
+#[path = "../properties/runner/mod.rs"]
+mod runner;
 
 fn main() -> std::process::ExitCode {
-    suite::run(|family| format!("cargo test -p bisim-family -F {family}"))
+    runner::run(|family| format!("cargo test -p bisim-family -F {family}"))
 }

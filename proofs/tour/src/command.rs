@@ -24,7 +24,7 @@ The whole suite has larger models, more algorithms, and the library's implementa
   cargo run --release
   cargo test --release";
 
-/// The pairs whose code has no further test in `proofs/small`.
+/// The pairs whose code has no further test in `proofs/tests/small`.
 const WITHOUT_FULL_CHECK: [&str; 2] = ["lease_lock", "lease_queue"];
 
 /// The result of the tour, with its exit code.

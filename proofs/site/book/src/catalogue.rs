@@ -44,17 +44,17 @@ impl Target {
     pub(crate) fn files_of_test(&self, test: &str) -> Vec<String> {
         let modules: &[_] = match test.split_once("::").unwrap_or_default() {
             (_, "progresses") => {
-                return vec!["proofs/tests/properties/suite/progress/scenarios.rs".to_owned()];
+                return vec!["proofs/tests/properties/service/progress/scenarios.rs".to_owned()];
             }
             (subject, _) if subject.ends_with("_service") => {
                 return vec!["proofs/src/shared/simulation/services.rs".to_owned()];
             }
-            (_, "chunks") => return vec!["proofs/tests/properties/suite/chunks.rs".to_owned()],
+            (_, "chunks") => return vec!["proofs/tests/properties/raft/chunks.rs".to_owned()],
             (_, kind @ ("chooses" | "retires_ids")) => {
-                return vec![format!("proofs/tests/properties/suite/{kind}.rs")];
+                return vec![format!("proofs/tests/properties/{}/{kind}.rs", self.family)];
             }
             (_, "explored") => &[],
-            (_, "tied") => &["tie"],
+            (_, "tied") => &["theorem"],
             (_, "mutants") => &["bugs"],
             (_, "one_step") => &["one_step"],
             (_, "recovers") => &["recovery"],

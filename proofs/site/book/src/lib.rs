@@ -14,7 +14,7 @@ mod chapter;
 mod edit;
 // The data alone: a dependency on its crate would rebuild the book after each edit of a small file.
 #[allow(dead_code, unreachable_pub)]
-#[path = "../../../small/src/edits/mod.rs"]
+#[path = "../../../tests/small/src/edits/mod.rs"]
 mod edits;
 #[cfg(doctest)]
 mod examples;

@@ -255,7 +255,7 @@ const PACKAGES: [(&str, &str); 9] = [
     ("impls/examples", "bisim"),
     ("models", "bisim-models"),
     ("proofs/conformance/tests", "bisim-conformance"),
-    ("proofs/small/tests", "bisim-small-proofs"),
+    ("proofs/tests/small/tests", "bisim-small-proofs"),
     ("proofs/src", "bisim-proofs-tests"),
     ("proofs/tests/suite", "bisim-proofs-tests"),
 ];

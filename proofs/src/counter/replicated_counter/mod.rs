@@ -3,7 +3,7 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-mod tie;
+mod theorem;
 mod words;
 
 use crate::counter::simulation::Counting;
@@ -15,7 +15,7 @@ use crate::shared::store_clients::LateErrors as _;
 pub use mapping::CounterNodes;
 
 pub(crate) const ENTRY: Entry = Entry::new(target)
-    .with_theorem(tie::theorem)
+    .with_theorem(theorem::theorem)
     .with_rewording(words::reword)
     .with_legend_of_code("revisions above 0 are 1 less in the model, and in comparisons with it");
 

@@ -4,7 +4,7 @@ mod bugs;
 mod mapping;
 mod scenarios;
 mod words;
-mod tie;
+mod theorem;
 
 use bisim_models::hash_ring::ring::HashRing;
 
@@ -16,7 +16,7 @@ pub use mapping::{Ring, Variant};
 pub use scenarios::Operation;
 
 pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
+    Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
 
 /// Returns the target `hash-ring`: its model, checks and seeded bugs.
 pub fn target() -> Target {

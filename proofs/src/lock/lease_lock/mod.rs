@@ -5,7 +5,7 @@ mod mapping;
 mod recovery;
 mod scenarios;
 mod words;
-mod tie;
+mod theorem;
 
 use crate::evidence::Target;
 use crate::sequences::Sequences;
@@ -16,7 +16,7 @@ pub use mapping::LeaseLockNodes;
 pub use scenarios::SimulatedLock;
 
 pub(crate) const ENTRY: Entry = Entry::new(target)
-    .with_theorem(tie::theorem)
+    .with_theorem(theorem::theorem)
     .with_rewording(words::reword)
     .with_legend_of_code(
         "tokens and revisions are 1 less in the model, and in comparisons with it",

@@ -4,7 +4,7 @@ pub mod bugs;
 mod mapping;
 mod scenarios;
 mod words;
-mod tie;
+mod theorem;
 
 use bisim_models::lock::mutex::Mutex;
 
@@ -17,7 +17,7 @@ pub use mapping::{MutexAlgorithm, MutexMapping};
 pub use scenarios::rounds;
 
 pub(crate) const ENTRY: Entry = Entry::new(target)
-    .with_theorem(tie::theorem)
+    .with_theorem(theorem::theorem)
     .with_rewording(words::reword)
     .with_exact_sentences();
 

@@ -3,7 +3,7 @@
 pub mod bugs;
 mod mapping;
 mod scenarios;
-mod tie;
+mod theorem;
 mod words;
 
 use bisim_models::lock::rw_lock::RwLock;
@@ -16,7 +16,7 @@ use crate::threads::{ShippedConstants, Threads};
 pub use mapping::{Call, RwLockAlgorithm, RwLockMapping};
 
 pub(crate) const ENTRY: Entry = Entry::new(target)
-    .with_theorem(tie::theorem)
+    .with_theorem(theorem::theorem)
     .with_rewording(words::reword)
     .with_exact_sentences();
 

@@ -6,7 +6,7 @@ mod mapping;
 mod one_step;
 mod recovery;
 mod scenarios;
-mod tie;
+mod theorem;
 mod words;
 
 use bisim_models::paxos::multi_paxos::MultiPaxos;
@@ -23,7 +23,7 @@ pub use scenarios::SimulatedMultiPaxos;
 pub use scenarios::prepared::leader_changes;
 
 pub(crate) const ENTRY: Entry = Entry::new(target)
-    .with_theorem(tie::theorem)
+    .with_theorem(theorem::theorem)
     .with_words(&words::WORDS)
     .with_scopes::<MultiPaxos>();
 

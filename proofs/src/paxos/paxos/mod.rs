@@ -5,7 +5,7 @@ pub mod bugs;
 mod mapping;
 mod one_step;
 mod scenarios;
-pub(super) mod tie;
+pub(super) mod theorem;
 pub(super) mod words;
 
 use bisim_models::paxos::paxos::Paxos;
@@ -21,7 +21,7 @@ pub use scenarios::{
 };
 
 pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS);
+    Entry::new(target).with_theorem(theorem::theorem).with_words(&words::WORDS);
 
 /// Returns the target `paxos`: its model, checks and seeded bugs.
 pub fn target() -> Target {

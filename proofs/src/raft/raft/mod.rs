@@ -5,7 +5,7 @@ mod mapping;
 mod one_step;
 mod recovery;
 mod scenarios;
-mod tie;
+mod theorem;
 mod words;
 
 use bisim_models::raft::Raft;
@@ -23,7 +23,7 @@ pub use scenarios::{
 };
 
 pub(crate) const ENTRY: Entry = Entry::new(target)
-    .with_theorem(tie::theorem)
+    .with_theorem(theorem::theorem)
     .with_words(&words::WORDS)
     .with_legend_of_code("a term is 1 more in the model: its mterm=2 is the code's term 1")
     .with_scopes::<Raft>();

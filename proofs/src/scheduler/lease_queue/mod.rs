@@ -5,7 +5,7 @@ mod mapping;
 mod recovery;
 mod scenarios;
 mod words;
-mod tie;
+mod theorem;
 
 use crate::evidence::Target;
 use crate::shared::entry::Entry;
@@ -15,7 +15,7 @@ pub use mapping::LeaseQueueNodes;
 pub use scenarios::{QueueNode, SimulatedQueue};
 
 pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
+    Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

@@ -4,7 +4,7 @@ mod bugs;
 mod mapping;
 mod scenarios;
 mod words;
-mod tie;
+mod theorem;
 
 use bisim_models::scheduler::task_queue::TaskQueue;
 
@@ -15,7 +15,7 @@ use crate::threads::Threads;
 pub use mapping::{QueueAlgorithm, QueueMapping};
 
 pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
+    Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
 pub fn target() -> Target {

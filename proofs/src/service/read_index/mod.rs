@@ -3,7 +3,7 @@
 mod bugs;
 mod mapping;
 mod scenarios;
-mod tie;
+mod theorem;
 mod words;
 
 use bisim_models::service::read_index::ReadIndex;
@@ -14,7 +14,7 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
+    Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
 
 /// Returns the target `read-index`: its model, checks and seeded bugs.
 pub fn target() -> Target {

@@ -4,7 +4,7 @@ mod bugs;
 mod mapping;
 mod recovery;
 mod scenarios;
-mod tie;
+mod theorem;
 mod words;
 
 use bisim_models::service::reconfiguration::Reconfiguration;
@@ -15,7 +15,7 @@ use crate::evidence::Target;
 use crate::shared::entry::Entry;
 
 pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_rewording(words::reword);
+    Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
 
 /// Returns the target `reconfiguration`: its model, checks and seeded bugs.
 pub fn target() -> Target {

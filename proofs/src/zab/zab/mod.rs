@@ -5,7 +5,7 @@ mod mapping;
 mod one_step;
 mod recovery;
 mod scenarios;
-mod tie;
+mod theorem;
 mod words;
 
 use bisim_models::zab::Zab;
@@ -20,8 +20,10 @@ pub use mapping::ZabNodes;
 pub use scenarios::SimulatedZab;
 pub use scenarios::prepared::leader_changes;
 
-pub(crate) const ENTRY: Entry =
-    Entry::new(target).with_theorem(tie::theorem).with_words(&words::WORDS).with_scopes::<Zab>();
+pub(crate) const ENTRY: Entry = Entry::new(target)
+    .with_theorem(theorem::theorem)
+    .with_words(&words::WORDS)
+    .with_scopes::<Zab>();
 
 /// Returns the target `zab`: its model, checks and seeded bugs.
 pub fn target() -> Target {

@@ -8,7 +8,7 @@ mod check;
 mod deque;
 mod locks;
 #[expect(dead_code, reason = "these tests need only the seed")]
-#[path = "../suite/sampling.rs"]
+#[path = "../runner/sampling.rs"]
 mod sampling;
 mod task_queue;
 mod timers;

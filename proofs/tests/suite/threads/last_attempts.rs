@@ -1,7 +1,7 @@
 //! A timed call can succeed after its deadline. The named tests compare such calls with the models,
 //! which also accept code that gives up at once, and explore a wrapper that has those calls.
 
-#[path = "../../properties/suite/last_attempts/model.rs"]
+#[path = "../../properties/lock/last_attempts/model.rs"]
 mod model;
 
 use std::sync::Arc;

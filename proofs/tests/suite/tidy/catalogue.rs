@@ -122,7 +122,7 @@ const FILES: [&str; 9] = [
     "bugs",
     "one_step",
     "recovery",
-    "tie",
+    "theorem",
     "words",
     "specification.pyv",
 ];

@@ -22,11 +22,12 @@ fn sources() -> Vec<String> {
         .collect()
 }
 
-/// Returns whether a file is an integration test. The folders beside `proofs/tests/suite` are
+/// Returns whether a file is an integration test. The other folders of `proofs/tests` are
 /// packages like any other, which may have a folder `tests` of their own.
 fn is_test(path: &str) -> bool {
     let in_package = path.strip_prefix("proofs/tests/").unwrap_or(path);
-    in_package.starts_with("suite/") || in_package.contains("/tests/")
+    ["suite/", "edits/"].iter().any(|it| in_package.starts_with(it))
+        || in_package.contains("/tests/")
 }
 
 #[test]

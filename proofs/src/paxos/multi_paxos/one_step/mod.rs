@@ -24,7 +24,7 @@ use crate::shared::consensus::snapshots::Compacting;
 
 const LIMITS: Limits = Limits { nodes: [3, 5], terms: [2, 5], length: [2, 4], spare_terms: 0 };
 
-static SPECIFIED: Specified = Specified::new(super::tie::theorem);
+static SPECIFIED: Specified = Specified::new(super::theorem::theorem);
 
 /// Adds the one-step check and its mutants to `target`. No seeded bug is exempt from it.
 pub(super) fn add(target: Target) -> Target {

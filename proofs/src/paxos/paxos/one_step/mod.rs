@@ -19,7 +19,7 @@ use crate::shared::consensus::one_step::{Limits, Setting, Specified, convert};
 
 const LIMITS: Limits = Limits { nodes: [3, 7], terms: [2, 5], length: [0, 0], spare_terms: 0 };
 
-static SPECIFIED: Specified = Specified::new(super::tie::theorem);
+static SPECIFIED: Specified = Specified::new(super::theorem::theorem);
 
 /// The seeded bugs that a check of a single step cannot detect, each with the reason.
 const CANNOT_SHOW: &[(&str, &str)] = &[

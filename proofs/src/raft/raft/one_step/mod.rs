@@ -21,7 +21,7 @@ use crate::shared::consensus::one_step::{
 
 const LIMITS: Limits = Limits { nodes: [3, 7], terms: [2, 4], length: [2, 5], spare_terms: 0 };
 
-static SPECIFIED: Specified = Specified::new(super::tie::theorem);
+static SPECIFIED: Specified = Specified::new(super::theorem::theorem);
 
 const SILENCE: &str = "the bug only omits messages, and the model never requires one";
 

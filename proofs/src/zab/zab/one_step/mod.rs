@@ -29,7 +29,7 @@ use crate::shared::consensus::snapshots::Compacting;
 /// The bounds of a test case. One epoch is spare, because the theorem does not cover overflow.
 const LIMITS: Limits = Limits { nodes: [3, 5], terms: [2, 4], length: [2, 4], spare_terms: 1 };
 
-static SPECIFIED: Specified = Specified::new(super::tie::theorem);
+static SPECIFIED: Specified = Specified::new(super::theorem::theorem);
 
 /// Adds the one-step check and its mutants to `target`. No seeded bug is exempt from it.
 pub(super) fn add(target: Target) -> Target {

@@ -17,5 +17,5 @@ pub use bisim_small;
 include!(concat!(env!("OUT_DIR"), "/copies.rs"));
 
 #[cfg(doctest)]
-#[doc = include_str!("../../../docs/one-pair.md")]
+#[doc = include_str!("../../../../docs/one-pair.md")]
 mod one_pair {}

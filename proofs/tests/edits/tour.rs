@@ -6,7 +6,7 @@
 mod case;
 mod copy;
 #[allow(dead_code, unreachable_pub)]
-#[path = "../../../../small/src/edits/mod.rs"]
+#[path = "../small/src/edits/mod.rs"]
 mod edits;
 mod lease_bugs;
 mod model_bugs;
@@ -21,7 +21,8 @@ use std::{env, fs};
 use bisim_test_support::output;
 use case::{Case, Expected, case};
 
-/// The tables of cases. [`cases`] adds the seeded edits of `proofs/small`, and the manual's case.
+/// The tables of cases. [`cases`] adds the seeded edits of `proofs/tests/small`, and the
+/// manual's case.
 const TABLES: &[&[Case]] =
     &[model_bugs::CASES, pair_bugs::CASES, lease_bugs::CASES, variants::CASES];
 

@@ -1,6 +1,6 @@
 //! The steps of the small files grow about linearly with the size of their input.
 
-#[path = "../../../../../impls/small/benches/sizes/workloads.rs"]
+#[path = "../../../../../../impls/small/benches/sizes/workloads.rs"]
 mod workloads;
 
 use bisim_small::raft::{Durable, Entry, MAX_ENTRIES, Node};

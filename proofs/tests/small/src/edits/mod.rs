@@ -81,7 +81,7 @@ impl Edit {
             1 => Ok(source.replacen(from, to, 1)),
             count => Err(format!(
                 "the seeded bug `{slug}` does not apply: the file has `{from}` {count} times, not \
-                 once. Restore that line, or update the edit in proofs/small/src/edits."
+                 once. Restore that line, or update the edit in proofs/tests/small/src/edits."
             )),
         }
     }

@@ -45,7 +45,8 @@ impl Change {
                 1 => Ok(source.replacen(from, to, 1)),
                 count => Err(format!(
                     "the change `{}` does not apply: the file has `{from}` {count} times, not \
-                     once. Restore that text, or update proofs/small/harness/tests/changes/list.",
+                     once. Restore that text, or update \
+                     proofs/tests/small/harness/tests/changes/list.",
                     self.slug
                 )),
             }

@@ -5,7 +5,7 @@ use bisim_models::paxos::{Ballot, Constants};
 use bisim_prover::{Shadow, Specification, Universe};
 
 use super::FaultyMultiPaxos;
-use crate::paxos::paxos::tie::{Promise, propose};
+use crate::paxos::paxos::theorem::{Promise, propose};
 use crate::shared::consensus::snapshots::{Compacting, WithSnapshots};
 use crate::shared::ties::{Checked, Quorums, Settings, Theorem, Tie, elements, runs};
 

@@ -2,18 +2,23 @@
 
 #![allow(clippy::result_large_err, reason = "a test returns one result")]
 
+#[path = "../paxos/chooses.rs"]
 mod chooses;
 #[cfg(feature = "raft")]
+#[path = "../raft/chunks.rs"]
 mod chunks;
 mod default_checks;
 mod explored;
 mod failure;
 mod implemented;
 #[cfg(feature = "lock")]
+#[path = "../lock/last_attempts/mod.rs"]
 mod last_attempts;
 mod mutants;
 mod process;
+#[path = "../service/progress/mod.rs"]
 mod progress;
+#[path = "../service/retires_ids.rs"]
 mod retires_ids;
 mod sampling;
 mod tests;
