@@ -1,6 +1,6 @@
 //! Runs the example at the end of the one-file hash ring. Copy that file, not this one.
 
-#[path = "../small/src/hash_ring.rs"]
+#[path = "../small/hash_ring.rs"]
 pub mod hash_ring;
 
 fn main() {

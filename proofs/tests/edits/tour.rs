@@ -40,7 +40,7 @@ const CODE_TEST: &str = "_code_follows_the_model";
 
 fn root() -> PathBuf {
     let here = env::current_dir().expect("there is a current folder");
-    here.ancestors().find(|it| it.join("proofs/tour").is_dir()).expect("it is a clone").to_owned()
+    here.ancestors().find(|it| it.join("proofs/small").is_dir()).expect("it is a clone").to_owned()
 }
 
 fn read(path: &str) -> String {
@@ -49,7 +49,7 @@ fn read(path: &str) -> String {
 
 /// Returns the names of the pairs.
 fn pairs() -> Vec<String> {
-    let tests = fs::read_dir(root().join("proofs/tour/tests")).expect("the folder exists");
+    let tests = fs::read_dir(root().join("proofs/small")).expect("the folder exists");
     let name = |file: fs::DirEntry| Some(file.file_name().to_str()?.strip_suffix(".rs")?.into());
     tests.flatten().filter_map(name).collect()
 }
@@ -72,7 +72,7 @@ fn cases() -> Vec<Case> {
 
 /// Returns the path and the new text of each file of a case's pair.
 fn edited_files(case: &Case) -> BTreeMap<String, String> {
-    let folders = ["models/small/src", "impls/small/src", "proofs/tour/tests"];
+    let folders = ["models/small", "impls/small", "proofs/small"];
     let mut files = BTreeMap::new();
     for (folder, replacements) in folders.into_iter().zip([case.model, case.code, case.test]) {
         let path = format!("{folder}/{}.rs", case.pair);
@@ -126,11 +126,11 @@ fn write_crate(folder: &Path, profile: &str) {
 /// Copies the three files of a case into that crate, as the manual says.
 fn write_triple(folder: &Path, case: &Case) {
     let (name, files, tests) = (case.pair, edited_files(case), folder.join("tests"));
-    let mut test = files[&format!("proofs/tour/tests/{name}.rs")].clone();
+    let mut test = files[&format!("proofs/small/{name}.rs")].clone();
     for (from, module) in [("impls", "code"), ("models", "model")] {
-        let (from, to) = (format!("{from}/small/src/{name}.rs"), format!("{name}/{module}.rs"));
+        let (from, to) = (format!("{from}/small/{name}.rs"), format!("{name}/{module}.rs"));
         write(tests.join(&to), &files[&from]);
-        test = test.replace(&format!("../../../{from}"), &to);
+        test = test.replace(&format!("../../{from}"), &to);
     }
     write(tests.join(format!("{name}.rs")), &test);
 }
@@ -164,7 +164,7 @@ fn each_triple_and_each_case_gives_its_result_in_an_empty_crate() {
 fn each_invariant_has_a_case_that_violates_it() {
     let cases = cases();
     for pair in pairs() {
-        let model = read(&format!("models/small/src/{pair}.rs"));
+        let model = read(&format!("models/small/{pair}.rs"));
         for name in model.split("always(").skip(1).filter_map(|rest| rest.split('"').nth(1)) {
             let violates = |it: &Case| matches!(it.expected, Expected::Violates(it) if it == name);
             assert!(cases.iter().any(|it| it.pair == pair && violates(it)), "{pair}: {name}");

@@ -22,7 +22,7 @@ fn main() -> io::Result<()> {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
     let mut macros = String::new();
     for edits::File { name, edits } in edits::FILES {
-        let source = copy::read("../../../impls/small/src", name)?;
+        let source = copy::read("../../../impls/small", name)?;
         let seeded = edits.iter().map(|edit| (edit.slug, edit.apply(&source)));
         macros += &list(&format!("{name}_copies"), seeded, &out)?;
         let changed = changes::of(name).iter().map(|change| (change.slug, change.apply(&source)));

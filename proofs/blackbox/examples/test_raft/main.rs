@@ -1,4 +1,4 @@
-//! Tests `impls/small/src/raft.rs`. Change a line of that file to see a counterexample.
+//! Tests `impls/small/raft.rs`. Change a line of that file to see a counterexample.
 
 mod adapter;
 

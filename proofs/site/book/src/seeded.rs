@@ -13,7 +13,7 @@ pub(crate) struct Seeded {
 impl Seeded {
     /// Returns the file, from the root of the repository.
     pub(crate) fn path(self) -> String {
-        format!("impls/small/src/{}.rs", self.name)
+        format!("impls/small/{}.rs", self.name)
     }
 }
 

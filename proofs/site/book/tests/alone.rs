@@ -11,7 +11,7 @@ use bisim_test_support::output;
 /// Runs a file as the `main.rs` of a new crate, and returns what it prints.
 fn run_alone(name: &str, dependencies: &str) -> String {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-    let source = fs::read_to_string(root.join(format!("impls/small/src/{name}.rs"))).unwrap();
+    let source = fs::read_to_string(root.join(format!("impls/small/{name}.rs"))).unwrap();
     for word in ["cfg(", "cfg!", "cfg_attr", "bisim_", "loom", "proptest"] {
         assert!(!source.contains(word), "{name}.rs must stand alone, but it contains `{word}`");
     }

@@ -10,7 +10,7 @@ fn main() -> io::Result<()> {
     let mut modules = String::new();
     for name in copy::THREADED {
         let path = out.join(format!("{name}.rs"));
-        fs::write(&path, copy::read("../../../../impls/small/src", name)?)?;
+        fs::write(&path, copy::read("../../../../impls/small", name)?)?;
         modules += &format!("#[allow(warnings)] #[path = {path:?}] mod {name};\n");
     }
     fs::write(out.join("modules.rs"), modules)

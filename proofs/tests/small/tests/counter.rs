@@ -1,4 +1,4 @@
-//! Checks `impls/small/src/counter.rs`: its properties and steps under loom, and real threads.
+//! Checks `impls/small/counter.rs`: its properties and steps under loom, and real threads.
 
 use std::sync::Barrier;
 use std::thread;

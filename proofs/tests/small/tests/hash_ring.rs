@@ -1,4 +1,4 @@
-//! Checks `impls/small/src/hash_ring.rs`: its properties, its steps, and its own hash function.
+//! Checks `impls/small/hash_ring.rs`: its properties, its steps, and its own hash function.
 
 mod ring;
 

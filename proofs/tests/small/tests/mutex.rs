@@ -1,4 +1,4 @@
-//! Checks `impls/small/src/mutex.rs`: its properties and steps under loom, and real threads.
+//! Checks `impls/small/mutex.rs`: its properties and steps under loom, and real threads.
 
 use std::cell::Cell;
 use std::{panic, thread};

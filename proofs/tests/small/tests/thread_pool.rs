@@ -1,4 +1,4 @@
-//! Checks `impls/small/src/thread_pool.rs`: its properties and steps under loom, and real threads.
+//! Checks `impls/small/thread_pool.rs`: its properties and steps under loom, and real threads.
 
 use std::mem::ManuallyDrop;
 use std::sync::{Arc, Barrier, mpsc};

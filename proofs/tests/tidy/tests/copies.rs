@@ -34,8 +34,11 @@ type Member = (String, Table);
 /// Returns whether cargo builds a member again in a new place, because of its build script or of
 /// a dependency in one of `tables`.
 fn is_built_again((folder, package): &Member, tables: &[&str], all: &[Member]) -> bool {
-    let script = format!("{folder}/build.rs");
-    if root().join(&script).exists() && text(&script).contains("changed={package}/build.rs") {
+    let script = package["package"].get("build").and_then(Value::as_str).unwrap_or("build.rs");
+    let script = format!("{folder}/{script}");
+    // A script outside its package is itself a stale file.
+    let has_own_script = !script.contains("..") && root().join(&script).exists();
+    if has_own_script && text(&script).contains("rerun-if-changed={package}/") {
         return true;
     }
     let tables = tables.iter().filter_map(|table| package.get(*table).and_then(Value::as_table));

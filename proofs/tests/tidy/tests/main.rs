@@ -13,7 +13,7 @@ use bisim_tidy::{files, root, text};
 const LINE: usize = 100;
 /// The folders and files of shared memory, where code may be unsafe.
 const SHARED_MEMORY: [&str; 4] =
-    ["impls/src/lock/", "impls/src/scheduler/", "impls/src/sync/", "impls/small/src/mutex.rs"];
+    ["impls/src/lock/", "impls/src/scheduler/", "impls/src/sync/", "impls/small/mutex.rs"];
 
 fn sources() -> Vec<String> {
     ["models", "impls", "proofs", "benches"]
@@ -26,8 +26,11 @@ fn sources() -> Vec<String> {
 /// packages like any other, which may have a folder `tests` of their own.
 fn is_test(path: &str) -> bool {
     let in_package = path.strip_prefix("proofs/tests/").unwrap_or(path);
-    ["suite/", "edits/"].iter().any(|it| in_package.starts_with(it))
-        || in_package.contains("/tests/")
+    let is_in_folder_of_tests = in_package.starts_with("suite/")
+        || in_package.starts_with("edits/")
+        || in_package.contains("/tests/");
+    let is_of_pair = path.starts_with("proofs/small/") && !path.starts_with("proofs/small/tour/");
+    is_in_folder_of_tests || is_of_pair
 }
 
 #[test]
@@ -52,7 +55,7 @@ fn every_module_says_what_it_is() {
 }
 
 fn models() -> Vec<String> {
-    [files("models/src", ".rs"), files("models/small/src", ".rs")].concat()
+    [files("models/src", ".rs"), files("models/small", ".rs")].concat()
 }
 
 #[test]
@@ -62,7 +65,7 @@ fn models_and_implementations_do_not_see_each_other() {
         let words = ["bisim::", "bisim_proofs", "bisim_small", "#[path"];
         assert!(!words.iter().any(|word| text.contains(word)), "{path}");
     }
-    for path in [files("impls/src", ".rs"), files("impls/small/src", ".rs")].concat() {
+    for path in [files("impls/src", ".rs"), files("impls/small", ".rs")].concat() {
         let text = text(&path);
         let words = ["bisim_models", "bisim_small_models", "bisim_proofs", "stateright"];
         assert!(!words.iter().any(|word| text.contains(word)), "{path}");

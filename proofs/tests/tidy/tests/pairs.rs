@@ -1,13 +1,14 @@
 //! The three files of each pair of the tour stand alone, and README describes them as they are.
 
-use super::{files, text};
+use super::{files, is_test, text};
 
 /// The folders of the models, of the code and of the tests.
-const FOLDERS: [&str; 3] = ["models/small/src", "impls/small/src", "proofs/tour/tests"];
+const FOLDERS: [&str; 3] = ["models/small", "impls/small", "proofs/small"];
 
 /// Returns the three files of each pair, in the order of [`FOLDERS`].
 fn pairs() -> Vec<[String; 3]> {
-    let tests = files(FOLDERS[2], ".rs");
+    let mut tests = files(FOLDERS[2], ".rs");
+    tests.retain(|path| is_test(path));
     assert_eq!(tests.len(), 8, "the eight tests share no helper");
     tests.iter().map(|test| FOLDERS.map(|folder| test.replace(FOLDERS[2], folder))).collect()
 }
@@ -36,7 +37,7 @@ fn the_readme_quotes_a_model_and_its_code() {
         assert!(is_quoted, "README.md quotes lines that {path} does not have: {quotation:#?}");
         quoted_files.push(path);
     }
-    assert_eq!(quoted_files, ["models/small/src/raft.rs", "impls/small/src/raft.rs"]);
+    assert_eq!(quoted_files, ["models/small/raft.rs", "impls/small/raft.rs"]);
 }
 
 #[test]
@@ -53,7 +54,7 @@ fn a_chapter_begins_with_the_files_of_each_pair() {
 /// A test could name a crate without `use`, so this checks each dependency of its package.
 #[test]
 fn each_test_imports_only_its_model_its_code_stateright_proptest_and_loom() {
-    let manifest = text("proofs/tour/Cargo.toml");
+    let manifest = text("proofs/small/Cargo.toml");
     let tables = manifest.split("dependencies]\n").skip(1).filter_map(|it| it.split("\n[").next());
     let entries = tables.flat_map(str::lines).filter(|line| line.starts_with(char::is_alphabetic));
     let names = entries.filter_map(|line| line.split(['.', ' ']).next());
@@ -67,7 +68,7 @@ fn each_test_imports_only_its_model_its_code_stateright_proptest_and_loom() {
         assert_eq!(forbidden.iter().find(|word| source.contains(*word)), None, "{test}");
         let is_module = |line: &&str| line.ends_with(';') && line.split(' ').any(|it| it == "mod");
         let found = source.lines().filter(|line| line.contains("#[path") || is_module(line));
-        let [model, code] = [model, code].map(|path| format!("#[path = \"../../../{path}\"]"));
+        let [model, code] = [model, code].map(|path| format!("#[path = \"../../{path}\"]"));
         let expected = [&code, "pub mod code;", &model, "pub mod model;"];
         assert_eq!(found.collect::<Vec<_>>(), expected, "{test}");
     }

@@ -19,7 +19,7 @@ const POSITIONS: &[&str] = &[
     "must wake one",
 ];
 
-const SOURCE: &str = include_str!("../../../../../impls/small/src/mutex.rs");
+const SOURCE: &str = include_str!("../../../../../impls/small/mutex.rs");
 
 pub(crate) fn start(bug: Option<&str>) -> Option<Box<dyn Game>> {
     let bug: Bug<Mutex> = match bug {

@@ -11,7 +11,7 @@ mod small;
 // A symbolic link to the one-file ring, because a package cannot name files outside itself.
 // The build script sets `without_links` in a clone that lacks the link.
 #[allow(dead_code, unreachable_pub, reason = "the file is a program of its own")]
-#[cfg_attr(without_links, path = "../../../../../impls/small/src/hash_ring.rs")]
+#[cfg_attr(without_links, path = "../../../../../impls/small/hash_ring.rs")]
 mod small_ring;
 mod variant;
 

@@ -1,1 +1,1 @@
-../../../../../impls/small/src/hash_ring.rs
+../../../../../impls/small/hash_ring.rs

@@ -43,7 +43,7 @@ pub const RING: File = File { name: "hash_ring", edits: hash_ring::EDITS };
 /// A small file and its seeded bugs.
 #[derive(Debug)]
 pub struct File {
-    /// The name of the file in `impls/small/src`, without `.rs`.
+    /// The name of the file in `impls/small`, without `.rs`.
     pub name: &'static str,
     /// The edits. Their slugs are distinct.
     pub edits: &'static [Edit],

@@ -1,8 +1,8 @@
 //! The fault without the black-box tests: four nodes, the default settings, and only lost messages.
 //!
-//! **Cause.** A leader accepts a change of members before it has committed an entry of its own term.
-//! Two leaders can then each remove another node, and their configurations have disjoint majorities.
-//! This is the bug that Ongaro found in his dissertation in 2015. The chapter on Raft's
+//! **Cause.** A leader accepts a change of members before it has committed an entry of its own
+//! term. Two leaders can then each remove another node, and their configurations have disjoint
+//! majorities. This is the bug that Ongaro found in his dissertation in 2015. The chapter on Raft's
 //! changes of members explains it.
 //!
 //! **A possible fix.** Refuse a change until the leader has committed in its term. `become_leader`

@@ -4,9 +4,9 @@
 //! It has no disk or clock: a restart keeps all of `durable`, and a timer may fire at any time.
 //! Each run ends without faults. All servers must then commit a new command, and fall silent.
 
-#[path = "../../../impls/small/src/raft.rs"]
+#[path = "../../impls/small/raft.rs"]
 pub mod code;
-#[path = "../../../models/small/src/raft.rs"]
+#[path = "../../models/small/raft.rs"]
 pub mod model;
 
 use std::{cell::Cell, collections::BTreeMap, fmt::Debug, panic};

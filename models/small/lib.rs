@@ -1,7 +1,7 @@
 //! Plain Stateright models in one file each, to read and to copy.
 //!
 //! No module uses another, and each needs only Stateright. The file of the same name in
-//! `proofs/tour/tests` searches the model, and checks the code of `impls/small` against it.
+//! `proofs/small` searches the model, and checks the code of `impls/small` against it.
 
 #![forbid(unsafe_code)]
 #![expect(missing_docs, reason = "the text of a step or a type explains its fields")]

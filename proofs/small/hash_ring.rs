@@ -4,9 +4,9 @@
 //! those results further or drops their low 32 bits. It does not measure how evenly `code::hash`
 //! spreads the keys, and it cannot show that another process places the points in the same way.
 
-#[path = "../../../impls/small/src/hash_ring.rs"]
+#[path = "../../impls/small/hash_ring.rs"]
 pub mod code;
-#[path = "../../../models/small/src/hash_ring.rs"]
+#[path = "../../models/small/hash_ring.rs"]
 pub mod model;
 
 use std::{cell::Cell, collections::BTreeSet, fmt::Debug, panic};

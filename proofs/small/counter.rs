@@ -16,9 +16,9 @@ pub mod sync {
     }
 }
 
-#[path = "../../../impls/small/src/counter.rs"]
+#[path = "../../impls/small/counter.rs"]
 pub mod code;
-#[path = "../../../models/small/src/counter.rs"]
+#[path = "../../models/small/counter.rs"]
 pub mod model;
 
 use model::{Call, Counter, Id, Reply, State, Step, Thread};

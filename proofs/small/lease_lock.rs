@@ -2,9 +2,9 @@
 //!
 //! The clients' clocks all run at one rate. The protected counter restarts before each access.
 
-#[path = "../../../impls/small/src/lease_lock.rs"]
+#[path = "../../impls/small/lease_lock.rs"]
 pub mod code;
-#[path = "../../../models/small/src/lease_lock.rs"]
+#[path = "../../models/small/lease_lock.rs"]
 pub mod model;
 
 use std::cell::Cell;

@@ -3,9 +3,9 @@
 //! The test adds that a node sends as soon as the model allows it, and that each request and each
 //! vote goes to all nodes. It has no disk: a restart keeps all of `durable`.
 
-#[path = "../../../impls/small/src/paxos.rs"]
+#[path = "../../impls/small/paxos.rs"]
 pub mod code;
-#[path = "../../../models/small/src/paxos.rs"]
+#[path = "../../models/small/paxos.rs"]
 pub mod model;
 
 use std::{cell::Cell, collections::BTreeSet, fmt::Debug, panic};

@@ -3,9 +3,9 @@
 //! A restart keeps all of `durable`. The model has only one task, so this test adds their order.
 //! It refuses a queue with priorities until you change `Mapping::claim`.
 
-#[path = "../../../impls/small/src/lease_queue.rs"]
+#[path = "../../impls/small/lease_queue.rs"]
 pub mod code;
-#[path = "../../../models/small/src/lease_queue.rs"]
+#[path = "../../models/small/lease_queue.rs"]
 pub mod model;
 
 use std::cell::Cell;

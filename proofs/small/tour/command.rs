@@ -68,7 +68,7 @@ fn explore(pair: &Pair, out: &mut dyn Write) -> io::Result<()> {
     // Stateright does not tell which port it has bound, so find a free one first.
     let bind = |port| TcpListener::bind((Ipv4Addr::LOCALHOST, port));
     let address = bind(3000).or_else(|_| bind(0))?.local_addr()?;
-    let path = format!("models/small/src/{}.rs", pair.name);
+    let path = format!("models/small/{}.rs", pair.name);
     writeln!(out, "Open http://{address} to explore {path}. Ctrl-C ends it.")?;
     (pair.serve)(address);
     Ok(())
@@ -107,7 +107,7 @@ fn check(pairs: &[&Pair], heading: &str, out: &mut dyn Write) -> io::Result<Outc
             let sampled = code.wait(&mut io::stderr())?;
             show("code", sampled.map(|it| prefix("follows it in ", &it)), out)?
         };
-        let folders = ["models/small/src", "impls/small/src", "proofs/tour/tests"];
+        let folders = ["models/small", "impls/small", "proofs/small"];
         writeln!(out, "  read   {}", folders.map(|it| format!("{it}/{name}.rs")).join("  "))?;
         if model_holds && !passes && !WITHOUT_FULL_CHECK.contains(&name) {
             writeln!(

@@ -1,6 +1,6 @@
 //! `cargo tour`: eight pairs of a model and its code, checked with Stateright, proptest and loom.
 //!
-//! The checks are the programs in `../tests`. This command runs them, and shows their results.
+//! The checks are the programs in `..`. This command runs them, and shows their results.
 
 mod command;
 #[cfg(test)]

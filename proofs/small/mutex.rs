@@ -17,9 +17,9 @@ pub mod sync {
     }
 }
 
-#[path = "../../../impls/small/src/mutex.rs"]
+#[path = "../../impls/small/mutex.rs"]
 pub mod code;
-#[path = "../../../models/small/src/mutex.rs"]
+#[path = "../../models/small/mutex.rs"]
 pub mod model;
 
 use model::{Call, Id, Mutex, State, Step, Thread};

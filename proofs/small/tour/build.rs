@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::{env, fs, io};
 
-const MODEL: &str = "../../models/small/src/raft.rs";
+const MODEL: &str = "../../models/small/raft.rs";
 const GUARD: &str = "require(me.term_at(index) == me.term)?;";
 
 fn main() -> io::Result<()> {
@@ -11,7 +11,7 @@ fn main() -> io::Result<()> {
     // An absolute path makes cargo build the tour again in a copied or moved clone, as
     // `bisim-clone` explains.
     let package = env::var("CARGO_MANIFEST_DIR").expect("cargo sets CARGO_MANIFEST_DIR");
-    println!("cargo::rerun-if-changed={package}/build.rs");
+    println!("cargo::rerun-if-changed={package}/tour/build.rs");
     let source = fs::read_to_string(MODEL)?;
     // A reader may have changed that line. The tour then skips its seeded bug.
     println!("cargo::rustc-env=REMOVED_GUARD={}", if source.contains(GUARD) { GUARD } else { "" });

@@ -22,7 +22,7 @@ pub(crate) fn find() -> Verdict {
     let property =
         raft.properties().into_iter().filter(is_invariant).find(|it| it.name == PROPERTY);
     let Some(property) = property.filter(|_| !GUARD.is_empty()) else {
-        return Ok("skipped, because its line in models/small/src/raft.rs has changed".to_owned());
+        return Ok("skipped, because its line in models/small/raft.rs has changed".to_owned());
     };
     let checker = raft.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
     let path =

@@ -20,9 +20,9 @@ pub mod thread {
     pub use real::thread::{Result, available_parallelism, panicking};
 }
 
-#[path = "../../../impls/small/src/thread_pool.rs"]
+#[path = "../../impls/small/thread_pool.rs"]
 pub mod code;
-#[path = "../../../models/small/src/thread_pool.rs"]
+#[path = "../../models/small/thread_pool.rs"]
 pub mod model;
 
 use loom::sync::{Mutex, MutexGuard};
