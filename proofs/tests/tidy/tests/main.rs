@@ -144,14 +144,18 @@ fn no_test_starts_a_process_that_could_outlive_it() {
 
 #[test]
 fn every_dependency_has_its_reason() {
-    let manifest = text("Cargo.toml");
-    let section = manifest.split("[workspace.dependencies]").nth(1).expect("the table exists");
-    let section = section.split("\n[").next().expect("it ends");
-    let lines: Vec<_> = section.lines().collect();
-    for pair in lines.windows(2) {
-        let (above, line) = (pair[0], pair[1]);
-        let is_foreign = line.contains(" = ") && !line.contains("path = ");
-        let has_reason = line.contains(" # ") || above.starts_with("# ");
-        assert!(!is_foreign || has_reason, "Cargo.toml: add the reason as a comment to `{line}`");
+    for folder in packages::members().into_iter().chain([".".to_owned()]) {
+        let path = format!("{folder}/Cargo.toml");
+        let manifest = text(&path);
+        for table in manifest.split("dependencies]").skip(1) {
+            let lines: Vec<_> = table.split("\n[").next().expect("it ends").lines().collect();
+            for pair in lines.windows(2) {
+                let (above, line) = (pair[0], pair[1]);
+                let is_declared_here = !line.contains("path = ") && !line.contains("workspace = ");
+                let needs_reason = line.contains(" = ") && is_declared_here;
+                let has_reason = line.contains(" # ") || above.starts_with("# ");
+                assert!(!needs_reason || has_reason, "{path}: add a reason as a comment to `{line}`");
+            }
+        }
     }
 }
