@@ -17,6 +17,7 @@ use bisim_checker as checker;
 use bisim_checker::{liveness, report};
 use bisim_conformance::{refinement, sampling, sequences, threads};
 use catalogue::{targets, theorems};
+use properties::runner;
 use shared::{cluster, evidence, simulation};
 
 #[path = "../../src/catalogue/mod.rs"]
@@ -89,9 +90,58 @@ const FAMILIES: &[&[shared::entry::Entry]] = &[
     classics::ENTRIES,
 ];
 
-#[path = "../properties/runner/mod.rs"]
-mod runner;
+#[path = "../properties"]
+mod properties {
+    #[cfg(feature = "channel")]
+    mod channel;
+    #[cfg(feature = "classics")]
+    mod classics;
+    #[cfg(feature = "counter")]
+    mod counter;
+    #[cfg(feature = "hash_ring")]
+    mod hash_ring;
+    #[cfg(feature = "lock")]
+    mod lock;
+    #[cfg(feature = "paxos")]
+    mod paxos;
+    #[cfg(feature = "raft")]
+    mod raft;
+    #[cfg(feature = "rpc")]
+    mod rpc;
+    #[cfg(feature = "scheduler")]
+    mod scheduler;
+    #[cfg(feature = "service")]
+    mod service;
+    #[cfg(feature = "zab")]
+    mod zab;
+    pub(crate) mod runner;
+
+    pub(crate) const FAMILIES: &[runner::Family] = &[
+        #[cfg(feature = "counter")]
+        counter::FAMILY,
+        #[cfg(feature = "lock")]
+        lock::FAMILY,
+        #[cfg(feature = "channel")]
+        channel::FAMILY,
+        #[cfg(feature = "scheduler")]
+        scheduler::FAMILY,
+        #[cfg(feature = "rpc")]
+        rpc::FAMILY,
+        #[cfg(feature = "paxos")]
+        paxos::FAMILY,
+        #[cfg(feature = "raft")]
+        raft::FAMILY,
+        #[cfg(feature = "zab")]
+        zab::FAMILY,
+        #[cfg(feature = "service")]
+        service::FAMILY,
+        #[cfg(feature = "hash_ring")]
+        hash_ring::FAMILY,
+        #[cfg(feature = "classics")]
+        classics::FAMILY,
+    ];
+}
 
 fn main() -> std::process::ExitCode {
-    runner::run(|family| format!("cargo test -p bisim-family -F {family}"))
+    runner::run(properties::FAMILIES, |family| format!("cargo test -p bisim-family -F {family}"))
 }

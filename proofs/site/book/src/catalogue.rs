@@ -39,30 +39,9 @@ impl Target {
         self.proved.then(|| format!("{}/specification.pyv", self.proofs))
     }
 
-    /// Returns the files that may say what a named test tries, the most specific one first. If none
-    /// exists, the target's entry names the shared scenarios, or the model.
-    pub(crate) fn files_of_test(&self, test: &str) -> Vec<String> {
-        let modules: &[_] = match test.split_once("::").unwrap_or_default() {
-            (_, "progresses") => {
-                return vec!["proofs/tests/properties/service/progress/scenarios.rs".to_owned()];
-            }
-            (subject, _) if subject.ends_with("_service") => {
-                return vec!["proofs/src/shared/simulation/services.rs".to_owned()];
-            }
-            (_, "chunks") => return vec!["proofs/tests/properties/raft/chunks.rs".to_owned()],
-            (_, kind @ ("chooses" | "retires_ids")) => {
-                return vec![format!("proofs/tests/properties/{}/{kind}.rs", self.family)];
-            }
-            (_, "explored") => &[],
-            (_, "tied") => &["theorem"],
-            (_, "mutants") => &["bugs"],
-            (_, "one_step") => &["one_step"],
-            (_, "recovers") => &["recovery"],
-            (_, "simulated") => &["scenarios/simulation", "scenarios"],
-            _ => &["scenarios"],
-        };
-        let files = |module| [".rs", "/mod.rs"].map(|end| format!("{}/{module}{end}", self.proofs));
-        modules.iter().flat_map(files).collect()
+    /// Returns the file whose head lists the target's named tests, with their sources.
+    pub(crate) fn file_of_tests(&self) -> String {
+        format!("proofs/tests/properties/{}.rs", self.family)
     }
 
     /// Returns the command that runs the family's tests whose names contain `filter`.

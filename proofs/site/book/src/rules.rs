@@ -202,10 +202,9 @@ impl Resolver<'_> {
             let mut targets = self.catalogue.targets.iter();
             let target = targets.find(|target| target.tests.iter().any(|test| test == name));
             let target = target.ok_or_else(|| format!("`bisim list` has no test {name}"))?;
-            let file = target.files_of_test(name).into_iter().find(|it| self.sources.has(it));
-            let file = file.unwrap_or_else(|| format!("{}/mod.rs", target.proofs));
-            let command = target.test_command(name);
-            return Ok(Test { name: name.to_owned(), file, line: None, command });
+            let (file, command) = (target.file_of_tests(), target.test_command(name));
+            let line = self.sources.line_with(&file, &format!("`{name}`"));
+            return Ok(Test { name: name.to_owned(), file, line, command });
         }
         let everywhere = PACKAGES.map(|(folder, _)| folder.to_owned());
         let Excerpt { name, file, line, .. } = self.sources.find(Kind::Test, name, &everywhere)?;

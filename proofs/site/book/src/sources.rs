@@ -81,11 +81,6 @@ impl Sources {
             .map_err(|why| format!("{path}: {}", why.to_string().trim()))
     }
 
-    /// Returns whether this Rust file exists.
-    pub(crate) fn has(&self, path: &str) -> bool {
-        self.rust.contains_key(path)
-    }
-
     /// Returns the first file below a folder that contains the text.
     pub(crate) fn file_with(&self, folder: &str, text: &str) -> Option<&str> {
         let mut below = self.rust.iter().filter(|(path, _)| is_within(path, folder));

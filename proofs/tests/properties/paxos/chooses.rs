@@ -9,7 +9,7 @@ use bisim_proofs::checker::{Check, Verdict};
 use bisim_proofs::evidence::CheckReport;
 use libtest_mimic::Completion;
 
-use super::{Checked, Failure};
+use crate::runner::{Checked, Failure};
 
 const CHOSEN: &str = "a value is eventually chosen";
 

@@ -16,7 +16,7 @@ use bisim_proofs::checker::{Check, Fairness, TemporalProperty, Verdict};
 use libtest_mimic::Completion;
 use stateright::{Model, Property};
 
-use super::{Checked, Failure};
+use crate::runner::{Checked, Failure};
 
 type Node = raft::Node<u64>;
 

@@ -9,10 +9,7 @@ use bisim_proofs::evidence::{Mutant, Target};
 use bisim_proofs::targets::DefaultChecks;
 use libtest_mimic::Completion;
 
-use super::{Checked, walked};
-
-/// The families whose bugs the named tests must find too. None of their bugs is exempt.
-const CONSENSUS: [&str; 3] = ["paxos", "raft", "zab"];
+use super::{Checked, Family, walked};
 
 /// The number of seeds on which the walks of a scope are tried.
 const SEEDS: u64 = 5;
@@ -20,13 +17,13 @@ const SEEDS: u64 = 5;
 const REQUIRED_SEEDS: usize = 4;
 
 /// Each bug of the model fails a property in a default check, which the error output names.
-pub(super) fn find_every_bug(target: &Target) -> Checked {
+pub(super) fn find_every_bug(family: &Family, target: &Target) -> Checked {
     let mut missed = Vec::new();
     for bug in &target.bugs {
         let Some(mutant) = bug.mutants.iter().find(|it| it.system.model().is_some()) else {
             continue;
         };
-        match finding(target, mutant) {
+        match finding(family, target, mutant) {
             Some(check) => eprintln!("{}: {check}", bug.slug),
             None => missed.push(bug.slug),
         }
@@ -40,7 +37,7 @@ pub(super) fn find_every_bug(target: &Target) -> Checked {
 }
 
 /// Describes a default check in which the mutant fails a property.
-fn finding(target: &Target, mutant: &Mutant) -> Option<String> {
+fn finding(family: &Family, target: &Target, mutant: &Mutant) -> Option<String> {
     let (model, parameters) = (mutant.system.model()?, target.model.parameters);
     let search = |name: &str, params: Params| {
         let report = model.at(&params).run(&params, None, &Options::default());
@@ -51,7 +48,7 @@ fn finding(target: &Target, mutant: &Mutant) -> Option<String> {
     let at_preset = |&preset: &Preset| search(preset.name(), Params::preset(parameters, preset));
     // The command and the tests of consensus share their scopes, but not their presets.
     let is_tested = || {
-        !CONSENSUS.contains(&target.folder)
+        !family.tests_find_every_bug
             || DefaultChecks::of(target).presets.iter().any(|it| at_preset(it).is_some())
     };
     // A mutant is searched without symmetry reduction, which is slow. So the walks come before the

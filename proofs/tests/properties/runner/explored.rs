@@ -13,14 +13,14 @@ use bisim_proofs::targets::{DefaultChecks, scoped};
 use libtest_mimic::Completion;
 use stateright::Model as _;
 
-use super::{Checked, Failure};
+use super::{Checked, Failure, Family};
 
 /// The most states of a model in which its actions are tried.
 const TRIED: usize = 1_000;
 
 /// Every engine has the verdict and the counts of the quick baseline, and the other default
 /// searches have those of theirs.
-pub(super) fn quick(target: &Target) -> Checked {
+pub(super) fn quick(family: &Family, target: &Target) -> Checked {
     let search = |engine, workers| search(target, Preset::Quick, engine, workers);
     let (one, two) = (search(Engine::Bisim, 1), search(Engine::Bisim, 2));
     let figures = |report: &CheckReport| {
@@ -49,8 +49,7 @@ pub(super) fn quick(target: &Target) -> Checked {
         at_preset(target, preset)?;
     }
     checks.searched.iter().try_for_each(|scope| in_scope(target, scope))?;
-    #[cfg(feature = "lock")]
-    super::last_attempts::explore(target.name(), Preset::Quick)?;
+    (family.further_search)(target.name(), Preset::Quick)?;
     offers_every_enabled_action(target)
 }
 

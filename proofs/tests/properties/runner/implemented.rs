@@ -8,7 +8,7 @@ use bisim_proofs::simulation::Simulation;
 use libtest_mimic::Completion;
 
 use super::sampling::{Sampling, variables};
-use super::{Checked, Failure};
+use super::{Checked, Failure, Family};
 
 const SEED: u64 = 7;
 const CASES: u32 = 300;
@@ -62,17 +62,10 @@ pub(super) fn holds(evidence: Evidence, reports: &[ConformReport]) -> Checked {
     }
 }
 
-/// Returns the number of cases if the user chooses none. The safety bugs of a replicated log need
-/// long schedules and rare states, and so does a stale refusal in RPC. These take a full sample.
-fn default_cases(target: &Target, apart: Option<&str>) -> u32 {
-    let is_full = ["raft", "zab", "multi-paxos", "reconfiguration", "journal", "rpc"]
-        .contains(&target.name());
-    if is_full && apart != Some("recovery") { FULL } else { CASES }
-}
-
 /// Samples the systems with one name of [`APART`], or else all others.
-pub(super) fn sampled(target: &Target, apart: Option<&str>, sampling: Sampling) -> Checked {
-    let default = default_cases(target, apart);
+pub(super) fn sampled(family: &Family, target: &Target, apart: Option<&str>, sampling: Sampling) -> Checked {
+    let is_full = family.fully_sampled.contains(&target.name()) && apart != Some("recovery");
+    let default = if is_full { FULL } else { CASES };
     let (seed, cases) = sampling.or(SEED, default);
     let options = ConformOptions { seed, cases, quick: cases < FULL, ..ConformOptions::default() };
     let systems = target.systems.iter().filter(|system| {
@@ -126,7 +119,7 @@ pub(super) fn edges(target: &Target) -> Vec<ConformReport> {
 }
 
 /// Each case of a simulation is one seed.
-pub(super) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
+pub(crate) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
     let (first, seeds) = sampling.or(0, SEEDS);
     let seeds = u64::from(seeds - 1).min(u64::MAX - first) + 1;
     let simulation =

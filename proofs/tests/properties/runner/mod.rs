@@ -2,24 +2,13 @@
 
 #![allow(clippy::result_large_err, reason = "a test returns one result")]
 
-#[path = "../paxos/chooses.rs"]
-mod chooses;
-#[cfg(feature = "raft")]
-#[path = "../raft/chunks.rs"]
-mod chunks;
 mod default_checks;
 mod explored;
 mod failure;
+mod family;
 mod implemented;
-#[cfg(feature = "lock")]
-#[path = "../lock/last_attempts/mod.rs"]
-mod last_attempts;
 mod mutants;
 mod process;
-#[path = "../service/progress/mod.rs"]
-mod progress;
-#[path = "../service/retires_ids.rs"]
-mod retires_ids;
 mod sampling;
 mod tests;
 mod walked;
@@ -31,25 +20,26 @@ use std::process::ExitCode;
 use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
-use bisim::service::{Member, MultiPaxos, Raft, Zab};
 use bisim_models::common::Preset;
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::evidence::{Evidence, Target};
-use bisim_proofs::simulation::service::{Pipelined, Table};
-use bisim_proofs::simulation::{services, shipped};
 use bisim_proofs::targets::{scoped, targets};
 use bisim_proofs::theorems::{Theorem, theorems};
 use libtest_mimic::{Arguments, Completion, Trial};
 
-use failure::{Failure, Test};
+pub(crate) use failure::Failure;
+use failure::Test;
+pub(crate) use family::Family;
+pub(crate) use implemented::simulated;
 use process::Job;
 use sampling::Sampling;
+pub(crate) use sampling::variables;
 use watchdog::Limits;
 
 /// Returns the command that runs this program for a family.
 type Command = fn(&str) -> String;
 
-type Checked = Result<Completion, Failure>;
+pub(crate) type Checked = Result<Completion, Failure>;
 
 /// The body of a test, which runs in a child process.
 struct Check {
@@ -59,7 +49,7 @@ struct Check {
 }
 
 /// Runs the tests that the command line chooses.
-pub(crate) fn run(command: Command) -> ExitCode {
+pub(crate) fn run(families: &'static [Family], command: Command) -> ExitCode {
     let arguments = Arguments::from_args();
     let sampling = match Sampling::from_environment() {
         Ok(sampling) => sampling,
@@ -73,21 +63,13 @@ pub(crate) fn run(command: Command) -> ExitCode {
     let mut suite = Suite { command, sampling, shows_errors, trials, checks, edges };
     let (targets, theorems) = (&*targets().leak(), theorems());
     for target in targets {
-        suite.add_target(target, theorems.iter().find(|theorem| theorem.target() == target.name()));
+        let family = families.iter().find(|family| family.name == target.folder);
+        let family = family.expect("each family has a file beside the runner, and is in FAMILIES");
+        let theorem = theorems.iter().find(|theorem| theorem.target() == target.name());
+        suite.add_target(family, target, theorem);
     }
-    if targets.iter().any(|target| target.folder == "service") {
-        for (name, simulate) in services::all() {
-            suite.add("service", name, "simulated", move || {
-                implemented::simulated(simulate, sampling)
-            });
-        }
-        // Each session has two commands in flight. Sessions do not depend on the core.
-        suite.add("service", "raft-service", "pipelined", move || {
-            implemented::simulated(shipped::<Pipelined<Member<Raft, Table>>>, sampling)
-        });
-        suite.add_progress::<Raft>();
-        suite.add_progress::<Zab>();
-        suite.add_progress::<MultiPaxos>();
+    for family in families {
+        (family.add_special_tests)(&mut suite);
     }
     tests::add(&mut suite, targets);
     if let Some(wanted) = process::wanted() {
@@ -97,9 +79,10 @@ pub(crate) fn run(command: Command) -> ExitCode {
     libtest_mimic::run(&arguments, suite.trials).exit_code()
 }
 
-struct Suite {
+/// The tests of the chosen families.
+pub(crate) struct Suite {
     command: Command,
-    sampling: Sampling,
+    pub(crate) sampling: Sampling,
     /// True if the children write to this process's error output.
     shows_errors: bool,
     trials: Vec<Trial>,
@@ -109,74 +92,53 @@ struct Suite {
 }
 
 impl Suite {
-    fn add_target(&mut self, target: &'static Target, theorem: Option<&Theorem>) {
-        let (family, name, sampling) = (target.folder, target.name(), self.sampling);
+    fn add_target(&mut self, family: &'static Family, target: &'static Target, theorem: Option<&Theorem>) {
+        let (folder, name, sampling) = (target.folder, target.name(), self.sampling);
         // One search gives both `refined` and `covered`.
         let edges = Arc::new(OnceLock::new());
         for evidence in target.evidence() {
             let edges = Arc::clone(&edges);
-            self.add(family, name, &evidence.to_string(), move || match evidence {
-                Evidence::Explored => explored::quick(target),
-                Evidence::Sampled => implemented::sampled(target, None, sampling),
+            self.add(folder, name, &evidence.to_string(), move || match evidence {
+                Evidence::Explored => explored::quick(family, target),
+                Evidence::Sampled => implemented::sampled(family, target, None, sampling),
                 Evidence::Interleaved => implemented::interleaved(target),
                 Evidence::Refined | Evidence::Covered => {
                     implemented::holds(evidence, edges.get_or_init(|| implemented::edges(target)))
                 }
                 Evidence::Simulated => {
                     let simulate = target.simulation.expect("a simulated target has a simulation");
-                    implemented::simulated(simulate, sampling)
+                    simulated(simulate, sampling)
                 }
             });
         }
         for (apart, kind) in implemented::APART {
             if target.systems.iter().any(|system| system.name() == apart) {
-                self.add(family, name, kind, move || {
-                    implemented::sampled(target, Some(apart), sampling)
+                self.add(folder, name, kind, move || {
+                    implemented::sampled(family, target, Some(apart), sampling)
                 });
             }
         }
-        #[cfg(feature = "raft")]
-        if name == "raft" {
-            self.add(family, name, "chunks", || chunks::hold(&chunks::QUICK));
-            self.add(family, name, "long_chunks", || chunks::hold(&chunks::LONG));
-        }
         if scoped(target).is_some() {
-            self.add(family, name, "walked", move || walked::all_scopes(target, sampling));
+            self.add(folder, name, "walked", move || walked::all_scopes(target, sampling));
         }
-        match name {
-            "paxos" => self.add(family, name, "chooses", chooses::check),
-            "reconfiguration" => self.add(family, name, "retires_ids", retires_ids::check),
-            _ => {}
-        }
-        let check = move || default_checks::find_every_bug(target);
-        self.add(family, name, "long_mutants_in_default_checks", check);
-        self.add(family, name, "long_explored", move || explored::long(target));
+        let check = move || default_checks::find_every_bug(family, target);
+        self.add(folder, name, "long_mutants_in_default_checks", check);
+        self.add(folder, name, "long_explored", move || explored::long(target));
         if target.evidence().contains(&Evidence::Interleaved) {
-            self.add(family, name, "long_orderings", move || implemented::orderings(target));
+            self.add(folder, name, "long_orderings", move || implemented::orderings(target));
         }
         if let Some(&theorem) = theorem {
-            self.add(family, name, "tied", move || tied(&theorem));
+            self.add(folder, name, "tied", move || tied(&theorem));
         }
-        let (quick, long) = mutants::of(target);
-        self.add(family, name, "mutants", move || mutants::killed(target, &quick));
+        let (quick, long) = mutants::of(family, target);
+        self.add(folder, name, "mutants", move || mutants::killed(target, &quick));
         if !long.is_empty() {
-            self.add(family, name, "long_mutants", move || mutants::killed(target, &long));
+            self.add(folder, name, "long_mutants", move || mutants::killed(target, &long));
         }
-    }
-
-    fn add_progress<C: progress::Tested>(&mut self) {
-        let (first, seeds) = self.sampling.or(0, progress::SEEDS);
-        self.add("service", &format!("{}-service", C::NAME), "progresses", move || {
-            for seed in (first..=u64::MAX).take(seeds as usize) {
-                let failure = |why| Failure::from(why).with_variables(sampling::variables(seed, 1));
-                progress::check::<C>(seed).map_err(failure)?;
-            }
-            Ok(Completion::Completed)
-        });
     }
 
     /// Adds the test `subject::kind`. A long one is ignored, and `.ci/deep named` runs it.
-    fn add(
+    pub(crate) fn add(
         &mut self,
         family: &'static str,
         subject: &str,

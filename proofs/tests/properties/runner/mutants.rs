@@ -9,33 +9,21 @@ use bisim_proofs::report::{TraceFile, render};
 use bisim_proofs::targets::{Explanation, in_words};
 use libtest_mimic::Completion;
 
-use super::Checked;
+use super::{Checked, Family};
 
 /// Mutants, each with the slug of its bug.
 type Mutants = Vec<(&'static str, &'static Mutant)>;
 
-/// The families whose mutants together take minutes.
-const SLOW_FAMILIES: [&str; 4] = ["paxos", "raft", "zab", "service"];
-/// The targets of those families whose mutants together take only seconds.
-const QUICK_TARGETS: [&str; 2] = ["raft-elections", "journal"];
-/// The bugs that take ten seconds or more.
-const SLOW_BUGS: [&str; 4] = [
-    "lock/one-channel-for-all-answers",
-    "lock/one-wake-up",
-    "paxos/new-slots-without-phase-1",
-    "service/votes-before-storing",
-];
-
 /// Returns the mutants of `cargo test`, and those that are left to `.ci/deep`. In a slow family,
 /// the former are the first mutant of each kind of evidence.
-pub(super) fn of(target: &'static Target) -> (Mutants, Mutants) {
+pub(super) fn of(family: &Family, target: &'static Target) -> (Mutants, Mutants) {
     let mut kinds = BTreeSet::new();
-    let is_slow = SLOW_FAMILIES.contains(&target.folder) && !QUICK_TARGETS.contains(&target.name());
+    let is_slow = family.has_slow_mutants && !family.quick_targets.contains(&target.name());
     let all =
         target.bugs.iter().flat_map(|bug| bug.mutants.iter().map(|mutant| (bug.slug, mutant)));
     all.partition(|(slug, mutant)| {
         mutant.from == Preset::Quick
-            && !SLOW_BUGS.contains(slug)
+            && !family.slow_bugs.contains(slug)
             && (kinds.insert(mutant.evidence) || !is_slow)
     })
 }

@@ -9,7 +9,7 @@ const CASES: &str = "PROPTEST_CASES";
 
 /// The user's choices. Each is `None` if its variable is unset or empty.
 #[derive(Clone, Copy)]
-pub(super) struct Sampling {
+pub(crate) struct Sampling {
     pub(super) seed: Option<u64>,
     pub(super) cases: Option<NonZeroU32>,
 }
@@ -26,13 +26,13 @@ impl Sampling {
     }
 
     /// Returns the seed and the cases, with a test's defaults for what the user has not chosen.
-    pub(super) fn or(self, seed: u64, cases: u32) -> (u64, u32) {
+    pub(crate) fn or(self, seed: u64, cases: u32) -> (u64, u32) {
         (self.seed.unwrap_or(seed), self.cases.map_or(cases, NonZeroU32::get))
     }
 }
 
 /// Returns the start of a command line that chooses this seed and these cases.
-pub(super) fn variables(seed: u64, cases: u32) -> String {
+pub(crate) fn variables(seed: u64, cases: u32) -> String {
     format!("{SEED}={seed} {CASES}={cases} ")
 }
 

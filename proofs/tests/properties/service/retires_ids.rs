@@ -11,7 +11,7 @@ use bisim::service::{
 use bisim_proofs::simulation::service::Table;
 use libtest_mimic::Completion;
 
-use super::Checked;
+use crate::runner::Checked;
 
 pub(super) fn check() -> Checked {
     let expected = [

@@ -9,12 +9,16 @@ use bisim_test_support::output;
 use super::tables::is_fresh;
 use super::{files, root, text};
 
-/// The chapters, or the faults of the rules.
-static CHAPTERS: LazyLock<Result<Vec<Chapter>, String>> = LazyLock::new(|| {
+/// The output of `bisim list --json`.
+pub(super) static LIST: LazyLock<String> = LazyLock::new(|| {
     let list =
         output(Command::new(env!("CARGO_BIN_EXE_bisim-under-test")).args(["list", "--json"]));
-    Book::read(&root(), &String::from_utf8_lossy(&list.stdout))?.chapters(&|_| String::new())
+    String::from_utf8_lossy(&list.stdout).into_owned()
 });
+
+/// The chapters, or the faults of the rules.
+static CHAPTERS: LazyLock<Result<Vec<Chapter>, String>> =
+    LazyLock::new(|| Book::read(&root(), &LIST)?.chapters(&|_| String::new()));
 
 pub(super) fn chapters() -> &'static [Chapter] {
     CHAPTERS.as_ref().unwrap_or_else(|faults| panic!("{faults}"))

@@ -68,8 +68,9 @@ fn every_family_has_a_feature_and_imports_no_other_family() {
         );
         assert!(
             main.contains(&format!("\nmod {family};"))
-                && main.contains(&format!(" {family}::ENTRIES,")),
-            "bisim-family lacks the module {family}, or its ENTRIES"
+                && main.contains(&format!(" {family}::ENTRIES,"))
+                && main.contains(&format!(" {family}::FAMILY,")),
+            "bisim-family lacks the module {family}, its ENTRIES or its FAMILY"
         );
         for path in files(&format!("proofs/src/{family}"), ".rs") {
             let text = text(&path);

@@ -2,6 +2,7 @@
 
 mod book;
 mod catalogue;
+mod heads;
 mod layers;
 mod tables;
 

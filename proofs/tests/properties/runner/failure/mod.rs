@@ -18,7 +18,7 @@ use super::process::latest_panic;
 
 /// A failed check.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct Failure {
+pub(crate) struct Failure {
     /// What differed, in one sentence.
     what: String,
     /// The lines that explain it, and then those that say what was checked.
@@ -64,7 +64,7 @@ impl Failure {
     }
 
     /// Describes the failure `why` of the named target, with the trace that leads to it.
-    pub(super) fn of_run(target: &str, why: &str, trace: Option<&Trace>) -> Self {
+    pub(crate) fn of_run(target: &str, why: &str, trace: Option<&Trace>) -> Self {
         let Some(trace) = trace else { return why.to_owned().into() };
         let mut explanation = Explanation::new(target, why, trace, "✗");
         let run = explanation.run.take();
@@ -102,7 +102,7 @@ impl Failure {
     }
 
     /// Describes the violation or the fault that a search of a model has found, if there is one.
-    pub(super) fn of_model(report: &CheckReport) -> Option<Self> {
+    pub(crate) fn of_model(report: &CheckReport) -> Option<Self> {
         let (text, property) = match report.fault() {
             Some(fault) => {
                 let panic = latest_panic().unwrap_or_default();
@@ -166,7 +166,7 @@ impl Failure {
     }
 
     /// Sets the variables of the environment that repeat the failure.
-    pub(super) fn with_variables(self, variables: String) -> Self {
+    pub(crate) fn with_variables(self, variables: String) -> Self {
         Self { variables: Some(variables), ..self }
     }
 

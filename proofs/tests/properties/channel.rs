@@ -1,0 +1,5 @@
+//! To be generated.
+
+use crate::runner::Family;
+
+pub(crate) const FAMILY: Family = Family::named("channel");
