@@ -9,7 +9,7 @@ use crate::programs::{self, Running, Verdict};
 use crate::{PAIRS, Pair, seeded_bug};
 
 const USAGE: &str = "\
-cargo tour                 checks eight models and their code, and shows a seeded bug
+cargo tour                 checks eight small models and their code, and shows a seeded bug
 cargo tour NAME...         checks only these algorithms
 cargo tour NAME --explore  serves the model in Stateright's Explorer, on loopback
 The exit code is 2 if a check fails, 1 if the arguments are wrong, and 101 if the build fails.
@@ -19,8 +19,8 @@ const BEGINNING: &str =
     "Stateright searches each model. Then proptest runs the code, and the model follows each step.";
 
 const ENDING: &str = "\
-The tour has used small bounds and samples. It has not checked that Paxos makes progress.
-The whole suite has larger models, more algorithms, and the library's implementations:
+The tour has checked the small pairs, within bounds. It has not checked that Paxos makes progress.
+These commands check the full models, which cover more algorithms, and the library:
   cargo run --release
   cargo test --release";
 

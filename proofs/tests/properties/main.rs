@@ -17,7 +17,19 @@ mod scheduler;
 mod service;
 mod zab;
 
-const FAMILIES: &[runner::Family] = &[counter::FAMILY, lock::FAMILY, channel::FAMILY, scheduler::FAMILY, rpc::FAMILY, paxos::FAMILY, raft::FAMILY, zab::FAMILY, service::FAMILY, hash_ring::FAMILY, classics::FAMILY];
+const FAMILIES: &[runner::Family] = &[
+    counter::FAMILY,
+    lock::FAMILY,
+    channel::FAMILY,
+    scheduler::FAMILY,
+    rpc::FAMILY,
+    paxos::FAMILY,
+    raft::FAMILY,
+    zab::FAMILY,
+    service::FAMILY,
+    hash_ring::FAMILY,
+    classics::FAMILY,
+];
 
 fn main() -> std::process::ExitCode {
     runner::run(FAMILIES, |_| "cargo test --release --test properties".to_owned())

@@ -14,9 +14,9 @@ pub(crate) fn below(rule: &Rule, runs: &Runs) -> String {
 
 /// The pairs of panes that a reader can choose. The first one that a rule has is shown at first.
 const PAIRS: [[&str; 2]; 5] = [
-    ["model", "one file"],
+    ["model", "small code"],
     ["model", "code"],
-    ["one file", "code"],
+    ["small code", "code"],
     ["model", "specification"],
     ["specification", "code"],
 ];
@@ -26,7 +26,7 @@ fn panes(root: &str, rule: &Rule) -> String {
     let kinds = [
         ("model", &rule.model),
         ("specification", &rule.specification),
-        ("one file", &rule.small),
+        ("small code", &rule.small),
         ("code", &rule.code),
     ];
     let kinds: Vec<_> = kinds.into_iter().filter(|(_, excerpts)| !excerpts.is_empty()).collect();

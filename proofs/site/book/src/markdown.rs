@@ -32,7 +32,7 @@ pub(crate) fn rule(rule: &Rule, panes: &str) -> String {
         ("Source", paper.clone()),
         ("Model", links(&rule.model)),
         ("Specification", links(&rule.specification)),
-        ("One file", links(&rule.small)),
+        ("Small code", links(&rule.small)),
         ("Code", links(&rule.code)),
         ("Tests", listed(rule.tests.iter().map(|it| link(&it.name, &it.file, it.line)))),
         ("Bugs", listed(rule.bugs.iter().map(|bug| link(&bug.slug, &bug.file, bug.line)))),

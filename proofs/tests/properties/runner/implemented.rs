@@ -63,7 +63,12 @@ pub(super) fn holds(evidence: Evidence, reports: &[ConformReport]) -> Checked {
 }
 
 /// Samples the systems with one name of [`APART`], or else all others.
-pub(super) fn sampled(family: &Family, target: &Target, apart: Option<&str>, sampling: Sampling) -> Checked {
+pub(super) fn sampled(
+    family: &Family,
+    target: &Target,
+    apart: Option<&str>,
+    sampling: Sampling,
+) -> Checked {
     let is_full = family.fully_sampled.contains(&target.name()) && apart != Some("recovery");
     let default = if is_full { FULL } else { CASES };
     let (seed, cases) = sampling.or(SEED, default);

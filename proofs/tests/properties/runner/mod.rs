@@ -92,7 +92,12 @@ pub(crate) struct Suite {
 }
 
 impl Suite {
-    fn add_target(&mut self, family: &'static Family, target: &'static Target, theorem: Option<&Theorem>) {
+    fn add_target(
+        &mut self,
+        family: &'static Family,
+        target: &'static Target,
+        theorem: Option<&Theorem>,
+    ) {
         let (folder, name, sampling) = (target.folder, target.name(), self.sampling);
         // One search gives both `refined` and `covered`.
         let edges = Arc::new(OnceLock::new());

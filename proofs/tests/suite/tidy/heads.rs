@@ -61,7 +61,8 @@ fn module(path: &str) -> Option<String> {
 
 /// Returns those files of some modules that serve the test `sampled`, and contain one of `words`.
 fn files_with(modules: &[String], words: &[&str]) -> Option<Vec<String>> {
-    let of = |path: &String| if path.ends_with(".rs") { vec![path.clone()] } else { files(path, ".rs") };
+    let of =
+        |path: &String| if path.ends_with(".rs") { vec![path.clone()] } else { files(path, ".rs") };
     let mut found = Vec::from_iter(modules.iter().flat_map(of));
     found.retain(|path| !OTHER_CHECKS.iter().any(|other| path.contains(other)));
     found.retain(|path| words.iter().any(|word| text(path).contains(word)));
@@ -78,7 +79,8 @@ fn generator_and_mapping(target: &Target) -> [Vec<String>; 2] {
     });
     let names = imports.flat_map(|it| it.split(|it: char| !it.is_alphanumeric() && it != '_'));
     let names = names.filter(|name| !name.is_empty());
-    let shared = Vec::from_iter(names.filter_map(|it| module(&format!("proofs/src/{family}/{it}"))));
+    let shared =
+        Vec::from_iter(names.filter_map(|it| module(&format!("proofs/src/{family}/{it}"))));
 
     let own = |name| module(&format!("{folder}/{name}")).map(|path| vec![path]);
     let draws = ["proptest::", "Samples"];
@@ -108,9 +110,10 @@ fn head(family: &[Target], list: &Value) -> String {
     let mut head = format!(
         "//! The named tests of the family `{name}`, which check its full models and the library.\n\
          //!\n\
-         //! `cargo test -p bisim-family -F {name}` runs them. Each test `sampled` is a property test,\n\
-         //! which compares the code with its model after each step. `docs/property-tests.md` describes\n\
-         //! the other kinds. This head is generated from the catalogue.\n"
+         //! `cargo test -p bisim-family -F {name}` runs them. Each test `sampled` is a\n\
+         //! property test, which compares the code with its model after each step.\n\
+         //! `docs/property-tests.md` describes the other kinds, and the long tests. This head\n\
+         //! is generated from the catalogue.\n"
     );
     let mut others = Vec::new();
     for target in family {

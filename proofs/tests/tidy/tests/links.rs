@@ -76,18 +76,13 @@ fn every_link_leads_somewhere() {
 
 #[test]
 fn every_page_of_the_manual_is_in_an_index() {
-    let [readme, algorithms, contributing] =
-        ["README.md", "docs/algorithms.md", "docs/contributing.md"].map(text);
-    // Each index stands above the first section. Later links, such as generated ones, do not count.
-    let [chapters, for_contributors] = [&algorithms, &contributing]
-        .map(|page| page.split_once("\n## ").expect("it has sections").0);
     for page in files("docs", ".md") {
         let is_chapter = page.starts_with("docs/algorithms/");
-        let index = if is_chapter { chapters } else { for_contributors };
-        let is_listed = links(index).contains(&page.trim_start_matches("docs/"))
-            || links(&readme).contains(&page.as_str());
-        let place =
-            if is_chapter { "docs/algorithms.md" } else { "README.md or docs/contributing.md" };
-        assert!(is_listed, "add {page} to the index of {place}");
+        let place = if is_chapter { "docs/algorithms.md" } else { "docs/README.md" };
+        // Only the links above the first section count, and not later ones, such as generated ones.
+        let index = text(place);
+        let index = index.split_once("\n## ").map_or(&*index, |(head, _)| head);
+        let is_listed = page == place || links(index).contains(&page.trim_start_matches("docs/"));
+        assert!(is_listed, "add {page} to the index in {place}");
     }
 }

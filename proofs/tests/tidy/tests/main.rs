@@ -154,7 +154,10 @@ fn every_dependency_has_its_reason() {
                 let is_declared_here = !line.contains("path = ") && !line.contains("workspace = ");
                 let needs_reason = line.contains(" = ") && is_declared_here;
                 let has_reason = line.contains(" # ") || above.starts_with("# ");
-                assert!(!needs_reason || has_reason, "{path}: add a reason as a comment to `{line}`");
+                assert!(
+                    !needs_reason || has_reason,
+                    "{path}: add a reason as a comment to `{line}`"
+                );
             }
         }
     }

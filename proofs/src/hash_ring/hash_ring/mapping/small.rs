@@ -58,7 +58,7 @@ impl Sequential for Small {
     type Bug = ();
 
     const SYSTEM_NAME: &'static str = "small ring";
-    const SAMPLED: &'static str = "the one-file ring, within the same bounds as the library's ring";
+    const SAMPLED: &'static str = "the small ring, within the same bounds as the library's ring";
     const CHECKS: &'static [&'static str] = &[ALLOWED];
 
     fn has_action(class: &str) -> bool {
