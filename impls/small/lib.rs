@@ -2,7 +2,7 @@
 //!
 //! No module uses another, so each file compiles alone. `cargo tour` checks each file, exactly as
 //! it is written here, against its plain model. The crate `bisim-small-proofs` also checks all but
-//! `lease_lock` and `lease_queue` against the full models.
+//! `lease_lock`, `lease_queue` and `raft_membership` against the full models.
 
 pub mod counter;
 pub mod hash_ring;
@@ -16,4 +16,6 @@ pub mod mutex;
 pub mod paxos;
 #[expect(missing_docs, reason = "the text of a message or a type explains its fields")]
 pub mod raft;
+#[expect(missing_docs, reason = "the text of a message or a type explains its fields")]
+pub mod raft_membership;
 pub mod thread_pool;

@@ -13,4 +13,5 @@ pub mod lease_queue;
 pub mod mutex;
 pub mod paxos;
 pub mod raft;
+pub mod raft_membership;
 pub mod thread_pool;

@@ -1,4 +1,4 @@
-//! `cargo tour`: eight pairs of a model and its code, checked with Stateright, proptest and loom.
+//! `cargo tour`: nine pairs of a model and its code, checked with Stateright, proptest and loom.
 //!
 //! The checks are the programs in `..`. This command runs them, and shows their results.
 
@@ -14,7 +14,7 @@ use std::process::ExitCode;
 use std::{env, io};
 
 use bisim_small_models::{
-    counter, hash_ring, lease_lock, lease_queue, mutex, paxos, raft, thread_pool,
+    counter, hash_ring, lease_lock, lease_queue, mutex, paxos, raft, raft_membership, thread_pool,
 };
 use stateright::Model;
 
@@ -47,6 +47,21 @@ const PAIRS: &[Pair] = &[
         serve: |at| {
             let servers = vec![raft::Server::default(); 3];
             raft::Raft { servers, candidates: 2, max_term: 4, max_index: 1 }.checker().serve(at);
+        },
+    },
+    Pair {
+        name: "raft_membership",
+        serve: |at| {
+            let all = raft_membership::Servers::of(0..4);
+            let raft = raft_membership::RaftMembership {
+                servers: 4,
+                founders: raft_membership::Servers::of(0..3),
+                candidates: vec![all; 2],
+                changing: all,
+                max_commands: 1,
+                max_entries: 3,
+            };
+            raft.checker().serve(at);
         },
     },
     Pair {

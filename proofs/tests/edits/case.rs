@@ -26,6 +26,8 @@ pub(crate) enum Expected {
     /// On at least four of five seeds, the property test prints `counterexample`, numbered steps
     /// and this text, which may be empty.
     Fails(&'static str),
+    /// The test with this name, which plays a script, fails and prints this text.
+    Harms(&'static str, &'static str),
 }
 
 /// Returns a case that has no replacements yet.

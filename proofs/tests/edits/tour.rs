@@ -9,6 +9,7 @@ mod copy;
 #[path = "../small/src/edits/mod.rs"]
 mod edits;
 mod lease_bugs;
+mod membership_bugs;
 mod model_bugs;
 mod pair_bugs;
 mod variants;
@@ -23,8 +24,13 @@ use case::{Case, Expected, case};
 
 /// The tables of cases. [`cases`] adds the seeded edits of `proofs/tests/small`, and the
 /// manual's case.
-const TABLES: &[&[Case]] =
-    &[model_bugs::CASES, pair_bugs::CASES, lease_bugs::CASES, variants::CASES];
+const TABLES: &[&[Case]] = &[
+    model_bugs::CASES,
+    pair_bugs::CASES,
+    lease_bugs::CASES,
+    membership_bugs::CASES,
+    variants::CASES,
+];
 
 /// The settings with which the workspace builds the tour. They make a rebuild quick. With LTO, an
 /// incremental build may fail to link.
@@ -178,7 +184,8 @@ fn check_unchanged_triples(folder: &Path) {
         write_triple(folder, &case(pair.leak(), "unchanged", Expected::Passes));
     }
     let (code, text) = cargo(folder, 0, &["test", "--release"]);
-    assert!(code == Some(0) && text.matches("2 passed").count() == pairs().len(), "{text}");
+    let count = |test| text.matches(&format!("{test} ... ok")).count();
+    assert!(code == Some(0) && [MODEL_TEST, CODE_TEST].map(count) == [pairs().len(); 2], "{text}");
 }
 
 /// Runs the tests that a case needs. Returns the output of a run with the wrong result.
@@ -192,7 +199,7 @@ fn check_case(folder: &Path, case: &Case) -> Result<(), String> {
         Expected::Passes if case.model.is_empty() && !case.code.is_empty() => {
             expect(CODE_TEST, 0, true, &["1 passed"])
         }
-        Expected::Passes => expect("", 0, true, &["2 passed"]),
+        Expected::Passes => expect("", 0, true, &[MODEL_TEST, CODE_TEST]),
         Expected::Violates(property) => {
             expect(MODEL_TEST, 0, false, &[&format!("\"{property}\" counterexample")])
         }
@@ -201,6 +208,7 @@ fn check_case(folder: &Path, case: &Case) -> Result<(), String> {
             let second_miss = (0..5).filter_map(|seed| miss(seed).err()).nth(1);
             second_miss.map_or(Ok(()), Err)
         }
+        Expected::Harms(script, harm) => expect(script, 0, false, &["counterexample", harm]),
     }
 }
 
@@ -228,10 +236,13 @@ fn the_tour_fails_exactly_if_a_line_is_wrong() {
             assert_eq!(code, Some(0), "a false alarm with seed {seed}:\n{text}");
         }
     }
-    let ((code, text), readme) = (cargo(folder, 0, &["tour"]), read("README.md"));
+    let (code, text) = cargo(folder, 0, &["tour"]);
     assert_eq!(code, Some(0), "{text}");
-    let shown = readme.split("```console\n").nth(1).expect("README shows the output");
-    for line in shown.lines().take_while(|line| *line != "```") {
-        assert!(text.contains(line), "README has {line:?}, unlike:\n{text}");
+    for path in ["README.md", "docs/algorithms/raft-membership.md"] {
+        let page = read(path);
+        let shown = page.split("```console\n").nth(1).expect("the page shows the output");
+        for line in shown.lines().take_while(|line| *line != "```") {
+            assert!(text.contains(line), "{path} has {line:?}, unlike:\n{text}");
+        }
     }
 }

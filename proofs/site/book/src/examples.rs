@@ -24,6 +24,7 @@ chapters! {
     paxos "paxos.md"
     permits "permits.md"
     raft_elections "raft-elections.md"
+    raft_membership "raft-membership.md"
     raft "raft.md"
     replicated_counter "replicated-counter.md"
     resource_allocator "resource-allocator.md"

@@ -59,6 +59,11 @@ fn raft_runs_alone() {
 }
 
 #[test]
+fn raft_with_changes_of_members_runs_alone() {
+    assert!(run_alone("raft_membership", "").ends_with("Voters({0, 1}), Voters({1}), Blank]\n"));
+}
+
+#[test]
 fn the_hash_ring_runs_alone() {
     assert!(run_alone("hash_ring", "").starts_with("user:42 is on Some(\"cache-1\")"));
 }

@@ -24,7 +24,8 @@ const AGREEMENT: &str = "nodes agree on every index";
 const CHAIN: &str = "configurations chain into one log";
 const HANDOVER: &str = "a configuration in use needs no earlier member";
 const FIXED: &str = "Each configuration has a consensus instance with fixed members, which starts \
-                     only after the previous one has committed its stop entry.";
+                     only after the previous one has committed its stop entry. The small Raft \
+                     of docs/algorithms/raft-membership.md can have this bug.";
 const NOT_JOINT: &str = "There is no joint consensus: the old voters alone commit a change.";
 
 pub(super) fn bugs() -> Vec<Bug> {

@@ -9,7 +9,7 @@ const FOLDERS: [&str; 3] = ["models/small", "impls/small", "proofs/small"];
 fn pairs() -> Vec<[String; 3]> {
     let mut tests = files(FOLDERS[2], ".rs");
     tests.retain(|path| is_test(path));
-    assert_eq!(tests.len(), 8, "the eight tests share no helper");
+    assert_eq!(tests.len(), 9, "the nine tests share no helper");
     tests.iter().map(|test| FOLDERS.map(|folder| test.replace(FOLDERS[2], folder))).collect()
 }
 
@@ -23,21 +23,33 @@ fn the_readme_gives_the_lines_of_each_file() {
     }
 }
 
-/// A quotation is an `rs` block whose first line names its file.
-#[test]
-fn the_readme_quotes_a_model_and_its_code() {
-    let readme = text("README.md");
-    let mut quoted_files = Vec::new();
-    for block in readme.split("```rs\n// ").skip(1) {
+/// Checks the quotations of a page, and returns their files. A quotation is an `rs` block whose
+/// first line names its file.
+fn quoted_files(page: &str) -> Vec<String> {
+    let mut files = Vec::new();
+    for block in text(page).split("```rs\n// ").skip(1) {
         let mut lines = block.lines().map(str::trim).take_while(|line| *line != "```");
-        let path = lines.next().unwrap();
+        let path = lines.next().expect("a quotation names its file");
         let (quotation, source) = (Vec::from_iter(lines), text(path));
         let source = Vec::from_iter(source.lines().map(str::trim));
         let is_quoted = source.windows(quotation.len()).any(|lines| lines == quotation);
-        assert!(is_quoted, "README.md quotes lines that {path} does not have: {quotation:#?}");
-        quoted_files.push(path);
+        assert!(is_quoted, "{page} quotes lines that {path} does not have: {quotation:#?}");
+        files.push(path.to_owned());
     }
-    assert_eq!(quoted_files, ["models/small/raft.rs", "impls/small/raft.rs"]);
+    files
+}
+
+#[test]
+fn the_readme_quotes_a_model_and_its_code() {
+    assert_eq!(quoted_files("README.md"), ["models/small/raft.rs", "impls/small/raft.rs"]);
+}
+
+/// The quotations of the other chapters are generated.
+#[test]
+fn the_chapter_on_changes_of_members_quotes_its_model_and_its_code() {
+    let mut files = quoted_files("docs/algorithms/raft-membership.md");
+    files.dedup();
+    assert_eq!(files, ["models/small/raft_membership.rs", "impls/small/raft_membership.rs"]);
 }
 
 #[test]

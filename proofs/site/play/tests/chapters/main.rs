@@ -71,6 +71,7 @@ fn each_wrong_rule_has_a_marker_or_a_seeded_bug() {
     }
     let figures = read("../../impls/src/raft/tests/figures.rs");
     let tests = figures
+        + &read("../../proofs/small/raft_membership.rs")
         + include_str!("leases.rs")
         + include_str!("primitives.rs")
         + include_str!("zab.rs");

@@ -1,0 +1,156 @@
+//! Seeded bugs and correct variants of the pair `raft_membership`.
+//!
+//! Each unsafe rule is put once into the model, and once into the code. A comment names its source.
+//! The cases with `Harms` replay the chapter's runs on the wrong code.
+
+use crate::case::Expected::{Fails, Harms, Passes, Violates};
+use crate::case::{Case, Replacements, case};
+
+const PAIR: &str = "raft_membership";
+const ONE_LEADER: &str = "a term has at most one leader";
+const COMPLETE: &str = "a later leader has all committed entries";
+
+const OWN_TERM: &str = "me.committed().last().is_some_and(|entry| entry.term == term)";
+const MAJORITY: &str = "stored.is_majority_of(voters)";
+
+const CHANGES_EARLY: Replacements =
+    &[("self.term_at(self.commit_index) == self.durable.term", "true")];
+const OVERLAPS: Replacements = &[("require(!self.is_changing(), Refusal::ChangePending)?;", "")];
+const ADDS_ALL: Replacements = &[(
+    "require(has_caught_up, Refusal::CatchingUp)?;",
+    "require(has_caught_up, Refusal::CatchingUp)?;
+     voters.extend(followers.iter().filter(|it| it.1.match_index > 0).map(|it| *it.0));",
+)];
+const NEVER_STEPS_DOWN: Replacements =
+    &[("is_majority(&voters, |id| id == self.id || followers[&id].has_responded)", "true")];
+const ADDS_AT_ONCE: Replacements = &[("require(has_caught_up, Refusal::CatchingUp)?;", "")];
+
+#[rustfmt::skip]
+pub(crate) const CASES: &[Case] = &[
+    // Ongaro, raft-dev, 2015. The second and third case need the search with six servers.
+    case(PAIR, "2015: two removals", Violates(COMPLETE)).model(&[(OWN_TERM, "true")]),
+    case(PAIR, "2015: two additions", Violates(COMPLETE))
+        .model(&[("require(me.committed()", "require(new.0 > old.0 || me.committed()")]),
+    case(PAIR, "2015: an addition and a removal", Violates(COMPLETE))
+        .model(&[(OWN_TERM, "(new.0 > old.0) == (term == 1)")]),
+    case(PAIR, "2015", Fails("the model forbids")).code(CHANGES_EARLY),
+    case(PAIR, "2015, in the chapter", Harms(
+        "a_new_leader_commits_before_it_changes_the_members",
+        "index 1 is committed as the blank of term 2, and now as the blank of term 1",
+    )).code(CHANGES_EARLY),
+
+    // The dissertation, 4.1.
+    case(PAIR, "changes overlap", Violates(COMPLETE))
+        .model(&[("last_voters(&me.log[me.committed().len()..]).is_none()", "true")]),
+    case(PAIR, "changes overlap", Fails("the model forbids")).code(OVERLAPS),
+    case(PAIR, "changes overlap, in the chapter", Harms(
+        "two_changes_do_not_overlap",
+        "index 3 is committed as the voters {0, 2} of term 1, and now as the blank of term 2",
+    )).code(OVERLAPS),
+
+    case(PAIR, "two servers at once", Violates(COMPLETE))
+        .model(&[("new.differences(old) == 1", "new.differences(old) <= 2")]),
+    case(PAIR, "two servers at once", Fails("the log")).code(ADDS_ALL),
+    case(PAIR, "two servers at once, in the chapter", Harms(
+        "two_servers_do_not_join_at_once",
+        "3 is committed as the voters {0, 1, 2, 3, 4} of term 1, and now as the blank of term 2",
+    )).code(ADDS_ALL),
+
+    // Like etcd-io/raft#456. A candidate need not have heard that its last entry is committed.
+    case(PAIR, "a change counts once it is committed", Violates(ONE_LEADER)).model(&[
+        ("voters = self.voters(&leader.log);", "voters = self.voters(leader.committed());"),
+        ("(self.voters(log))", "(self.voters(&log[..log.len().saturating_sub(1)]))"),
+        ("require(self.voters(&other.log).contains(id))?;", ""),
+    ]),
+    case(PAIR, "a change counts once it is committed", Fails(""))
+        .code(&[("last_voters(&self.durable.log).", "last_voters(self.committed()).")]),
+
+    // async-raft/async-raft@99ac191, nats-io/nats-server#7600
+    case(PAIR, "a leaving leader counts itself", Violates(COMPLETE)).model(&[(MAJORITY,
+        "(stored.0 & (voters.0 | 1 << leader.id)).count_ones() > voters.count() / 2")]),
+    case(PAIR, "a leaving leader counts itself", Fails("commit"))
+        .code(&[("if self.voters().contains(&self.id) {", "{")]),
+
+    // The dissertation, 4.2.1.
+    case(PAIR, "a server that is no voter counts", Violates(COMPLETE)).model(&[(MAJORITY,
+        "(stored.0 & (voters.0 | !(1 << leader.id))).count_ones() > voters.count() / 2")]),
+    case(PAIR, "a server that is no voter counts", Fails("commit")).code(&[
+        ("self.others().map(|id| followers[&id].", "followers.values().map(|it| it."),
+    ]),
+
+    // The README of Vanlightly/raft-tlaplus.
+    case(PAIR, "a removed server loses its disk", Violates(COMPLETE)).model(&[
+        ("    Append(Content),", "    Append(Content), Wipe,"),
+        ("let entries: usize", "actions.extend((0..self.servers).map(|id| (id, Step::Wipe)));
+            let entries: usize"),
+        ("Step::Append(content) =>", "Step::Wipe => {
+                require(!self.voters(state.leaders.last()?.committed()).contains(id))?;
+                let mut next = state.with_term(id, 0);
+                next.servers[id].log.clear();
+                Some(next)
+            }
+            Step::Append(content) =>"),
+        ("let what = match step {", "let what = match step { Step::Wipe => \"is wiped\".into(),"),
+    ]),
+    case(PAIR, "a removed server loses its disk", Fails("")).code(&[
+        ("Self { id, durable,", "let is_removed = last_voters(&durable.log)
+            .is_some_and(|voters| !voters.contains(&id));
+            Self { id, durable: if is_removed { Durable::joiner() } else { durable },"),
+    ]),
+
+    // The Raft paper.
+    case(PAIR, "Figure 8", Violates(COMPLETE)).model(&[("entry.term == leader.term", "true"),
+        ("vec![Servers::default();", "vec![Servers::of([id]);")]),
+    case(PAIR, "Figure 8", Fails("commit")).code(&[(" && is_own_term", "")]),
+
+    // The rules for progress, which the model leaves out.
+    case(PAIR, "no check of the quorum", Fails("whether the server leads")).code(NEVER_STEPS_DOWN),
+    case(PAIR, "the first stall", Harms("a_leader_that_has_missed_a_change_steps_down", "stall:"))
+        .code(NEVER_STEPS_DOWN),
+    case(PAIR, "the second stall",
+        Harms("a_removed_leader_that_reaches_one_voter_steps_down", "stall:"))
+        .code(NEVER_STEPS_DOWN),
+    case(PAIR, "the third stall",
+        Harms("a_leader_that_reaches_one_of_three_followers_steps_down", "stall:"))
+        .code(NEVER_STEPS_DOWN),
+    case(PAIR, "no catching up", Fails("has caught up")).code(ADDS_AT_ONCE),
+    case(PAIR, "no catching up, in the chapter", Harms("an_absent_server_is_not_added", "stall:"))
+        .code(ADDS_AT_ONCE),
+    case(PAIR, "a removed server disrupts", Fails(""))
+        .code(&[("(self.hears_leader || self.leads())", "self.leads()")]),
+    case(PAIR, "a removed server deposes the leader",
+        Harms("a_leader_that_has_missed_a_change_steps_down", "a voter's last term"))
+        .code(&[("(self.hears_leader || self.leads())", "false")]),
+    case(PAIR, "a removed leader stays", Fails("whether the server leads"))
+        .code(&[("if self.is_outside() {", "if false {")]),
+    case(PAIR, "a leaving server does not campaign", Fails(""))
+        .code(&[("|| self.is_outside()", "|| !self.voters().contains(&self.id)")]),
+
+    // Details that the model does not see.
+    case(PAIR, "a follower stores commands as blanks", Fails("an entry")).code(&[(
+        "self.durable.log.push(entry);",
+        "let is_command = matches!(entry.content, Content::Command(_));
+         let content = if is_command { Content::Blank } else { entry.content };
+         self.durable.log.push(Entry { content, ..entry });")]),
+    case(PAIR, "a candidate never concedes", Fails("a candidate's votes"))
+        .code(&[("self.role = Role::Follower; // A candidate", "//")]),
+    case(PAIR, "an ignored candidate restarts the timer", Fails("election timer"))
+        .code(&[("    return silence();", "return Output { reset_timer: true, ..silence() };")]),
+    case(PAIR, "a removed follower's reply panics", Fails("panics")).code(&[(
+        "let Some(progress) = followers.get_mut(&follower) else { return Vec::new() };",
+        "let progress = followers.get_mut(&follower).expect(\"it is a follower\");")]),
+
+    // Correct variants.
+    case(PAIR, "larger batches", Passes).code(&[("usize = 2;", "usize = 64;")]),
+    case(PAIR, "denies a disruptive candidate", Passes).code(&[("    return silence();",
+        "let messages = vec![self.message(from, Body::Vote { granted: false })];
+         return Output { messages, reset_timer: false };")]),
+    case(PAIR, "sends a new server the log from its start", Passes).code(&[
+        ("Progress { next_index, match_index: 0, has_responded: false }",
+            "Progress { next_index: 1, match_index: 0, has_responded: false }"),
+    ]),
+    case(PAIR, "keeps writing to a removed server", Passes)
+        .code(&[("followers.retain(|id, _| voters.contains(id));", "")]),
+    case(PAIR, "a removed leader may change the members", Passes)
+        .model(&[(" && old.contains(id)", "")]),
+];
