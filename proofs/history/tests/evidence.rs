@@ -99,3 +99,52 @@ fn the_first_line_names_an_initial_value_only_if_the_whole_history_passes_with_i
         assert!(said.starts_with(&format!("not linearizable{advice} ·")), "{said}");
     }
 }
+
+#[test]
+fn a_count_is_compared_with_the_range_that_the_adds_give() {
+    let thousand = "add 50; ".repeat(20) + "read > 997";
+    let unfinished = |amount| format!("1\t:invoke\t:add\t{amount}\n");
+    for (first, operations, note) in [
+        (String::new(), &*thousand, "the completed adds give at least 1,000"),
+        (String::new(), "add -100; read > -101", "the completed adds give at least -100"),
+        (unfinished(9), "add 5; read > 4", "the completed adds give at least 5"),
+        (unfinished(-2), "add 5; read > 2", "the completed adds give at least 3"),
+        (unfinished(-2), "add 5; add -1; read > 5", "by then give at most 4"),
+    ] {
+        let said = report(&(first + &table(operations)));
+        assert!(said.ends_with(note), "{said}");
+        assert!(note.contains("most") || !said.contains("--initial"), "{said}");
+    }
+    let within = report(&(unfinished(-2) + &table("add 5; read > 4")));
+    assert!(within.starts_with("not linearizable") && !within.contains(" give at "), "{within}");
+}
+
+#[test]
+fn the_first_line_says_if_no_read_succeeded() {
+    let timed_out = "1\t:invoke\t:read\tnil\n1\t:info\t:read\tnil\n";
+    for (history, first) in [
+        (table("add 1; add 2") + timed_out, "linearizable, but no read succeeded ·"),
+        (table("write 1; read > fail"), "linearizable, but no read succeeded ·"),
+        (table("enqueue 1; dequeue > fail"), "linearizable, but no dequeue succeeded ·"),
+        (table("add 1; read > 1") + timed_out, "linearizable ·"),
+        (table("write 1; cas [1 2]"), "linearizable ·"),
+        (table("acquire; release"), "linearizable ·"),
+    ] {
+        let said = report(&history);
+        assert!(said.starts_with(first), "{said}");
+    }
+}
+
+#[test]
+fn lost_and_invented_elements_are_counted() {
+    let each = |f, count| (0..count).map(|it| format!("{f} {it}; ")).collect::<String>();
+    for (operations, note) in [
+        (each("add", 10_001) + "read > [0]", "is missing 10,000 elements, such as 10000"),
+        (each("add", 3) + "add 2; read > [0 1 2]; read > [0]", "is missing 2 elements, such as 2"),
+        (each("add", 1) + "read > [0 7 8]", "contains 2 elements that no operation had added"),
+        (each("enqueue", 4) + "drain > [0]", ", nor 2 others"),
+    ] {
+        let said = report(&table(&operations));
+        assert!(said.contains(note), "{said}");
+    }
+}

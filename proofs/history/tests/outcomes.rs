@@ -285,7 +285,8 @@ fn a_read_without_a_response_is_unknown() {
     assert_says(
         text,
         |_| {},
-        "= linearizable · register, 1 operation succeeded · 1 unknown outcome\n",
+        "= linearizable, but no read succeeded · register, 1 operation succeeded · 1 unknown \
+         outcome\n",
     );
     let answered = r#""op":"read","value":null,"result":2"#;
     for read in [

@@ -63,11 +63,12 @@ fn a_first_read_of_another_value_hints_at_the_initial_value() {
     for operations in [
         "txn [[:w :a 0]]; txn [[:r :a nil] [:r :b nil]] > [[:r :a 0] [:r :b 0]]",
         "add -1; read > 1; add 5",
-        "add 5; read > 2",
+        "add 5; read > 7",
     ] {
         assert_says(&table(operations), |_| {}, hint);
     }
-    for operations in ["write 1; write 2; read > 1", "read > 0; add 5; read > 0"] {
+    for operations in ["write 1; write 2; read > 1", "read > 0; add 5; read > 0", "add 5; read > 2"]
+    {
         let report = bisim_history::check(table(operations).as_bytes(), &Default::default());
         let said = format!("= {}", report.unwrap());
         assert!(said.contains(NO) && !said.contains(hint), "{said}");

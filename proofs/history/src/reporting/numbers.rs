@@ -6,8 +6,9 @@ pub(super) fn count(number: usize, thing: &str) -> String {
 }
 
 /// Prints a number with its digits in groups of three.
-pub(super) fn grouped(number: usize) -> String {
+pub(super) fn grouped(number: impl ToString) -> String {
     let mut digits = number.to_string();
-    (1..digits.len().saturating_sub(2)).rev().step_by(3).for_each(|at| digits.insert(at, ','));
+    let second = 1 + usize::from(digits.starts_with('-'));
+    (second..digits.len().saturating_sub(2)).rev().step_by(3).for_each(|at| digits.insert(at, ','));
     digits
 }

@@ -5,10 +5,10 @@ use std::fmt;
 
 use serde_json::json;
 
-use crate::object::Object;
+use crate::object::{Function, Object};
 use crate::reporting::evidence::{failed_hand_over, failed_write, later_write, unfinished_writes};
 use crate::reporting::hints::{
-    excess, lost_element, may_show_initial_value, odd_element, second_holder, text_and_number,
+    lost_element, may_show_initial_value, odd_element, out_of_range, second_holder, text_and_number,
 };
 use crate::reporting::numbers::{count, grouped};
 use crate::reporting::report::{KeyReport, Outcome, Report, Span};
@@ -99,7 +99,11 @@ impl Report {
     fn headline(&self) -> &'static str {
         match self.outcome() {
             Outcome::Linearizable => match self.with_strict_nil {
-                None => "linearizable",
+                None if self.observes_anything() => "linearizable",
+                None if self.keys().all(|key| key.object() == Object::Queue) => {
+                    "linearizable, but no dequeue succeeded"
+                }
+                None => "linearizable, but no read succeeded",
                 Some(Outcome::Unknown) => {
                     "linearizable, perhaps only if reads that return nil are ignored (the default \
                      for EDN; --strict-nil true checks them)"
@@ -113,6 +117,14 @@ impl Report {
             Outcome::Vacuous => "vacuous: no operation succeeded",
             Outcome::Unknown => "undecided: the check stopped early",
         }
+    }
+
+    /// Returns whether some operation has a result that depends on the state of its object.
+    fn observes_anything(&self) -> bool {
+        use Function::{Add, Append, Enqueue, Put, Write};
+        let mut completed =
+            self.keys().flat_map(KeyReport::operations).filter(|it| it.end().is_some());
+        completed.any(|it| !matches!(it.0.function(), Add | Append | Enqueue | Put | Write))
     }
 
     /// Returns the sentences that follow the operations of a conflict.
@@ -137,7 +149,7 @@ impl Report {
             odd_element(key).or_else(|| lost_element(key)).or_else(|| second_holder(key));
         of_object
             .into_iter()
-            .chain(excess(key))
+            .chain(out_of_range(key))
             .chain(unfinished)
             .chain(failed)
             .chain(later)
