@@ -104,10 +104,13 @@ fn usage(error: &clap::Error) -> Exit {
         // Keep only the tips that suggest a name, such as `a similar value exists: 'quick'`.
         Some(tip) => {
             let (_, names) = tip.split_once(": ").filter(|_| tip.contains("similar"))?;
-            Some(format!("– did you mean {}?", names.replace('\'', "")))
+            // `--bless` rewrites baselines, so a user must not type it on a guess.
+            (names != "'--bless'").then(|| format!("– did you mean {}?", names.replace('\'', "")))
         }
     });
-    say(&said.collect::<Vec<_>>().join(" "));
+    let is_unknown = error.kind() == ErrorKind::UnknownArgument;
+    let help = is_unknown.then(|| "(--help lists the options)".to_owned());
+    say(&said.chain(help).collect::<Vec<_>>().join(" "));
     Exit::Usage
 }
 

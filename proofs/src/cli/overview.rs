@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::exit::Exit;
+use super::screen::Layout;
 use crate::checker::PropertyVerdict;
 use crate::evidence::{CheckReport, ConformReport, Evidence, Target};
 use crate::report::count;
@@ -155,11 +156,12 @@ pub(super) fn worst<'e>(entries: impl IntoIterator<Item = &'e Entry>) -> Exit {
 }
 
 /// Returns the table with its legend. The entries of each family must be adjacent.
-pub(super) fn table(entries: &[Entry]) -> String {
+pub(super) fn table(entries: &[Entry], layout: Layout) -> String {
     let kinds = line("family", COLUMNS.map(|(kind, ..)| kind.to_string()), "excused");
     let units = line("", COLUMNS.map(|(_, unit, _)| unit.to_owned()), "pairs");
     let rows = Vec::from_iter(entries.chunk_by(|a, b| a.family == b.family).map(row)).join("\n");
-    format!("{kinds}\n{units}\n{rows}\n\n{LEGEND}")
+    let table = layout.table(&format!("{kinds}\n{units}\n{rows}"), 9, 52);
+    format!("{table}\n\n{}", layout.paragraph(LEGEND, 13))
 }
 
 /// Returns the row of a family, which has at least one entry.

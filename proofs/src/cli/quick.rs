@@ -11,7 +11,7 @@ use super::check::{quick_scope, second_opinion};
 use super::conform::{figures, mark};
 use super::exit::Exit;
 use super::overview::{self, Entry, Kind};
-use super::screen::{self, CAVEAT};
+use super::screen::{self, CAVEAT, Layout};
 use super::side_by_side::side_by_side;
 use super::simulate::NODES;
 use super::{Baseline, baseline, example, select};
@@ -19,7 +19,7 @@ use crate::checker::Options;
 use crate::evidence::{
     CheckReport, ConformOptions, ConformReport, Conformance, Evidence, Simulate, Target,
 };
-use crate::report::count;
+use crate::report::{count, line};
 use crate::simulation::{Failed, SECOND, Simulation};
 use crate::targets::{DefaultChecks, targets};
 use crate::theorems::{Theorem, theorems};
@@ -39,7 +39,8 @@ pub(super) fn run(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     if interrupt.load(Ordering::Relaxed) {
         exit = Exit::Interrupted;
     }
-    println!("{} · {:.1} s", last_line(exit), started.elapsed().as_secs_f64());
+    let verdict = format!("{} · {:.1} s", last_line(exit), started.elapsed().as_secs_f64());
+    println!("{}", line(&verdict));
     let bisim = program();
     println!("to see every check with its bounds:    {bisim} --verbose");
     println!("to check one model (`list` shows all): {bisim} check paxos");
@@ -140,7 +141,7 @@ fn run_checks(
         let entries = checked.by_ref().take(checks.len()).flatten();
         let start = all.len();
         if verbose {
-            println!("{name}");
+            println!("{}", Layout::of_stdout().wrapped(name, 0));
             all.extend(entries.inspect(print));
         } else {
             all.extend(entries);
@@ -149,22 +150,23 @@ fn run_checks(
             break;
         }
         if !verbose {
-            println!("{}", screen::row(name, &all[start..]));
+            println!("{}", screen::row(name, &all[start..], Layout::of_stdout()));
         }
     }
     all
 }
 
 fn print(entry: &Entry) {
-    entry.lines.iter().for_each(|line| println!("{line}"));
+    entry.lines.iter().for_each(|text| println!("{}", line(text)));
 }
 
 /// Runs all checks until an interrupt, prints the summary, and returns the worst result.
 fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     // Leak the targets, because detached threads borrow them until the process exits.
     let targets: &'static [Target] = targets().leak();
+    let layout = Layout::of_stdout();
     if !verbose {
-        println!("{}", screen::HEADER);
+        println!("{}", screen::header(layout));
     }
     let mut entries = run_checks(targets, verbose, interrupt);
     let exit = overview::worst(&entries);
@@ -179,12 +181,12 @@ fn everything(verbose: bool, interrupt: &Arc<AtomicBool>) -> Exit {
     }
     if verbose {
         entries.sort_by_key(|entry| targets.iter().position(|it| it.folder == entry.family));
-        println!("\n{}\n", overview::table(&entries));
+        println!("\n{}\n", overview::table(&entries, layout));
     }
-    println!("{}\n", screen::limits(&entries));
+    println!("{}\n", screen::limits(&entries, layout));
     let example = example::counterexample(interrupt);
     println!("{}\n", example.as_deref().unwrap_or("✗ the search missed an injected bug"));
-    print!("{}", screen::confirmations(&entries));
+    print!("{}", layout.wrapped(&screen::confirmations(&entries), 2));
     if example.is_some() { exit } else { exit.worst(Exit::Violated) }
 }
 

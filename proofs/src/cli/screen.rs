@@ -6,17 +6,18 @@ use std::collections::BTreeSet;
 use super::exit::Exit;
 use super::overview::{Entry, Kind, Progress, worst};
 use crate::evidence::Evidence;
-use crate::report::{count, counted};
+use crate::report::{count, counted, fold, line};
 
 /// The prefix that marks a detail line as a caveat, which is printed even if its check passes.
 pub(super) const CAVEAT: &str = "! ";
 
-/// The introduction and the column headings of the summary table.
-pub(super) const HEADER: &str = "\
+/// The width of the summary's tables and paragraphs, in characters.
+const WIDTH: usize = 100;
+
+/// The paragraph above the summary table.
+const INTRODUCTION: &str = "\
 Each algorithm has a model, whose states are all checked within small bounds. Its code is compared
-with it in random runs, and by a search of thread schedules or of a small cluster's steps.
-family     do the models hold?          does the code follow them?              \
-is progress checked?";
+with it in random runs, and by a search of thread schedules or of a small cluster's steps.";
 
 /// The bounds of `DefaultChecks` for consensus, and those of the quick searches of its code.
 const CONSENSUS_BOUNDS: &str = "\
@@ -26,6 +27,69 @@ Multi-Paxos  3 acceptors; 2 ballots × 2 slots, or 4 ballots × 1 slot  2 nodes,
 Raft         2 servers, or 3 with preset logs; 1 message in flight    2 nodes, 1 election, 1 crash
   elections  4 servers, or 5 that are linked only through one hub     no search, only random runs
 Zab          3 servers, 1 fault, 2 transactions                       2 nodes, 4 timeouts, 1 crash";
+
+/// The arrangement of the summary.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Layout {
+    /// Lines of up to `WIDTH` characters, for a pipe or a wide terminal.
+    Wide,
+    /// Tables of up to 80 characters, and text that is wrapped to the terminal.
+    Narrow,
+}
+
+impl Layout {
+    pub(super) fn of_stdout() -> Self {
+        if line(&"-".repeat(WIDTH)).contains('\n') { Self::Narrow } else { Self::Wide }
+    }
+
+    /// Wraps each line of `text` that a narrow terminal would break. `indent` is that of the rest.
+    pub(super) fn wrapped(self, text: &str, indent: usize) -> String {
+        match self {
+            Self::Wide => text.to_owned(),
+            Self::Narrow => Vec::from_iter(text.split('\n').map(|it| fold(it, indent))).join("\n"),
+        }
+    }
+
+    /// Returns a paragraph whose later lines begin with `indent` spaces.
+    pub(super) fn paragraph(self, text: &str, indent: usize) -> String {
+        match self {
+            Self::Wide => text.to_owned(),
+            Self::Narrow => self.wrapped(&text.replace(&format!("\n{:indent$}", ""), " "), indent),
+        }
+    }
+
+    /// Returns a table, or in a narrow terminal two tables. Both then begin with the first `names`
+    /// characters of each row, and the second has the columns from the character `second` on.
+    pub(super) fn table(self, table: &str, names: usize, second: usize) -> String {
+        if self == Self::Wide {
+            return table.to_owned();
+        }
+        let parts = [names..second, second..usize::MAX].map(|columns| {
+            let rows = table.lines().map(|row| {
+                let kept =
+                    row.chars().enumerate().filter(|(at, _)| *at < names || columns.contains(at));
+                kept.map(|(_, it)| it).collect::<String>().trim_end().to_owned()
+            });
+            Vec::from_iter(rows).join("\n")
+        });
+        self.wrapped(&parts.join("\n\n"), names)
+    }
+
+    /// Returns a row of the summary table. A narrow one has the last cell in a line of its own.
+    fn cells(self, family: &str, [hold, follows, progress]: [&str; 3]) -> String {
+        let start = format!("{family:<10} {hold:<28} {follows:<39}");
+        match self {
+            Self::Wide => format!("{start} {progress}"),
+            Self::Narrow => self.wrapped(&format!("{}\n{:13}{progress}", start.trim_end(), ""), 11),
+        }
+    }
+}
+
+/// Returns the introduction and the column headings of the summary table.
+pub(super) fn header(layout: Layout) -> String {
+    let questions = ["do the models hold?", "does the code follow them?", "is progress checked?"];
+    format!("{}\n{}", layout.paragraph(INTRODUCTION, 0), layout.cells("family", questions))
+}
 
 /// Returns the names of the models that have a check of a kind for which `is_wanted` is true.
 fn models(entries: &[Entry], is_wanted: impl Fn(Kind) -> bool) -> BTreeSet<&'static str> {
@@ -42,7 +106,7 @@ fn cell<'e>(checks: impl Iterator<Item = &'e Entry>, success: &str) -> String {
 }
 
 /// Returns the row of a family, whose results are `entries`.
-pub(super) fn row(family: &str, entries: &[Entry]) -> String {
+pub(super) fn row(family: &str, entries: &[Entry], layout: Layout) -> String {
     let sum = |evidence, unit| {
         let checks = entries.iter().filter(|entry| entry.evidence == Some(evidence));
         let checks = checks.filter(|entry| matches!(entry.kind, Kind::Search(_) | Kind::Code));
@@ -60,7 +124,8 @@ pub(super) fn row(family: &str, entries: &[Entry]) -> String {
         Some(_) => cell(of_code, &list([sum(Evidence::Sampled, "runs"), searched])),
         None => "there is no code".to_owned(),
     };
-    format!("{family:<10} {hold:<28} {follows:<39} {}", progress(entries))
+    let label = if layout == Layout::Narrow { "progress: " } else { "" };
+    layout.cells(family, [&hold, &follows, &format!("{label}{}", progress(entries))])
 }
 
 /// Returns a family's "progress" cell, which counts the models whose liveness was decided.
@@ -81,7 +146,7 @@ fn progress(entries: &[Entry]) -> String {
 }
 
 /// Returns the limits of the results of a complete run: what is not checked, and the bounds.
-pub(super) fn limits(entries: &[Entry]) -> String {
+pub(super) fn limits(entries: &[Entry], layout: Layout) -> String {
     let all = models(entries, Kind::is_of_model).len();
     let without_code = all - models(entries, Kind::is_of_code).len();
     let without_progress = all - models(entries, Kind::has_progress).len();
@@ -89,14 +154,16 @@ pub(super) fn limits(entries: &[Entry]) -> String {
     let caveats = held.flat_map(|entry| &entry.lines).filter(|line| line.starts_with(CAVEAT));
     let caveats: String = caveats.flat_map(|line| [line, "\n"]).collect();
     let walks = entries.iter().map(|it| if let Kind::Walks(walks) = it.kind { walks } else { 0 });
-    format!(
+    let bounds = layout.table(CONSENSUS_BOUNDS, 13, 70);
+    let text = format!(
         "Across all {all} models, {without_code} have no code, and {without_progress} state no \
          progress property such as \"every call ends\".\n\
          Progress assumes fair scheduling. In Raft it covers elections, once links are stable and \
-         fast.\n{caveats}\n{CONSENSUS_BOUNDS}\n\
+         fast.\n{caveats}\n{bounds}\n\
          Beyond these bounds, {} random walks sample the models of Multi-Paxos, Raft and Zab.",
         count(walks.sum())
-    )
+    );
+    layout.wrapped(&text, 2)
 }
 
 /// Returns a line for the baselines and one for the proofs of a complete run, each if it holds.
@@ -119,7 +186,9 @@ pub(super) fn confirmations(entries: &[Entry]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{Entry, Evidence, Exit, Kind, Progress, confirmations, limits, row};
+    use super::{
+        Entry, Evidence, Exit, Kind, Layout, Progress, confirmations, header, limits, row,
+    };
 
     /// Returns passing results. `a` has code and liveness, `b` undecided liveness, and `c` neither.
     fn results() -> Vec<Entry> {
@@ -142,7 +211,7 @@ mod tests {
     }
 
     fn words(entries: &[Entry]) -> String {
-        Vec::from_iter(row("f", entries).split_whitespace()).join(" ")
+        Vec::from_iter(row("f", entries, Layout::Wide).split_whitespace()).join(" ")
     }
 
     #[test]
@@ -153,10 +222,23 @@ mod tests {
         assert!(words(&entries[..6]).ends_with("✓ for 1 of 1 model"));
         assert_eq!(words(&entries[7..]), "f ✓ 1 model, 5 states there is no code not checked");
         entries[6].lines = vec!["  details".to_owned(), "! b is undecided".to_owned()];
-        let limits = limits(&entries);
+        let limits = limits(&entries, Layout::Wide);
         for part in ["3 models, 2 have no code, and 1 state", ".\n! b is undecided\n", " 30 random"]
         {
             assert!(limits.contains(part), "{limits}");
+        }
+    }
+
+    #[test]
+    fn the_narrow_tables_have_every_cell_within_80_columns() {
+        let bounds = Layout::Narrow.table(super::CONSENSUS_BOUNDS, 13, 70);
+        let (header, row) = (header(Layout::Narrow), row("f", &results(), Layout::Narrow));
+        let (_, headings) = header.split_once("steps.\n").expect(&header);
+        let text = [headings, &row, &bounds].join("\n");
+        assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+        let cells = super::CONSENSUS_BOUNDS.lines().flat_map(|line| line.split("  "));
+        for cell in cells.chain(["70 cluster steps\n", "progress: ✓ for 1; 1 undecided"]) {
+            assert!(text.contains(cell), "{cell}: {text}");
         }
     }
 

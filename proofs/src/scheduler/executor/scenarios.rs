@@ -1,5 +1,5 @@
 //! The scenarios that are run on the shipped executor: graphs of tasks, panics, and a shutdown that
-//! drains or cancels at any time.
+//! drains or cancels. The model compares its time only in the scenarios where a task shuts down.
 
 use bisim_models::common::{SmallSet, Spec as _};
 use bisim_models::scheduler::executor::{Executor, State};
@@ -88,7 +88,8 @@ impl Algorithm for ExecutorAlgorithm {
             let calls = with_shutdown(vec![submits.chain(left).collect()], is_late);
             Scenario { setup: Pool { workers, capacity: 0, cancels }, calls }
         });
-        let what = "1 or 2 workers, graphs of 1 to 4 tasks, panics, a shutdown at any time";
+        let what = "1 or 2 workers, graphs of 1 to 4 tasks, panics, a shutdown that the \
+                    model takes only after the last call";
         vec![Samples::new(what, scenarios), shutdown_by_a_task()]
     }
 }

@@ -128,7 +128,7 @@ fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
     for (args, parts) in [
         ("peterson --bug classics/turn-before-flag", &["▶ 2 ", "pc: [Cs,Cs]", "\"flags\" (a "][..]),
         ("paxos --bug paxos/half-is-a-quorum", &["value 0 is chosen", "value 1 is chosen"]),
-        ("paxos --bug paxos/forgets-promise", &["(a node restarts", ") ▶"]),
+        ("paxos --bug paxos/forgets-promise", &["below: a node restarts", ") ▶"]),
         ("hash-ring --bug hash_ring/key-modulo-nodes --set slots=4", &["move from node"]),
         ("lock --bug lock/unfenced", &["token 1, after one with token 3 ✗", "refuses it"]),
         (
@@ -137,7 +137,7 @@ fn a_report_has_the_steps_the_cause_and_the_harm_before_the_statistics() {
         ),
         ("--bug hash_ring/collision-overwrites", &["all keys move from node 0 to node 1"]),
         ("--bug rpc/no-table", &["neither a call's epoch nor its table", "▶"]),
-        ("--bug counter/changed-since", &["would erase that add", "▶"]),
+        ("--bug counter/changed-since", &["(step 3 below: ", "would erase that add) ▶ 3 "]),
         ("--bug lock/late-look", &["sleeps although it could take the lock"]),
         ("--bug channel/room-unannounced", &["waits although the buffer has room"]),
         ("--bug rpc/same-bit", &["LoseMsg", "violates \"SentLeadsToRcvd\""]),

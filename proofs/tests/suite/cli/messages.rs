@@ -69,6 +69,8 @@ fn an_error_names_the_option_to_change() {
         ("check --max-term=4 raft", "--set max_term=4"),
         ("explore raft --sync", "--set sync=VALUE"),
         ("check raft --sed 3", "did you mean --se"),
+        ("check paxos --liveness", "'--liveness' found (--help lists the options)"),
+        ("check paxos --bles", "'--bles' found (--help lists the options)"),
         ("history --initial {0 a.edn b.edn", "error: --initial: "),
     ] {
         is_refused(&folder("option"), args, says);

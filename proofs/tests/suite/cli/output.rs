@@ -218,3 +218,17 @@ fn deep_verbose_prints_every_check() {
         assert!(text.contains(part), "{text}");
     }
 }
+
+#[test]
+#[ignore = "deep: .ci/deep runs it"]
+fn deep_the_first_screen_fits_a_terminal_of_80_columns() {
+    // util-linux's `script` runs a command in a terminal of its own.
+    let mut script = Command::new("script");
+    script.args(["-qec", "stty cols 80 rows 24; exec \"$BISIM\"", "/dev/null"]);
+    script.env("BISIM", env!("CARGO_BIN_EXE_bisim-under-test")).env("SHELL", "/bin/sh");
+    script.env("CARGO_PKG_NAME", "bisim-proofs").current_dir(folder("terminal"));
+    let output = bisim_test_support::output(script.stdin(Stdio::null()));
+    let text = stdout(&output);
+    assert!(exit(&output) == 0 && text.contains("✓ no violation"), "{text}");
+    assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+}

@@ -63,7 +63,8 @@ impl Algorithm for ForkJoinAlgorithm {
 
     fn sampled() -> Vec<Samples<Self>> {
         let what = "0 to 3 workers, 1 or 2 clients, joins, scopes and handles three deep or \
-                    140 wide, chains, panics, a shutdown at any time or from a task";
+                    140 wide, chains, panics, a shutdown after the first client's calls or from a \
+                    task";
         let rare = "a steal from a worker that switches to another task, and shutdowns from tasks";
         vec![Samples::new(what, cases()), Samples::new(rare, rare_cases())]
     }
