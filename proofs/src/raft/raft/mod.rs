@@ -25,7 +25,10 @@ pub use scenarios::{
 pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_theorem(theorem::theorem)
     .with_words(&words::WORDS)
-    .with_legend_of_code("a term is 1 more in the model: its mterm=2 is the code's term 1")
+    .with_legend_of_code(
+        "a term is 1 more in the model: its mterm=2 is the code's term 1. For index 0 the model \
+         shows the term 0, whichever term the code sends",
+    )
     .with_scopes::<Raft>();
 
 /// Returns the target `raft`: its model, checks and seeded bugs.

@@ -29,30 +29,63 @@ pub(super) const WORDS: Words = Words {
         ("InstallSnapshot", "server {i}", ""),
     ],
     values: &[
-        ("RequestVoteRequest", "a request for a vote (term {mterm})"),
+        (
+            "RequestVoteRequest",
+            "a request for a vote (term {mterm}, \
+             last index {mlast_log_index}, last term {mlast_log_term})",
+        ),
         ("RequestVoteResponse mvote_granted=true", "a vote (term {mterm})"),
         ("RequestVoteResponse", "a refusal to vote (term {mterm})"),
-        ("AppendEntriesRequest mentries=none", "a heartbeat (term {mterm})"),
+        (
+            "AppendEntriesRequest mentries=none",
+            "a heartbeat after index {mprev_log_index} \
+             (term {mterm}, previous term {mprev_log_term})",
+        ),
         (
             "AppendEntriesRequest",
-            "the entries {mentries} after index {mprev_log_index} (term {mterm})",
+            "the entries {mentries} after index {mprev_log_index} \
+             (term {mterm}, previous term {mprev_log_term})",
         ),
         ("AppendEntriesResponse msuccess=false", "a rejection (term {mterm})"),
         ("AppendEntriesResponse", "an acknowledgement of index {mmatch_index} (term {mterm})"),
         ("InstallSnapshotRequest", "a snapshot of {msnapshot} (term {mterm})"),
-        ("RequestVote", "a request for a vote (term {term})"),
+        (
+            "RequestVote",
+            "a request for a vote (term {term}, \
+             last index {last_log_index}, last term {last_log_term})",
+        ),
         ("RequestVoteResponse vote_granted=true", "a vote (term {term})"),
         ("RequestVoteResponse", "a refusal to vote (term {term})"),
-        ("PreVote", "a request for a pre-vote (term {term})"),
+        (
+            "PreVote",
+            "a request for a pre-vote (term {term}, \
+             last index {last_log_index}, last term {last_log_term})",
+        ),
         ("PreVoteResponse", "a pre-vote (term {term})"),
-        ("AppendEntries entries=none", "a heartbeat (term {term})"),
-        ("AppendEntries", "the entries {entries} after index {prev_log_index} (term {term})"),
-        ("CommitIndex", "the commit index {leader_commit} (term {term})"),
+        (
+            "AppendEntries entries=none",
+            "a heartbeat after index {prev_log_index} \
+             (term {term}, previous term {prev_log_term})",
+        ),
+        (
+            "AppendEntries",
+            "the entries {entries} after index {prev_log_index} \
+             (term {term}, previous term {prev_log_term})",
+        ),
+        (
+            "CommitIndex",
+            "the commit index {leader_commit} after index {prev_log_index} \
+             (term {term}, previous term {prev_log_term})",
+        ),
         ("AppendEntriesResponse result=Failure", "a rejection (term {term})"),
         ("AppendEntriesResponse", "an acknowledgement of {result} (term {term})"),
         ("Success", "index {match_index}"),
         ("Partial", "a part of a snapshot"),
-        ("InstallSnapshot", "a snapshot up to index {last_included_index} (term {term})"),
+        (
+            "InstallSnapshot",
+            "a snapshot up to index {last_included_index} \
+             (term {term}, last term {last_included_term})",
+        ),
         ("Election", "times out"),
         ("Heartbeat", "is due for a heartbeat"),
         ("Lease", "reaches the end of its lease"),
