@@ -37,6 +37,9 @@ pub enum Kind {
     },
     /// The nodes of a protocol handled events.
     Nodes,
+    /// A data structure and its model took the same operations. The trace has the model's states,
+    /// and its steps have no annotations.
+    Operations,
 }
 
 /// A counterexample with its annotations.

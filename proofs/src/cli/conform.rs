@@ -17,7 +17,8 @@ use super::{explained, pages, say, write};
 use crate::checker::Verdict;
 use crate::cluster::SITUATION;
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence, Target};
-use crate::report::count;
+use crate::report::{count, fold};
+use crate::targets::Explanation;
 
 /// Checks the implementations in parallel, prints the reports in order, and returns the exit code.
 pub(super) fn run(args: &ConformArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
@@ -164,6 +165,9 @@ fn print(target: &str, report: &ConformReport, file: Option<&Path>, verbose: boo
     match (&report.divergence, &report.trace) {
         (Some(why), Some(trace)) if !verbose => print!("\n{}", explained(target, why, trace, "✗")),
         _ => print!("{}", report.counterexample()),
+    }
+    if let Some(hint) = Explanation::hint(report) {
+        println!("{}", fold(&format!("  {hint}"), 4));
     }
     if let Some(file) = file {
         println!("  replay   bisim replay {}", file.display());

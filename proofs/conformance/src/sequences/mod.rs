@@ -12,6 +12,7 @@ use std::ops::RangeInclusive;
 use bisim_models::common::{Model, Spec, Value};
 use proptest::strategy::Strategy;
 
+use crate::annotations::{self, Kind};
 use crate::checker::Verdict;
 use crate::evidence::{
     BugOptions, ConformOptions, ConformReport, Conformance, Evidence, Fate, Mutant, Seeded,
@@ -215,7 +216,9 @@ impl<S: Sequential> Seeded for Sequences<S> {
 }
 
 fn trace<S: Sequential>(path: &Path<S>) -> Trace {
-    Trace::new(Vec::new(), to_value(&path.initial), taken(&path.steps, |_| None))
+    let trace = Trace::new(Vec::new(), to_value(&path.initial), taken(&path.steps, |_| None));
+    annotations::attach(&trace, &|| (Kind::Operations, Vec::new()));
+    trace
 }
 
 fn file<S: Sequential>(

@@ -48,7 +48,7 @@ pub use bounds::Bounds;
 pub use conform::{Threads, conform_group};
 #[doc(hidden)]
 pub use counterexample::counterexample;
-pub use coverage::{Possible, possible};
+pub use coverage::{Possible, TOO_LARGE, possible};
 pub use event::{Event, What, trace_of};
 pub use explore::{Exploration, explore};
 pub use failure::Failure;

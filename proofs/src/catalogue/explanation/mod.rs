@@ -15,8 +15,9 @@ use std::fmt;
 use bisim_conformance::annotations::{self, Annotated, Kind};
 
 use super::targets::{described, in_words, worded};
+use crate::evidence::{ConformReport, Evidence};
 use crate::report::{Trace, escaped, fold, render};
-use crate::shared::sentences::{NEXT_LINE, sentence};
+use crate::shared::sentences::{NEXT_LINE, printable, sentence};
 use source::SourceLine;
 
 /// The words after which a check lists the actions that the model would allow instead.
@@ -24,6 +25,8 @@ const ALTERNATIVES: [&str; 2] = ["; the model allows ", "; these are: "];
 /// The length above which such a list would bury the reason. A short one often has the action that
 /// the code has omitted.
 const LONGEST_LIST_BYTES: usize = 160;
+/// The remark on the raw trace of a data structure.
+const STATES_OF_MODEL: &str = "the states in the trace are the model's, not the code's";
 
 /// A failure as it is printed.
 pub struct Explanation {
@@ -63,17 +66,37 @@ impl Explanation {
         explanation.details.extend(legend.map(|legend| format!("legend: {legend}")));
 
         explanation.run = match (in_words(target, trace), annotations::find(|it| it == trace)) {
+            (worded, Some(run)) if matches!(run.kind, Kind::Operations) => {
+                if worded.is_none() {
+                    explanation.details.push(STATES_OF_MODEL.to_owned());
+                }
+                worded.map(|worded| render(&marked_as_model(worded), mark))
+            }
             (Some(sentences), _) => Some(render(&sentences, mark)),
             (None, Some(run)) if matches!(run.kind, Kind::Nodes) => {
-                is_of_nodes.then(|| nodes::run(target, &run, mark))
+                is_of_nodes.then(|| nodes::run(target, trace, &run.steps, mark))
             }
             (None, Some(run)) => {
                 explanation.locate(target, &run);
                 Some(threads::run(target, &run, mark))
             }
-            (None, None) => None,
+            // The check of recovery has no mapping, so its runs have no annotations.
+            (None, None) => {
+                trace.initial.get("sites").map(|_| nodes::run(target, trace, &[], mark))
+            }
         };
         explanation
+    }
+
+    /// Returns a hint if loom has found a failure other than a step that the model forbids. Such a
+    /// run may need weak memory, whereas the runs of `sampled` are sequentially consistent.
+    pub fn hint(report: &ConformReport) -> Option<&'static str> {
+        let has_run = report.evidence == Evidence::Interleaved && report.trace.is_some();
+        let has_diverged = report.divergence.as_ref()?.starts_with("divergence");
+        (has_run && !has_diverged).then_some(
+            "if `sampled` passes, suspect a memory ordering or a fence, perhaps on a line that \
+             is not shown",
+        )
     }
 
     /// Rewords the headline of a run of threads, and names the lines that may be at fault.
@@ -115,6 +138,14 @@ impl fmt::Display for Explanation {
         lines.try_for_each(|line| writeln!(f, "{}", fold(&format!("  {line}"), 4)))?;
         f.write_str(self.run.as_deref().unwrap_or_default())
     }
+}
+
+/// Marks each sentence of a `worded` trace as the model's, because it may be false of the code.
+fn marked_as_model(mut worded: Trace) -> Trace {
+    for step in &mut worded.stem {
+        *step = printable(&format!("in the model, {}", sentence(step)));
+    }
+    worded
 }
 
 /// Joins the sentences of a model's steps. A step without one keeps the name of its action.

@@ -1,10 +1,10 @@
 //! The events of a protocol's nodes, each above the model's sentences for it.
 
-use bisim_conformance::annotations::Annotated;
+use bisim_conformance::annotations::Annotation;
 use serde_json::Value;
 
 use super::{below, sentences};
-use crate::report::{Change, TraceStep, brief, changes_to_show, fold};
+use crate::report::{Change, Trace, TraceStep, brief, changes_to_show, fold};
 
 /// The options that a read of the store has by default. They would fill half of each transaction.
 const DEFAULTS: [&str; 3] = [" order=[Key,Ascending]", " limit=0", " max_create_revision=0"];
@@ -13,17 +13,18 @@ const BOOKKEEPING: [&str; 4] = ["steps", "before", "counted", "crashes_left"];
 
 /// Formats a run of a cluster. The last event gets `mark`. The last two events of its node also get
 /// their raw changes, and so does each restart, because a node may have forgotten something.
-pub(super) fn run(target: &str, Annotated { trace, steps, .. }: &Annotated, mark: &str) -> String {
+/// `annotations` is empty if the run was not compared with a model.
+pub(super) fn run(target: &str, trace: &Trace, annotations: &[Annotation], mark: &str) -> String {
     let failing_node = trace.stem.last().and_then(|step| step.lane);
-    let own = (0..steps.len()).rev().filter(|&index| trace.stem[index].lane == failing_node);
+    let own = (0..trace.stem.len()).rev().filter(|&index| trace.stem[index].lane == failing_node);
     let detailed: Vec<_> = own.take(2).collect();
 
     let (mut text, mut before) = (String::new(), &trace.initial);
-    for (index, (step, annotation)) in trace.stem.iter().zip(steps).enumerate() {
+    for (index, step) in trace.stem.iter().enumerate() {
         let event = without_defaults(event(step, &trace.lanes).unwrap_or_else(|| step.title()));
         let mark = if index + 1 == trace.len() { mark } else { "" };
         text += &(fold(format!("{:>4}  {event}  {mark}", index + 1).trim_end(), 10) + "\n");
-        if !annotation.model.is_empty() {
+        if let Some(annotation) = annotations.get(index).filter(|it| !it.model.is_empty()) {
             text += &below(&format!("in the model, {}", sentences(target, &annotation.model)));
         }
         if detailed.contains(&index) || step.action.get("Restart").is_some() {

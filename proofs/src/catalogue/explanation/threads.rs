@@ -7,16 +7,21 @@
 use std::collections::BTreeSet;
 
 use bisim_conformance::annotations::{Annotated, Annotation, Kind};
+use serde::Deserialize as _;
 
 use super::{SourceLine, below, operations, sentences, worded};
 use crate::report::fold;
+use crate::threads::Operation;
 
 /// Formats a run of threads. The last step gets `mark`, its raw operation and its source.
 pub(super) fn run(target: &str, run: &Annotated, mark: &str) -> String {
     let lines: Vec<_> = run.steps.iter().map(|step| step.location.map(SourceLine::at)).collect();
     let is_exact = worded(target).is_some_and(|entry| entry.has_exact_sentences);
     let rows = lines.iter().enumerate().map(|(index, line)| {
-        let event = event_of_thread(target, run, index, is_exact);
+        let mut event = event_of_thread(target, run, index, is_exact);
+        if let Some(write) = missed_write(run, index) {
+            event += &format!(" (stale: it misses step {})", write + 1);
+        }
         (format!("{:>4}  {event}", index + 1), line.as_ref().map(SourceLine::short))
     });
     let files: BTreeSet<_> = lines.iter().flatten().map(|line| line.file.as_str()).collect();
@@ -31,6 +36,21 @@ pub(super) fn run(target: &str, run: &Annotated, mark: &str) -> String {
         text += &below(&line.quoted());
     }
     text
+}
+
+/// Returns the index of the latest write to an atomic, if the step at `index` loads an older value.
+fn missed_write(run: &Annotated, index: usize) -> Option<usize> {
+    let operation = |it: usize| Operation::deserialize(&run.trace.stem[it].action).ok();
+    let Operation::Look { value, .. } = operation(index)? else { return None };
+    let mut earlier =
+        (0..index).rev().filter(|&it| run.steps[it].object == run.steps[index].object);
+    let (write, latest) = earlier.find_map(|it| match operation(it)? {
+        Operation::Store { new } => Some((it, new)),
+        Operation::Swap { old, new } if old != new => Some((it, new)),
+        Operation::CompareExchange { old, expected, new } if old == expected => Some((it, new)),
+        _ => None,
+    })?;
+    (value != latest).then_some(write)
 }
 
 /// Returns whether the step at `index` is the one that has diverged from the model.

@@ -11,6 +11,7 @@ use std::{env, thread};
 
 use bisim_conformance::annotations;
 use bisim_proofs::checker::heartbeat;
+use bisim_proofs::threads::TOO_LARGE;
 use libtest_mimic::Completion;
 
 use super::watchdog::{Limits, wait_for_hang};
@@ -146,6 +147,10 @@ fn watch(limits: Limits) {
 /// Reports a check that cannot return, and ends the process.
 fn abandon(why: &str) -> ! {
     let (remarks, trace) = heartbeat::current_run().unzip();
+    if let Some(too_large) = remarks.as_ref().filter(|it| it.starts_with(TOO_LARGE)) {
+        print(&Err(too_large.clone().into()));
+        process::exit(1)
+    }
     // A thread that panics may leave the others waiting for it.
     let panic = latest_panic().map(|panic| format!("before that, a thread {panic}"));
     let lines: Vec<_> = [Some(why.to_owned()), panic, remarks].into_iter().flatten().collect();

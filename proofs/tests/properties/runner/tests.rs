@@ -24,12 +24,13 @@ use super::{Check, Checked, Suite, explored, implemented};
 const LIMITS: Limits = Limits { cpu_seconds: 1, blocked_seconds: 1, ..Limits::QUICK };
 
 /// Mutants: the target, the bug, the evidence, and the parts that the failure must have, in order.
-const MUTANTS: [(&str, &str, Evidence, &[&str]); 7] = [
+const MUTANTS: [(&str, &str, Evidence, &[&str]); 11] = [
     (
         "mutex",
         "lock/relaxed-unlock",
         Evidence::Interleaved,
         &[
+            "if `sampled` passes, suspect a memory ordering",
             "last seen at impls/src/lock/raw_mutex.rs:",
             " in unlock ",
             " in acquire ",
@@ -39,6 +40,30 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 7] = [
     ),
     // This code does not fit the mapping, so it shows its own operations.
     ("mutex", "lock/plain-store", Evidence::Interleaved, &["thread 0 changes word 0 from 0 to 1"]),
+    (
+        "work-stealing",
+        "scheduler/take-without-fence",
+        Evidence::Interleaved,
+        &["✗ tasks: ", "suspect a memory ordering or a fence"],
+    ),
+    (
+        "lease-queue",
+        "scheduler/looks-once",
+        Evidence::Sampled,
+        &["the last state is dead", "  39  node 1 receives", "  42  node 3", "✗\n", "sites.3"],
+    ),
+    (
+        "raft",
+        "raft/ignores-the-gap",
+        Evidence::Refined,
+        &["For index 0", "last index 1, last term 1)", "(term 2, previous term 1)"],
+    ),
+    (
+        "bounded-load",
+        "hash_ring/removal-leaves-hole",
+        Evidence::Sampled,
+        &["   1  in the model, ", "✗"],
+    ),
     (
         "rpc",
         "rpc/answer-before-effect",
@@ -115,6 +140,11 @@ pub(super) fn add(suite: &mut Suite, targets: &'static [Target]) {
     });
     let long = faulty::<FAILS_LATE>;
     suite.expect("a_long_trace_goes_to_a_file", ("", ""), Limits::QUICK, long, goes_to_a_file);
+    add_for_targets(suite, targets);
+}
+
+/// Adds the tests that need a real target.
+fn add_for_targets(suite: &mut Suite, targets: &'static [Target]) {
     for (name, slug, evidence, parts) in MUTANTS {
         // A build of other families lacks the target.
         let Some(target) = targets.iter().find(|target| target.name() == name) else { continue };
@@ -136,6 +166,18 @@ pub(super) fn add(suite: &mut Suite, targets: &'static [Target]) {
             is_in_manual,
         );
     }
+    #[cfg(feature = "lock")]
+    suite.expect(
+        "a_large_scenario_is_named",
+        ("lock", "semaphore"),
+        LIMITS,
+        large,
+        |outcome, test| {
+            let parts =
+                ["✗ the scenario is too large", "Lock Lock Lock |", " states", "Compared::Steps"];
+            has_in_order(&text(outcome, test), &parts);
+        },
+    );
     if let Some(target) = targets.iter().find(|target| target.name() == "semaphore") {
         let test = suite.test(target.folder, "semaphore::explored", false);
         suite.trials.push(Trial::test("failures::baselines", move || {
@@ -261,6 +303,19 @@ fn kill(target: &Target, slug: &'static str, evidence: Evidence) -> Checked {
         file: fate.file,
         ..report
     }))
+}
+
+/// Lists the steps of the semaphore's model for five threads of three calls.
+#[cfg(feature = "lock")]
+fn large() -> Checked {
+    use bisim_models::lock::mutex::Call;
+    use bisim_proofs::lock::semaphore::{Permits, SemaphoreAlgorithm};
+    use bisim_proofs::threads::{Scenario, model_of, possible};
+
+    let scenario = Scenario { setup: Permits(2), calls: vec![vec![Call::Lock; 3]; 5] };
+    let model = model_of::<SemaphoreAlgorithm>(std::slice::from_ref(&scenario));
+    black_box(possible::<SemaphoreAlgorithm>(&model.expect("the bounds fit"), &scenario));
+    Ok(Completion::Completed)
 }
 
 /// Two real threads wait for a third.

@@ -74,7 +74,7 @@ impl Failure {
             failure.states = format!("\n  raw{}{raw}", &failure.heading[1..]);
             let (files, steps) = split(&run);
             failure.heading = format!("  trace: {}\n{files}", trace.extent());
-            let step = |whole: String| Step { short: whole.clone(), whole };
+            let step = |whole: String| Step { short: without_changes(&whole), whole };
             failure.steps = steps.into_iter().map(step).collect();
         }
         if let Some(first) = why.lines().next().filter(|first| *first != failure.what) {
@@ -91,6 +91,7 @@ impl Failure {
         // A model that refines another is reported under the other's name, but its file is not.
         let target = report.file.as_ref().map_or(report.target, |file| &file.target);
         let mut failure = Self::of_run(target, why, report.trace.as_ref());
+        failure.details.splice(..0, Explanation::hint(report).map(str::to_owned));
         failure.details.push(format!("{evidence}: {scope}"));
         failure.property = report.file.iter().map(|file| file.property.as_str()).collect();
         // A check's name says what must hold, so it would read as the opposite of the failure.
@@ -195,6 +196,13 @@ impl Failure {
         self.steps = (1..).zip(lines).map(step).collect();
         self
     }
+}
+
+/// Returns a step in words without the raw changes of a cluster, which follow its sentences.
+fn without_changes(step: &str) -> String {
+    let is_change =
+        |line: &str| ["        sites", "        network"].iter().any(|it| line.starts_with(it));
+    step.split_inclusive('\n').take_while(|line| !is_change(line)).collect()
 }
 
 /// Splits a printed trace into its heading, and the lines of its initial state and of each step.

@@ -81,7 +81,8 @@ fn head(text: &str, most: usize) -> String {
 }
 
 /// Returns as much of a trace as fits in `room` lines: first the last step, then the actions before
-/// it, and then the changes of the latest ones.
+/// it, and then the changes of the latest ones. If those actions need the room, the changes of the
+/// last step get only a quarter of it.
 fn end_of(steps: &[Step], room: usize) -> String {
     let all = steps.iter().map(|step| lines(&step.whole)).sum::<usize>();
     let Some((last, earlier)) = steps.split_last().filter(|_| all > room) else {
@@ -89,7 +90,9 @@ fn end_of(steps: &[Step], room: usize) -> String {
     };
     // One line says how much is left out.
     let room = room.saturating_sub(1).max(1);
-    let mut end = head(&last.whole, room);
+    let actions = earlier.iter().map(|step| lines(&step.short)).sum::<usize>();
+    let least = (lines(&last.short) + room / 4).min(room);
+    let mut end = head(&last.whole, room.saturating_sub(actions).max(least));
     if last.whole.contains('✗') && !end.contains('✗') {
         end = format!("{}  ✗\n", end.trim_end());
     }
