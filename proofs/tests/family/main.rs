@@ -90,6 +90,7 @@ const FAMILIES: &[&[shared::entry::Entry]] = &[
     classics::ENTRIES,
 ];
 
+#[allow(clippy::result_large_err, reason = "a test returns one result")]
 #[path = "../properties"]
 mod properties {
     #[cfg(feature = "channel")]

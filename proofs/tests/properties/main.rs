@@ -4,6 +4,8 @@
 //! `runner` derives the common tests from the catalogue, and runs each in a process of its own.
 //! `bisim-family` builds the same tests for one family alone.
 
+#![allow(clippy::result_large_err, reason = "a test returns one result")]
+
 mod channel;
 mod classics;
 mod counter;

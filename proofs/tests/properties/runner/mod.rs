@@ -1,7 +1,5 @@
 //! The named tests, derived from the catalogue: `mutex::sampled`, `raft::refined`, and so on.
 
-#![allow(clippy::result_large_err, reason = "a test returns one result")]
-
 mod default_checks;
 mod explored;
 mod failure;

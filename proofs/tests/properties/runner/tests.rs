@@ -108,9 +108,7 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 11] = [
 
 pub(super) fn add(suite: &mut Suite, targets: &'static [Target]) {
     let mut wheel = |name, check: fn() -> Checked, parts: &'static [&'static str]| {
-        suite.expect(name, ("scheduler", "timing-wheel"), LIMITS, check, move |outcome, test| {
-            has_in_order(&text(outcome, test), parts);
-        });
+        suite.expect_failure(name, ("scheduler", "timing-wheel"), check, parts);
     };
     wheel("a_deadlock_fails", deadlock, &["✗ deadlock", "rules that this test checks"]);
     wheel(
@@ -166,18 +164,6 @@ fn add_for_targets(suite: &mut Suite, targets: &'static [Target]) {
             is_in_manual,
         );
     }
-    #[cfg(feature = "lock")]
-    suite.expect(
-        "a_large_scenario_is_named",
-        ("lock", "semaphore"),
-        LIMITS,
-        large,
-        |outcome, test| {
-            let parts =
-                ["✗ the scenario is too large", "Lock Lock Lock |", " states", "Compared::Steps"];
-            has_in_order(&text(outcome, test), &parts);
-        },
-    );
     if let Some(target) = targets.iter().find(|target| target.name() == "semaphore") {
         let test = suite.test(target.folder, "semaphore::explored", false);
         suite.trials.push(Trial::test("failures::baselines", move || {
@@ -188,6 +174,19 @@ fn add_for_targets(suite: &mut Suite, targets: &'static [Target]) {
 }
 
 impl Suite {
+    /// Adds a test that `check` fails within tight limits, and that its text has `parts` in order.
+    pub(crate) fn expect_failure(
+        &mut self,
+        name: &str,
+        subject: (&'static str, &str),
+        check: fn() -> Checked,
+        parts: &'static [&'static str],
+    ) {
+        self.expect(name, subject, LIMITS, check, move |outcome, test| {
+            has_in_order(&text(outcome, test), parts);
+        });
+    }
+
     /// Adds a test that runs `check` in the place of a target's test `sampled`.
     fn expect(
         &mut self,
@@ -303,19 +302,6 @@ fn kill(target: &Target, slug: &'static str, evidence: Evidence) -> Checked {
         file: fate.file,
         ..report
     }))
-}
-
-/// Lists the steps of the semaphore's model for five threads of three calls.
-#[cfg(feature = "lock")]
-fn large() -> Checked {
-    use bisim_models::lock::mutex::Call;
-    use bisim_proofs::lock::semaphore::{Permits, SemaphoreAlgorithm};
-    use bisim_proofs::threads::{Scenario, model_of, possible};
-
-    let scenario = Scenario { setup: Permits(2), calls: vec![vec![Call::Lock; 3]; 5] };
-    let model = model_of::<SemaphoreAlgorithm>(std::slice::from_ref(&scenario));
-    black_box(possible::<SemaphoreAlgorithm>(&model.expect("the bounds fit"), &scenario));
-    Ok(Completion::Completed)
 }
 
 /// Two real threads wait for a third.

@@ -50,8 +50,10 @@ fn code(target: &Target) -> String {
     if !listed.is_empty() {
         return listed;
     }
-    let rules: toml::Table = text(&format!("{}/rules.toml", target.proofs())).parse().unwrap();
-    quoted(rules["code"].as_array().unwrap().iter().filter_map(toml::Value::as_str))
+    let rules = text(&format!("{}/rules.toml", target.proofs()));
+    let rules: toml::Table = rules.parse().expect("the rules are TOML");
+    let listed = rules["code"].as_array().expect("the rules list the code");
+    quoted(listed.iter().filter_map(toml::Value::as_str))
 }
 
 /// Returns the file or the folder of a module, given its path without an extension.
@@ -117,9 +119,9 @@ fn head(family: &[Target], list: &Value) -> String {
     );
     let mut others = Vec::new();
     for target in family {
-        let entries = list["targets"].as_array().unwrap();
-        let entry = entries.iter().find(|it| it["target"] == target.name()).unwrap();
-        let tests = entry["tests"].as_array().unwrap().iter().filter_map(Value::as_str);
+        let mut entries = list["targets"].as_array().into_iter().flatten();
+        let entry = entries.find(|it| it["target"] == target.name()).expect("it is listed");
+        let tests = entry["tests"].as_array().into_iter().flatten().filter_map(Value::as_str);
         let prefix = format!("{}::", target.name().replace('-', "_"));
         let (own, shared): (Vec<_>, Vec<_>) = tests.partition(|test| test.starts_with(&prefix));
         head += &section(target, &own);
