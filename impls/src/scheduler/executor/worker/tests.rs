@@ -1,6 +1,8 @@
 //! A worker that moves jobs holds them in no queue for a moment. Another worker may search just
 //! then, and fall asleep. Each test begins with such a sleeper, and checks that the move wakes it.
 
+#![expect(clippy::unwrap_used, reason = "a test may panic")]
+
 use std::sync::{Arc, mpsc};
 use std::thread;
 
