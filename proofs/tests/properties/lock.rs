@@ -1,4 +1,100 @@
-//! To be generated.
+//! The named tests of the family `lock`, which check its full models and the library.
+//!
+//! `cargo test -p bisim-family -F lock` runs them. Each test `sampled` is a
+//! property test, which compares the code with its model after each step.
+//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
+//! is generated from the catalogue.
+//!
+//! # mutex
+//!
+//! - Tests: `mutex::explored`, `mutex::interleaved`, `mutex::sampled`, `mutex::tied`,
+//!   `mutex::mutants`
+//! - Model: `models/src/lock/mutex.rs`
+//! - Code: `impls/src/lock/raw_mutex.rs`, `impls/src/lock/mutex.rs`
+//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
+//! - Generator: `proofs/src/lock/mutex/scenarios.rs`
+//! - Mapping: `proofs/src/lock/mutex/mapping.rs`
+//!
+//! # condvar
+//!
+//! - Tests: `condvar::explored`, `condvar::interleaved`, `condvar::sampled`, `condvar::mutants`
+//! - Model: `models/src/lock/condvar.rs`
+//! - Code: `impls/src/lock/condvar/mod.rs`, `impls/src/lock/condvar/waiter.rs`
+//! - proptest draws: 1 to 3 threads of 1 or 2 calls, and one that adds tokens and notifies; random
+//!   schedules
+//! - Generator: `proofs/src/lock/condvar/scenarios/mod.rs`
+//! - Mapping: `proofs/src/lock/condvar/mapping.rs`
+//!
+//! # rw-lock
+//!
+//! - Tests: `rw_lock::explored`, `rw_lock::interleaved`, `rw_lock::sampled`, `rw_lock::tied`,
+//!   `rw_lock::mutants`
+//! - Model: `models/src/lock/rw_lock/mod.rs`
+//! - Code: `impls/src/lock/rw_lock.rs`
+//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
+//! - Generator: `proofs/src/lock/rw_lock/scenarios.rs`
+//! - Mapping: `proofs/src/lock/rw_lock/mapping.rs`
+//!
+//! # ticket-lock
+//!
+//! - Tests: `ticket_lock::explored`, `ticket_lock::interleaved`, `ticket_lock::sampled`,
+//!   `ticket_lock::mutants`
+//! - Model: `models/src/lock/ticket_lock.rs`
+//! - Code: `impls/src/lock/ticket_lock.rs`
+//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
+//! - Generator: `proofs/src/lock/ticket_lock/scenarios.rs`
+//! - Mapping: `proofs/src/lock/ticket_lock/mapping.rs`
+//!
+//! # semaphore
+//!
+//! - Tests: `semaphore::explored`, `semaphore::interleaved`, `semaphore::sampled`,
+//!   `semaphore::mutants`
+//! - Model: `models/src/lock/semaphore.rs`
+//! - Code: `impls/src/lock/semaphore.rs`
+//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
+//! - Generator: `proofs/src/lock/semaphore/scenarios.rs`
+//! - Mapping: `proofs/src/lock/semaphore/mapping.rs`
+//!
+//! # permits
+//!
+//! - Tests: `permits::explored`, `permits::interleaved`, `permits::sampled`, `permits::mutants`
+//! - Model: `models/src/lock/permits/mod.rs`
+//! - Code: `impls/src/lock/permits/raw.rs`, `impls/src/lock/permits/mod.rs`
+//! - proptest draws: 1 to 4 permits, 2 to 5 threads, 1 to 3 calls each; random schedules
+//! - Generator: `proofs/src/lock/permits/scenarios.rs`
+//! - Mapping: `proofs/src/lock/permits/mapping.rs`
+//!
+//! # wait-group
+//!
+//! - Tests: `wait_group::explored`, `wait_group::interleaved`, `wait_group::sampled`,
+//!   `wait_group::mutants`
+//! - Model: `models/src/lock/wait_group.rs`
+//! - Code: `impls/src/lock/wait_group.rs`
+//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
+//! - Generator: `proofs/src/lock/wait_group/scenarios.rs`
+//! - Mapping: `proofs/src/lock/wait_group/mapping.rs`
+//!
+//! # actor-lock
+//!
+//! - Tests: `actor_lock::explored`, `actor_lock::interleaved`, `actor_lock::sampled`,
+//!   `actor_lock::mutants`
+//! - Model: `models/src/lock/actor_lock.rs`
+//! - Code: `impls/src/lock/actor_lock.rs`
+//! - proptest draws: 2 or 3 clients and the owner, 1 to 4 calls each; random schedules
+//! - Generator: `proofs/src/lock/actor_lock/scenarios.rs`
+//! - Mapping: `proofs/src/lock/actor_lock/mapping.rs`
+//!
+//! # lease-lock
+//!
+//! - Tests: `lease_lock::explored`, `lease_lock::sampled`, `lease_lock::refined`,
+//!   `lease_lock::covered`, `lease_lock::simulated`, `lease_lock::recovers`, `lease_lock::tied`,
+//!   `lease_lock::mutants`
+//! - Model: `models/src/lock/lease_lock.rs`
+//! - Code: `impls/src/lock/lease_lock`, `impls/src/store/session.rs`
+//! - proptest draws: 2 to 4 clients and a store; random schedules of events and faults
+//! - Generator: `proofs/src/lock/lease_lock/mapping.rs`,
+//!   `proofs/src/lock/lease_lock/scenarios/crowded.rs`
+//! - Mapping: `proofs/src/lock/lease_lock/mapping.rs`
 
 mod last_attempts;
 

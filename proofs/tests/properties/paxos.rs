@@ -1,4 +1,42 @@
-//! To be generated.
+//! The named tests of the family `paxos`, which check its full models and the library.
+//!
+//! `cargo test -p bisim-family -F paxos` runs them. Each test `sampled` is a
+//! property test, which compares the code with its model after each step.
+//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
+//! is generated from the catalogue.
+//!
+//! # consensus
+//!
+//! - Tests: `consensus::explored`, `consensus::mutants`
+//! - Model: `models/src/paxos/consensus.rs`
+//!
+//! # voting
+//!
+//! - Tests: `voting::explored`, `voting::refined`, `voting::covered`, `voting::mutants`
+//! - Model: `models/src/paxos/voting.rs`
+//!
+//! # paxos
+//!
+//! - Tests: `paxos::explored`, `paxos::sampled`, `paxos::refined`, `paxos::covered`,
+//!   `paxos::one_step`, `paxos::chooses`, `paxos::tied`, `paxos::mutants`
+//! - Model: `models/src/paxos/paxos.rs`
+//! - Code: `impls/src/paxos/acceptor.rs`, `impls/src/paxos/ballot.rs`,
+//!   `impls/src/paxos/durable.rs`, `impls/src/paxos/learner.rs`, `impls/src/paxos/node.rs`,
+//!   `impls/src/paxos/proposer.rs`
+//! - proptest draws: 3 to 7 nodes, each with all three roles; random schedules of events and faults
+//! - Generator: `proofs/src/paxos/paxos/scenarios/mod.rs`
+//! - Mapping: `proofs/src/paxos/paxos/mapping`
+//!
+//! # multi-paxos
+//!
+//! - Tests: `multi_paxos::explored`, `multi_paxos::sampled`, `multi_paxos::refined`,
+//!   `multi_paxos::covered`, `multi_paxos::simulated`, `multi_paxos::one_step`,
+//!   `multi_paxos::recovers`, `multi_paxos::walked`, `multi_paxos::tied`, `multi_paxos::mutants`
+//! - Model: `models/src/paxos/multi_paxos/mod.rs`
+//! - Code: `impls/src/paxos/multi_paxos`
+//! - proptest draws: 2 to 5 nodes; random schedules of events and faults
+//! - Generator: `proofs/src/paxos/multi_paxos/mapping/mod.rs`
+//! - Mapping: `proofs/src/paxos/multi_paxos/mapping`
 
 mod chooses;
 

@@ -1,4 +1,46 @@
-//! To be generated.
+//! The named tests of the family `service`, which check its full models and the library.
+//!
+//! `cargo test -p bisim-family -F service` runs them. Each test `sampled` is a
+//! property test, which compares the code with its model after each step.
+//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
+//! is generated from the catalogue.
+//!
+//! # reconfiguration
+//!
+//! - Tests: `reconfiguration::explored`, `reconfiguration::sampled`, `reconfiguration::recovers`,
+//!   `reconfiguration::retires_ids`, `reconfiguration::tied`, `reconfiguration::mutants`
+//! - Model: `models/src/service/reconfiguration/mod.rs`
+//! - Code: `impls/src/service`
+//! - proptest draws: 2 to 5 members with Raft, Zab or Multi-Paxos; random schedules of events and
+//!   faults
+//! - Generator: `proofs/src/service/sampled/bounds.rs`, `proofs/src/service/sampled/lockstep.rs`
+//! - Mapping: `proofs/src/service/reconfiguration/mapping.rs`
+//!
+//! # read-index
+//!
+//! - Tests: `read_index::explored`, `read_index::sampled`, `read_index::tied`,
+//!   `read_index::mutants`
+//! - Model: `models/src/service/read_index/mod.rs`
+//! - Code: `impls/src/service/member/reads.rs`
+//! - proptest draws: 2 to 5 members with Raft, Zab or Multi-Paxos; random schedules of events and
+//!   faults
+//! - Generator: `proofs/src/service/sampled/bounds.rs`, `proofs/src/service/sampled/lockstep.rs`
+//! - Mapping: `proofs/src/service/read_index/mapping.rs`
+//!
+//! # journal
+//!
+//! - Tests: `journal::explored`, `journal::sampled`, `journal::mutants`
+//! - Model: `models/src/service/journal/mod.rs`
+//! - Code: `impls/src/service/member/checkpoints.rs`, `impls/src/service/member/recovery.rs`
+//! - proptest draws: one member of Raft, with leaders, two donors and crashes
+//! - Generator: `proofs/src/service/journal/scenarios/mod.rs`
+//! - Mapping: `proofs/src/service/journal/mapping.rs`
+//!
+//! # The whole family
+//!
+//! - Tests: `multi_paxos_service::progresses`, `multi_paxos_service::simulated`,
+//!   `raft_service::pipelined`, `raft_service::progresses`, `raft_service::simulated`,
+//!   `zab_service::progresses`, `zab_service::simulated`
 
 mod progress;
 mod retires_ids;
