@@ -1,8 +1,8 @@
 //! Algorithms in one file each, to read and to copy.
 //!
-//! No module uses another, so each file compiles alone. `cargo tour` checks each file, exactly as
-//! it is written here, against its plain model. The crate `bisim-small-proofs` also checks all but
-//! `lease_lock`, `lease_queue` and `raft_membership` against the full models.
+//! No module uses another, so each file compiles alone. The test of the same name in `proofs/small`
+//! checks each file, exactly as it is written here, against its model in `models/small`. The tests
+//! in `proofs/tests/small` also check six of the files against the full models.
 
 pub mod counter;
 pub mod hash_ring;
