@@ -1,4 +1,5 @@
-//! Properties that all locks have.
+//! The marker traits that all locks have. The property tests that compare the locks with their
+//! models are in the repository's `proofs/tests/properties/lock.rs`.
 
 use std::cell::Cell;
 use std::panic::{RefUnwindSafe, UnwindSafe};
