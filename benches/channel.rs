@@ -5,6 +5,8 @@
 //! - *M to N*: M senders and N receivers each work for 5 µs on a message. The wait is the duration
 //!   of a send or a receive. The standard library and tokio have no such channel for several
 //!   receivers, and tokio has none of capacity 0.
+//! - *M to 1, no work*: the threads only send and receive, at capacity 1,024, so only the channel's
+//!   own cost counts. The wait is the duration of 1,000 sends, between which no clock is read.
 //! - *Request and reply*: a client and a server each work for 5 µs in turn. The wait is the round
 //!   trip, which includes the server's work.
 //! - *A mostly idle receiver*: the sender sleeps for 200 µs before each message. The wait lasts
@@ -113,6 +115,21 @@ fn to_one<C: Channel>(senders: usize, capacity: usize) -> Figures {
     stream(sender, senders, vec![receiver])
 }
 
+fn without_work<C: Channel>(senders: usize) -> Figures {
+    let ((sender, mut receiver), message) = (C::bounded(1_024), Instant::now());
+    let senders = iter::repeat_n(sender, senders).map(|sender| -> Thread<'_> {
+        Box::new(move |meter| {
+            while meter.runs() {
+                meter.time(|| (0..1_000).for_each(|_| C::send(&sender, message)));
+            }
+        })
+    });
+    let receiver: Thread<'_> = Box::new(move |meter| {
+        meter.count(iter::from_fn(|| receiver.receive()).count() as u64);
+    });
+    run(senders.chain([receiver]).collect())
+}
+
 fn four_to_four<C: Channel + Clone>() -> Figures {
     let (sender, receiver) = C::bounded(64);
     stream(sender, 4, vec![receiver; 4])
@@ -160,6 +177,8 @@ fn common_loads<C: Channel>(name: &'static str) -> Subject {
     Subject::new(name)
         .load("1 to 1, capacity 64", || to_one::<C>(1, 64))
         .load("4 to 1, capacity 64", || to_one::<C>(4, 64))
+        .load("1 to 1, no work", || without_work::<C>(1))
+        .load("4 to 1, no work", || without_work::<C>(4))
         .load("request and reply", request_and_reply::<C>)
         .load("a mostly idle receiver", mostly_idle::<C>)
 }

@@ -3,8 +3,8 @@
 //! `hash_ring/look-up/n`: one look-up of a key of 16 bytes among `n` nodes, with 100 virtual nodes
 //! each. `hash_ring/build/n`: the ring of `n` names; `hash_ring/add/n` and `hash_ring/remove/n`:
 //! one node more, and one less. `sorted-vec` is the obvious code: sorted points and a binary
-//! search, with xxh3. The memory of each ring and the keys that moved needlessly are printed before
-//! the times.
+//! search. All subjects hash with wyhash, our ring's default. The memory of each ring and the keys
+//! that moved needlessly are printed before the times.
 
 mod rings;
 

@@ -7,7 +7,7 @@
 //! logs are compared. Ours has pre-vote, check-quorum and client sessions on, and every payload of
 //! a batch comes from a client of its own; the peers have no sessions. OmniPaxos is measured with
 //! payloads that are copied, and with payloads that are shared as ours are, and its batches are as
-//! large as the proposals.
+//! large as the proposals. raft-rs gets each batch in one message, as ours does in one request.
 //!
 //! Our driver holds effects back until the write that they wait for. `bisim-direct` is the same
 //! Raft with a driver that performs each effect at once. A `member` row runs `service::Member`, and

@@ -3,9 +3,10 @@
 //! An operation is one task with 5 µs of work. [`bisim_benches::load`] explains the tables and the
 //! arguments.
 //!
-//! - *Batches*: a thread that is no worker spawns 32 tasks, and waits for them. The wait is the
-//!   duration of a batch.
+//! - *Batches*: a thread that is no worker starts 32 tasks, and waits for them. The wait is the
+//!   duration of a batch. Our `scope` spawns the tasks from that thread, and rayon's from a worker.
 //! - *Empty tasks*: the same with 1,000 tasks that do no work, so only the pool's own cost counts.
+//! - *Empty tasks from a worker*: the same, but each pool spawns the tasks from a worker.
 //! - *Fork-join*: nested joins split a job into 256 tasks. The wait is the duration of a job. tokio
 //!   has no such call.
 //! - *Mostly idle workers*: a thread sleeps for 200 µs before it spawns each task. The wait lasts
@@ -39,6 +40,9 @@ trait Pool: Sync {
 
 /// A pool with a fork-join call.
 trait Fork: Pool {
+    /// Runs `job` on a worker, and waits for it.
+    fn on_worker(&self, job: impl FnOnce() + Send);
+
     /// Runs `task` 2^`depth` times, as the leaves of nested joins.
     fn tree(&self, depth: u32, task: fn());
 }
@@ -58,6 +62,10 @@ impl Pool for Executor {
 }
 
 impl Fork for Executor {
+    fn on_worker(&self, job: impl FnOnce() + Send) {
+        self.run(job);
+    }
+
     fn tree(&self, depth: u32, task: fn()) {
         fn split(executor: &Executor, depth: u32, task: fn()) {
             let Some(depth) = depth.checked_sub(1) else { return task() };
@@ -77,11 +85,16 @@ impl Pool for rayon::ThreadPool {
     }
 
     fn batch(&self, tasks: u64, task: fn()) {
-        self.in_place_scope(|scope| (0..tasks).for_each(|_| scope.spawn(move |_| task())));
+        // `in_place_scope` would spawn from this thread, which is slower.
+        self.scope(|scope| (0..tasks).for_each(|_| scope.spawn(move |_| task())));
     }
 }
 
 impl Fork for rayon::ThreadPool {
+    fn on_worker(&self, job: impl FnOnce() + Send) {
+        self.install(job);
+    }
+
     fn tree(&self, depth: u32, task: fn()) {
         fn split(depth: u32, task: fn()) {
             let Some(depth) = depth.checked_sub(1) else { return task() };
@@ -153,6 +166,9 @@ fn cases<P: Pool>(name: &'static str) -> Subject {
 
 fn forking<P: Fork>(name: &'static str) -> Subject {
     cases::<P>(name)
+        .load("empty tasks from a worker", || {
+            jobs::<P>(1_000, |pool| pool.on_worker(|| pool.batch(1_000, || ())))
+        })
         .load("fork-join", || jobs::<P>(256, |pool| pool.tree(8, || work(WORK))))
         .overhead("a tree of 131072 empty tasks", |bencher| {
             let pool = P::start();

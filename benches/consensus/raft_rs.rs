@@ -1,6 +1,6 @@
 //! raft-rs, on its `MemStorage`, driven as its documentation says.
 
-use raft::eraftpb::{Entry, Message};
+use raft::eraftpb::{Entry, Message, MessageType};
 use raft::storage::MemStorage;
 use raft::{Config, RawNode};
 
@@ -32,6 +32,7 @@ impl RaftRs {
     }
 
     fn site(id: u64) -> Site {
+        // With `skip_bcast_commit`, the followers would apply a batch only with the next one.
         let config = Config {
             id,
             check_quorum: true,
@@ -104,10 +105,15 @@ impl RaftRs {
 
 impl Cluster for RaftRs {
     fn commit(&mut self, payloads: &[&[u8]]) {
-        for payload in payloads {
-            let proposed = self.sites[0].node.propose(vec![], payload.to_vec());
-            proposed.expect("the first node leads");
-        }
+        // One message proposes the whole batch. `propose` would send one for each entry.
+        let entry = |payload: &&[u8]| Entry { data: payload.to_vec().into(), ..Entry::default() };
+        let proposal = Message {
+            msg_type: MessageType::MsgPropose,
+            from: 1,
+            entries: payloads.iter().map(entry).collect(),
+            ..Message::default()
+        };
+        self.sites[0].node.step(proposal).expect("the first node leads");
         self.drain(0);
         self.deliver();
     }

@@ -3,8 +3,7 @@
 
 mod peers;
 
-use bisim::hash_ring::HashRing;
-use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+use bisim::hash_ring::{HashRing, RingHash, WyHash};
 
 pub(crate) use peers::{ConsistentHashRing, Hashring};
 
@@ -73,7 +72,7 @@ pub(crate) struct SortedVec {
 
 impl SortedVec {
     fn points(name: &str, node: u32) -> impl Iterator<Item = (u64, u32)> {
-        (0..VIRTUAL_NODES).map(move |seed| (xxh3_64_with_seed(name.as_bytes(), seed), node))
+        (0..VIRTUAL_NODES).map(move |seed| (WyHash::seeded(seed).hash(name.as_bytes()), node))
     }
 }
 
@@ -90,7 +89,7 @@ impl Ring for SortedVec {
 
     #[inline]
     fn look_up(&self, key: &str) -> &String {
-        let hash = xxh3_64(key.as_bytes());
+        let hash = WyHash::default().hash(key.as_bytes());
         let place = self.points.partition_point(|(point, _)| *point < hash);
         let (_, node) = self.points.get(place).unwrap_or(&self.points[0]);
         &self.names[*node as usize]

@@ -1,19 +1,43 @@
 //! Crates that a user would pick instead.
 
+use std::hash::{BuildHasherDefault, Hasher};
+
+use bisim::hash_ring::{RingHash, WyHash};
 use consistent_hash_ring::RingBuilder;
-use xxhash_rust::xxh3::Xxh3Builder;
 
 use super::{Ring, VIRTUAL_NODES};
+
+/// Our ring's hash function as a hasher of the standard library.
+#[derive(Default)]
+struct WyHasher(u64);
+
+impl Hasher for WyHasher {
+    #[inline]
+    fn write(&mut self, bytes: &[u8]) {
+        self.0 = WyHash::seeded(self.0).hash(bytes);
+    }
+
+    /// Ignores the byte with which `str` ends its hash, so that a key is hashed once, as in ours.
+    #[inline]
+    fn write_u8(&mut self, _: u8) {}
+
+    #[inline]
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
+
+type SameHash = BuildHasherDefault<WyHasher>;
 
 /// The crate `hashring`, whose virtual nodes are nodes: pairs of numbers, with a table of names.
 pub(crate) struct Hashring {
     names: Vec<String>,
-    ring: hashring::HashRing<(u32, u64)>,
+    ring: hashring::HashRing<(u32, u32), SameHash>,
 }
 
 impl Hashring {
-    fn nodes(node: usize) -> impl Iterator<Item = (u32, u64)> {
-        (0..VIRTUAL_NODES).map(move |replica| (node as u32, replica))
+    fn nodes(node: usize) -> impl Iterator<Item = (u32, u32)> {
+        (0..VIRTUAL_NODES).map(move |replica| (node as u32, replica as u32))
     }
 }
 
@@ -22,7 +46,7 @@ impl Ring for Hashring {
     type Found<'a> = Option<&'a String>;
 
     fn build(names: &[String]) -> Self {
-        let mut ring = hashring::HashRing::new();
+        let mut ring = hashring::HashRing::with_hasher(SameHash::new());
         ring.batch_add((0..names.len()).flat_map(Self::nodes).collect());
         Self { names: names.to_vec(), ring }
     }
@@ -52,7 +76,7 @@ impl Ring for Hashring {
 /// The crate `consistent_hash_ring`: nodes are numbers, with a table of names.
 pub(crate) struct ConsistentHashRing {
     names: Vec<String>,
-    ring: consistent_hash_ring::Ring<u32, Xxh3Builder>,
+    ring: consistent_hash_ring::Ring<u32, SameHash>,
 }
 
 impl Ring for ConsistentHashRing {
@@ -60,7 +84,7 @@ impl Ring for ConsistentHashRing {
     type Found<'a> = &'a String;
 
     fn build(names: &[String]) -> Self {
-        let ring = RingBuilder::new(Xxh3Builder::new()).vnodes(VIRTUAL_NODES as usize);
+        let ring = RingBuilder::new(SameHash::new()).vnodes(VIRTUAL_NODES as usize);
         let nodes: Vec<_> = (0..names.len() as u32).collect();
         Self { names: names.to_vec(), ring: ring.nodes(&nodes).build() }
     }
