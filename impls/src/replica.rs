@@ -6,6 +6,20 @@
 //! every client of its node: with the output, or with a refusal. It takes snapshots, so that the
 //! log does not grow for ever.
 //!
+//! # Snapshots pause the node
+//!
+//! A replica takes each snapshot inside [`handle`](Protocol::handle). That call copies the whole
+//! state and every session, and meanwhile the node sends no heartbeat. By default a replica keeps
+//! about a million sessions, so even a small machine can pause for long if its clients come and go.
+//!
+//! On a Xeon at 2 GHz, the longest call of one Raft server with a `KeyValue<u64, u64>` took 0.3 to
+//! 0.6 seconds with a million keys, and 0.8 to 0.9 seconds with a million sessions (three runs).
+//! With a limit of 10,000 sessions and one key, it took under 10 milliseconds.
+//!
+//! So keep fewer sessions with [`Replica::with_sessions`]. For a large state, use `service::Member`
+//! of the feature `service`. It writes a snapshot in chunks, and lets its driver choose the time at
+//! which the state is copied, such as after it has handed the leadership over.
+//!
 //! # Example
 //!
 //! Three Raft servers replicate a counter. This [driver](crate::protocol) delivers every message,
