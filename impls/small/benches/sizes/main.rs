@@ -21,6 +21,10 @@ fn main() {
     row("Raft: finding an empty follower", 5_000, "requests", |size| catch_up(size, size, 1));
     row("Raft: filling an empty follower", 5_000, "requests", |size| catch_up(size, size, size));
     row("ring: nodes join and leave", 200, "points", ring);
+
+    // A plain `cargo bench` runs only this benchmark.
+    println!("\nThese are the small algorithms. For the library beside other crates, see");
+    println!("benches/README.md, or run: cargo bench -p bisim-benches --bench lock");
 }
 
 fn row(name: &str, size: usize, unit: &str, workload: fn(usize) -> usize) {
