@@ -2,6 +2,7 @@
 
 mod commands;
 mod copies;
+mod figures;
 mod links;
 mod packages;
 mod pairs;
