@@ -1,14 +1,14 @@
 //! Child processes that never outlive their test.
 
+use std::collections::BTreeMap;
 use std::io::Read;
 use std::ops::{Deref, DerefMut};
 use std::os::unix::process::CommandExt as _;
-use std::path::Path;
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::{Arc, Once};
 use std::thread::{JoinHandle, sleep, spawn};
 use std::time::{Duration, Instant};
-use std::{fs, io};
+use std::{fs, io, iter};
 
 use rustix::process::{Pid, Signal, kill_process};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGQUIT, SIGTERM};
@@ -149,29 +149,44 @@ impl Process {
 
     /// Returns the processor time of the child and its ended descendants, where `/proc` tells it.
     fn processor_time(&self) -> Option<Duration> {
-        let (_, time) = group_and_time(Path::new(&format!("/proc/{}", self.child.id())))?;
-        Some(time)
+        Some(Stat::read(self.child.id())?.time)
     }
 
-    /// Returns the processor time of the child's process group, or zero without `/proc`.
+    /// Returns the processor time of the child's process group and of its members' descendants, or
+    /// zero without `/proc`. A descendant leaves the group if it gets a terminal of its own.
     fn group_processor_time(&self) -> Duration {
         let folders = fs::read_dir("/proc").into_iter().flatten().flatten();
-        let processes = folders.filter_map(|folder| group_and_time(&folder.path()));
-        processes.filter(|(group, _)| *group == self.watchdog.id()).map(|(_, time)| time).sum()
+        let ids = folders.filter_map(|folder| folder.file_name().to_str()?.parse().ok());
+        let all: BTreeMap<u32, Stat> = ids.filter_map(|id| Some((id, Stat::read(id)?))).collect();
+        let descends_from_group = |process: &&Stat| {
+            let ancestors = iter::successors(Some(*process), |it| all.get(&it.parent));
+            // An id that was reused between two readings could close a cycle.
+            ancestors.take(all.len()).any(|it| it.group == self.watchdog.id())
+        };
+        all.values().filter(descends_from_group).map(|process| process.time).sum()
     }
 }
 
-/// Reads a folder of `/proc`. Returns the group of its process, and the processor time of that
-/// process and its ended descendants.
-fn group_and_time(folder: &Path) -> Option<(u32, Duration)> {
-    let status = fs::read_to_string(folder.join("stat")).ok()?;
-    // The fields follow the name, which may hold spaces.
-    let fields = status.rsplit_once(") ")?.1.split(' ');
-    let group = fields.clone().nth(2)?.parse().ok()?;
-    // utime, stime, cutime and cstime, in hundredths of a second.
-    let times = fields.skip(11).take(4);
-    let ticks: u64 = times.map(|ticks| ticks.parse::<u64>().ok()).sum::<Option<_>>()?;
-    Some((group, Duration::from_millis(10 * ticks)))
+/// The fields that we need of a process's file `stat` in `/proc`.
+struct Stat {
+    parent: u32,
+    group: u32,
+    /// The processor time of the process and its ended descendants.
+    time: Duration,
+}
+
+impl Stat {
+    fn read(id: u32) -> Option<Self> {
+        let status = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
+        // The fields follow the name, which may hold spaces.
+        let fields = status.rsplit_once(") ")?.1.split(' ');
+        let parent = fields.clone().nth(1)?.parse().ok()?;
+        let group = fields.clone().nth(2)?.parse().ok()?;
+        // utime, stime, cutime and cstime, in hundredths of a second.
+        let times = fields.skip(11).take(4);
+        let ticks: u64 = times.map(|ticks| ticks.parse::<u64>().ok()).sum::<Option<_>>()?;
+        Some(Self { parent, group, time: Duration::from_millis(10 * ticks) })
+    }
 }
 
 impl Deref for Process {
@@ -241,6 +256,11 @@ mod tests {
     #[test]
     fn a_child_that_waits_for_a_busy_descendant_is_not_idle() {
         wait_for_grandchild("ulimit -t 5; while :; do :; done");
+    }
+
+    #[test]
+    fn a_busy_descendant_counts_in_a_session_of_its_own() {
+        wait_for_grandchild("setsid --wait sh -c 'ulimit -t 5; while :; do :; done'");
     }
 
     #[test]
