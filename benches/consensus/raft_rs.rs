@@ -1,14 +1,55 @@
-//! raft-rs, on its `MemStorage`, driven as its documentation says.
+//! raft-rs, driven as its documentation says.
 
-use raft::eraftpb::{Entry, Message, MessageType};
-use raft::storage::MemStorage;
-use raft::{Config, RawNode};
+use raft::eraftpb::{Entry, Message, MessageType, Snapshot};
+use raft::{Config, GetEntriesContext, RaftState, RawNode, Storage};
 
 use super::{CarriedOut, Cluster, Mail, NODES};
 
+/// Storage in a vector, like that of our nodes. raft-rs's own `MemStorage` is slower, because it
+/// takes a lock for each call, and copies each entry that it stores.
+#[derive(Default)]
+struct Memory {
+    state: RaftState,
+    /// The log from index 1 on. It only grows, because the leader never changes.
+    entries: Vec<Entry>,
+}
+
+impl Storage for Memory {
+    fn initial_state(&self) -> raft::Result<RaftState> {
+        Ok(self.state.clone())
+    }
+
+    fn entries(
+        &self,
+        low: u64,
+        high: u64,
+        max_bytes: impl Into<Option<u64>>,
+        _: GetEntriesContext,
+    ) -> raft::Result<Vec<Entry>> {
+        let mut entries = self.entries[low as usize - 1..high as usize - 1].to_vec();
+        raft::util::limit_size(&mut entries, max_bytes.into());
+        Ok(entries)
+    }
+
+    fn term(&self, index: u64) -> raft::Result<u64> {
+        Ok(index.checked_sub(1).map_or(0, |position| self.entries[position as usize].term))
+    }
+
+    fn first_index(&self) -> raft::Result<u64> {
+        Ok(1)
+    }
+
+    fn last_index(&self) -> raft::Result<u64> {
+        Ok(self.entries.len() as u64)
+    }
+
+    fn snapshot(&self, _: u64, _: u64) -> raft::Result<Snapshot> {
+        unreachable!("the benchmark takes no snapshots")
+    }
+}
+
 struct Site {
-    node: RawNode<MemStorage>,
-    storage: MemStorage,
+    node: RawNode<Memory>,
     machine: CarriedOut,
 }
 
@@ -42,21 +83,17 @@ impl RaftRs {
             batch_append: true,
             ..Config::default()
         };
-        let voters: Vec<u64> = (1..=NODES as u64).collect();
-        let storage = MemStorage::new_with_conf_state((voters, vec![]));
+        let mut storage = Memory::default();
+        storage.state.conf_state.voters = (1..=NODES as u64).collect();
         let logger = slog::Logger::root(slog::Discard, slog::o!());
-        let node = RawNode::new(&config, storage.clone(), &logger);
-        Site {
-            node: node.expect("the configuration is sound"),
-            storage,
-            machine: CarriedOut::default(),
-        }
+        let node = RawNode::new(&config, storage, &logger);
+        Site { node: node.expect("the configuration is sound"), machine: CarriedOut::default() }
     }
 
     /// Carries out the effects of a node until there are none.
     fn drain(&mut self, place: usize) {
         let Self { sites, mail, .. } = self;
-        let Site { node, storage, machine } = &mut sites[place];
+        let Site { node, machine } = &mut sites[place];
         let mut post = |messages: Vec<Message>| {
             messages.into_iter().for_each(|message| mail.post(message.to as usize - 1, message));
         };
@@ -71,16 +108,14 @@ impl RaftRs {
             let mut ready = node.ready();
             post(ready.take_messages());
             carry_out(ready.take_committed_entries());
-            if !ready.entries().is_empty() {
-                storage.wl().append(ready.entries()).expect("the entries follow the log");
-            }
+            node.mut_store().entries.extend(ready.take_entries());
             if let Some(hard_state) = ready.hs() {
-                storage.wl().set_hardstate(hard_state.clone());
+                node.mut_store().state.hard_state = hard_state.clone();
             }
             post(ready.take_persisted_messages());
             let mut light = node.advance(ready);
             if let Some(commit) = light.commit_index() {
-                storage.wl().mut_hard_state().set_commit(commit);
+                node.mut_store().state.hard_state.commit = commit;
             }
             post(light.take_messages());
             carry_out(light.take_committed_entries());
@@ -123,12 +158,8 @@ impl Cluster for RaftRs {
     }
 
     fn log(&self, node: usize) -> Vec<Vec<u8>> {
-        use raft::Storage;
-        let storage = &self.sites[node].storage;
-        let end = storage.last_index().expect("it is in memory") + 1;
-        let context = raft::GetEntriesContext::empty(false);
-        let entries = storage.entries(1, end, None, context).expect("nothing was compacted");
-        let payloads = entries.into_iter().map(|entry| entry.data.to_vec());
+        let entries = &self.sites[node].node.store().entries;
+        let payloads = entries.iter().map(|entry| entry.data.to_vec());
         payloads.filter(|payload| !payload.is_empty()).collect()
     }
 
