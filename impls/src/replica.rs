@@ -16,9 +16,12 @@
 //! 0.6 seconds with a million keys, and 0.8 to 0.9 seconds with a million sessions (three runs).
 //! With a limit of 10,000 sessions and one key, it took under 10 milliseconds.
 //!
-//! So keep fewer sessions with [`Replica::with_sessions`]. For a large state, use `service::Member`
-//! of the feature `service`. It writes a snapshot in chunks, and lets its driver choose the time at
-//! which the state is copied, such as after it has handed the leadership over.
+//! A new cluster can keep fewer sessions with [`Replica::with_sessions`]. Choose that limit with
+//! care, because it can never change, and the oldest client's session expires when it is exceeded.
+//!
+//! For a large state, use `service::Member` of the feature `service`. It writes a snapshot in
+//! chunks, and lets its driver choose the time at which the state is copied, such as after the
+//! member has handed the leadership over.
 //!
 //! # Example
 //!
