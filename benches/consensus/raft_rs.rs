@@ -73,7 +73,8 @@ impl RaftRs {
     }
 
     fn site(id: u64) -> Site {
-        // With `skip_bcast_commit`, the followers would apply a batch only with the next one.
+        // `skip_bcast_commit` stays off. It would save messages, but the followers would then apply
+        // a batch only with the next one, whereas ours apply it at once.
         let config = Config {
             id,
             check_quorum: true,

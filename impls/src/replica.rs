@@ -10,7 +10,8 @@
 //!
 //! A replica takes each snapshot inside [`handle`](Protocol::handle). That call copies the whole
 //! state and every session, and meanwhile the node sends no heartbeat. By default a replica keeps
-//! about a million sessions, so even a small machine can pause for long if its clients come and go.
+//! about a million sessions, so the pause can be long even for a small state, if clients come and
+//! go.
 //!
 //! On a Xeon at 2 GHz, the longest call of one Raft server with a `KeyValue<u64, u64>` took 0.3 to
 //! 0.6 seconds with a million keys, and 0.8 to 0.9 seconds with a million sessions (three runs).
