@@ -30,7 +30,8 @@ impl View {
     /// Creates the view of a server of any replicated log.
     ///
     /// `leads` is whether the server accepts proposals now; a leaderless protocol passes `true`.
-    /// `committed` lists its committed commands in order. The list may be shorter after a restart.
+    /// `committed` lists its committed commands in order. The list may shrink, as it does after a
+    /// restart. The tests never report that, even without a restart.
     pub fn new(leads: bool, committed: impl IntoIterator<Item = u64>) -> Self {
         let log = committed.into_iter().map(|command| Entry { term: 0, command }).collect();
         Self { leads, term: None, snapshot: (0, 0), log, commit: u64::MAX }
