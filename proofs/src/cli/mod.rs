@@ -12,6 +12,7 @@ mod explore;
 mod history;
 mod interrupt;
 mod labels;
+mod layout;
 mod lesson;
 mod list;
 mod log;

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::exit::Exit;
-use super::screen::Layout;
+use super::layout::Layout;
 use crate::checker::PropertyVerdict;
 use crate::evidence::{CheckReport, ConformReport, Evidence, Target};
 use crate::report::count;

@@ -4,15 +4,13 @@
 use std::collections::BTreeSet;
 
 use super::exit::Exit;
+use super::layout::Layout;
 use super::overview::{Entry, Kind, Progress, worst};
 use crate::evidence::Evidence;
-use crate::report::{count, counted, fold, line};
+use crate::report::{count, counted};
 
 /// The prefix that marks a detail line as a caveat, which is printed even if its check passes.
 pub(super) const CAVEAT: &str = "! ";
-
-/// The width of the summary's tables and paragraphs, in characters.
-const WIDTH: usize = 100;
 
 /// The paragraph above the summary table.
 const INTRODUCTION: &str = "\
@@ -28,67 +26,19 @@ Raft         2 servers, or 3 with preset logs; 1 message in flight    2 nodes, 1
   elections  4 servers, or 5 that are linked only through one hub     no search, only random runs
 Zab          3 servers, 1 fault, 2 transactions                       2 nodes, 4 timeouts, 1 crash";
 
-/// The arrangement of the summary.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Layout {
-    /// Lines of up to `WIDTH` characters, for a pipe or a wide terminal.
-    Wide,
-    /// Tables of up to 80 characters, and text that is wrapped to the terminal.
-    Narrow,
-}
-
-impl Layout {
-    pub(super) fn of_stdout() -> Self {
-        if line(&"-".repeat(WIDTH)).contains('\n') { Self::Narrow } else { Self::Wide }
-    }
-
-    /// Wraps each line of `text` that a narrow terminal would break. `indent` is that of the rest.
-    pub(super) fn wrapped(self, text: &str, indent: usize) -> String {
-        match self {
-            Self::Wide => text.to_owned(),
-            Self::Narrow => Vec::from_iter(text.split('\n').map(|it| fold(it, indent))).join("\n"),
-        }
-    }
-
-    /// Returns a paragraph whose later lines begin with `indent` spaces.
-    pub(super) fn paragraph(self, text: &str, indent: usize) -> String {
-        match self {
-            Self::Wide => text.to_owned(),
-            Self::Narrow => self.wrapped(&text.replace(&format!("\n{:indent$}", ""), " "), indent),
-        }
-    }
-
-    /// Returns a table, or in a narrow terminal two tables. Both then begin with the first `names`
-    /// characters of each row, and the second has the columns from the character `second` on.
-    pub(super) fn table(self, table: &str, names: usize, second: usize) -> String {
-        if self == Self::Wide {
-            return table.to_owned();
-        }
-        let parts = [names..second, second..usize::MAX].map(|columns| {
-            let rows = table.lines().map(|row| {
-                let kept =
-                    row.chars().enumerate().filter(|(at, _)| *at < names || columns.contains(at));
-                kept.map(|(_, it)| it).collect::<String>().trim_end().to_owned()
-            });
-            Vec::from_iter(rows).join("\n")
-        });
-        self.wrapped(&parts.join("\n\n"), names)
-    }
-
-    /// Returns a row of the summary table. A narrow one has the last cell in a line of its own.
-    fn cells(self, family: &str, [hold, follows, progress]: [&str; 3]) -> String {
-        let start = format!("{family:<10} {hold:<28} {follows:<39}");
-        match self {
-            Self::Wide => format!("{start} {progress}"),
-            Self::Narrow => self.wrapped(&format!("{}\n{:13}{progress}", start.trim_end(), ""), 11),
-        }
+/// Returns a row of the summary table. A narrow one has the last cell in a line of its own.
+fn cells(family: &str, [hold, follows, progress]: [&str; 3], layout: Layout) -> String {
+    let start = format!("{family:<10} {hold:<28} {follows:<39}");
+    match layout {
+        Layout::Wide => format!("{start} {progress}"),
+        Layout::Narrow => layout.wrapped(&format!("{}\n{:13}{progress}", start.trim_end(), ""), 11),
     }
 }
 
 /// Returns the introduction and the column headings of the summary table.
 pub(super) fn header(layout: Layout) -> String {
     let questions = ["do the models hold?", "does the code follow them?", "is progress checked?"];
-    format!("{}\n{}", layout.paragraph(INTRODUCTION, 0), layout.cells("family", questions))
+    format!("{}\n{}", layout.paragraph(INTRODUCTION, 0), cells("family", questions, layout))
 }
 
 /// Returns the names of the models that have a check of a kind for which `is_wanted` is true.
@@ -125,7 +75,7 @@ pub(super) fn row(family: &str, entries: &[Entry], layout: Layout) -> String {
         None => "there is no code".to_owned(),
     };
     let label = if layout == Layout::Narrow { "progress: " } else { "" };
-    layout.cells(family, [&hold, &follows, &format!("{label}{}", progress(entries))])
+    cells(family, [&hold, &follows, &format!("{label}{}", progress(entries))], layout)
 }
 
 /// Returns a family's "progress" cell, which counts the models whose liveness was decided.

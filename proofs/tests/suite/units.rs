@@ -11,6 +11,8 @@ use bisim_proofs::{checker, cli as exit, evidence, lock, report, targets};
 mod example;
 #[path = "../../src/catalogue/explanation/headline.rs"]
 mod headline;
+#[path = "../../src/cli/layout.rs"]
+mod layout;
 #[path = "../../src/cli/overview.rs"]
 mod overview;
 #[path = "../../src/cli/screen.rs"]
