@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 #[cfg(feature = "serde")]
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::Ballot;
 use crate::protocol::NodeId;
@@ -13,8 +13,11 @@ use crate::protocol::NodeId;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 pub struct Members {
+    #[cfg_attr(feature = "serde", serde(deserialize_with = "deserialize"))]
     proposers: Vec<NodeId>,
+    #[cfg_attr(feature = "serde", serde(deserialize_with = "deserialize"))]
     acceptors: Vec<NodeId>,
+    #[cfg_attr(feature = "serde", serde(deserialize_with = "deserialize"))]
     learners: Vec<NodeId>,
 }
 
@@ -73,6 +76,12 @@ fn sorted(ids: impl IntoIterator<Item = NodeId>) -> Vec<NodeId> {
     ids.sort_unstable();
     ids.dedup();
     ids
+}
+
+/// Reads the ids of one role. As in [`Members::new`], order and duplicates do not matter.
+#[cfg(feature = "serde")]
+fn deserialize<'de, D: Deserializer<'de>>(ids: D) -> Result<Vec<NodeId>, D::Error> {
+    Vec::deserialize(ids).map(sorted)
 }
 
 #[cfg(test)]

@@ -146,6 +146,14 @@ fn paxos_keeps_its_chosen_value() {
 }
 
 #[test]
+fn paxos_members_open_in_any_order_and_with_duplicates() {
+    let json = r#"{"proposers": [2, 1, 0], "acceptors": [2, 1, 0, 1], "learners": [0, 2, 1]}"#;
+    let binary = [3, 2, 1, 0, 4, 2, 1, 0, 1, 3, 0, 2, 1];
+    assert_eq!(paxos::Members::all_roles(3), serde_json::from_str(json).unwrap());
+    assert_eq!(paxos::Members::all_roles(3), postcard::from_bytes(&binary).unwrap());
+}
+
+#[test]
 fn counters_and_calls_keep_their_values() {
     assert_eq!(SECOND.disks::<gossip::Replica<GCounter>>("g-counter")[1].value(), 5);
     assert_eq!(SECOND.disks::<gossip::Replica<PnCounter>>("pn-counter")[1].value(), 3);
