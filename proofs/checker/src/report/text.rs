@@ -156,12 +156,17 @@ fn append_changes(text: &mut String, line: String, step: &TraceStep, beside: boo
 }
 
 /// Returns the byte offset at which to wrap `text`, or `None` if it fits into `room` characters.
-/// Breaks after the last space or comma, and within a word only if that word fills the line.
+/// Breaks after the last space or comma, and within a word only if that word fills the line. A
+/// number such as `27,043` counts as one word.
 fn end_of_line(text: &str, room: usize) -> Option<usize> {
     let (end, _) = text.char_indices().nth(room)?;
     let first_word = text.len() - text.trim_start().len();
-    let between = text[..end].rfind([' ', ',']).map(|last| last + 1);
-    Some(between.filter(|&between| between > first_word).unwrap_or(end))
+    let breaks = text[..end].rmatch_indices([' ', ',']).map(|(at, _)| at + 1);
+    let mut breaks = breaks.filter(|&at| at > first_word);
+    let splits_number = |at: usize| {
+        text[..at].ends_with(',') && text[at..].bytes().take_while(u8::is_ascii_digit).count() == 3
+    };
+    Some(breaks.clone().find(|&at| !splits_number(at)).or_else(|| breaks.next()).unwrap_or(end))
 }
 
 /// Wraps `text` to the width of the terminal, or to 100 columns without one. All lines but the
@@ -260,6 +265,15 @@ mod tests {
                 text.matches("Rec").count()
             );
         }
+    }
+
+    #[test]
+    fn a_number_stays_whole() {
+        for start in (WIDTH - 9..WIDTH).map(|length| "y".repeat(length)) {
+            assert_eq!(fold(&format!("{start} 1,027,043"), 0), format!("{start}\n1,027,043"));
+        }
+        let long_list = fold(&format!("[{}]", ["100"; 30].join(",")), 0);
+        assert!(long_list.contains(",\n100"), "{long_list}");
     }
 
     #[test]
