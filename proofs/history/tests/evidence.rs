@@ -120,8 +120,9 @@ fn a_count_is_compared_with_the_range_that_the_adds_give() {
 }
 
 #[test]
-fn the_first_line_says_if_no_read_succeeded() {
+fn the_first_line_and_the_json_say_if_no_read_succeeded() {
     let timed_out = "1\t:invoke\t:read\tnil\n1\t:info\t:read\tnil\n";
+    let txn = table("txn [[:w 1 1]]") + "1\t:invoke\t:txn\t[[:r 1 nil]]\n";
     for (history, first) in [
         (table("add 1; add 2") + timed_out, "linearizable, but no read succeeded ·"),
         (table("write 1; read > fail"), "linearizable, but no read succeeded ·"),
@@ -129,9 +130,13 @@ fn the_first_line_says_if_no_read_succeeded() {
         (table("add 1; read > 1") + timed_out, "linearizable ·"),
         (table("write 1; cas [1 2]"), "linearizable ·"),
         (table("acquire; release"), "linearizable ·"),
+        (txn, "linearizable, but no read succeeded ·"),
+        (table("txn [[:w 1 1] [:r 2 nil]]"), "linearizable ·"),
+        (table("write 1> fail"), "vacuous"),
     ] {
-        let said = report(&history);
-        assert!(said.starts_with(first), "{said}");
+        let said = check(history.as_bytes(), &Options::default()).expect("it is a history");
+        assert!(said.to_string().starts_with(first), "{said}");
+        assert_eq!(said.to_json("")["no_read_succeeded"], first.contains("but no"), "{said}");
     }
 }
 
@@ -147,4 +152,9 @@ fn lost_and_invented_elements_are_counted() {
         let said = report(&table(&operations));
         assert!(said.contains(note), "{said}");
     }
+
+    // An unfinished dequeue may have taken an element, unless it began after the drain.
+    let (dequeue, lost) = ("1\t:invoke\t:dequeue\n", table(&(each("enqueue", 3) + "drain > []")));
+    assert!(report(&format!("{dequeue}{lost}")).ends_with(", nor 1 other"));
+    assert!(report(&format!("{lost}{dequeue}")).ends_with(", nor 2 others"));
 }

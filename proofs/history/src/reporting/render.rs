@@ -5,6 +5,7 @@ use std::fmt;
 
 use serde_json::json;
 
+use crate::datum::Datum;
 use crate::object::{Function, Object};
 use crate::reporting::evidence::{failed_hand_over, failed_write, later_write, unfinished_writes};
 use crate::reporting::hints::{
@@ -86,11 +87,13 @@ impl Report {
                 "initial": "", "notes": [],
             }));
         }
+        let holds = self.outcome() == Outcome::Linearizable;
         json!({
             "file": file, "objects": objects, "verdict": verdict, "format": self.plan.format,
             "assumed": self.assumptions(), "unknown_outcomes": self.unknown_outcomes(),
             "succeeded": self.plan.successes, "failed": self.plan.failures,
             "depends_on_nil_default": self.with_strict_nil.is_some(),
+            "no_read_succeeded": holds && !self.observes_anything(),
             "passes_with_initial": self.passing_initial,
         })
     }
@@ -121,10 +124,16 @@ impl Report {
 
     /// Returns whether some operation has a result that depends on the state of its object.
     fn observes_anything(&self) -> bool {
-        use Function::{Add, Append, Enqueue, Put, Write};
+        use Function::{Add, Append, Enqueue, Put, Txn, Write};
+        let is_read = |step: &Datum| {
+            matches!(step.members().first().and_then(Datum::text), Some("r" | "read"))
+        };
         let mut completed =
             self.keys().flat_map(KeyReport::operations).filter(|it| it.end().is_some());
-        completed.any(|it| !matches!(it.0.function(), Add | Append | Enqueue | Put | Write))
+        completed.any(|Span(request)| match request.function() {
+            Txn => request.answer.iter().flat_map(Datum::members).any(is_read),
+            function => !matches!(function, Add | Append | Enqueue | Put | Write),
+        })
     }
 
     /// Returns the sentences that follow the operations of a conflict.
