@@ -18,8 +18,8 @@ pub(crate) struct Case {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Expected {
-    /// The code follows the model. The search passes too, which is tested unless the case changes
-    /// the code and not the model.
+    /// The property test and the scripts pass. The search passes too, which is tested unless the
+    /// case changes the code and not the model.
     Passes,
     /// The search of the model prints `"PROPERTY" counterexample` for this property.
     Violates(&'static str),

@@ -32,12 +32,11 @@ const TABLES: &[&[Case]] = &[
     variants::CASES,
 ];
 
-/// The settings with which the workspace builds the tour. They make a rebuild quick. With LTO, an
-/// incremental build may fail to link.
-const TOUR_PROFILE: &str = "[profile.release]
+/// The settings that make a rebuild quick. The manual's manifest alone decides what is checked.
+/// With LTO, an incremental build may fail to link.
+const QUICK_REBUILD: &str = "[profile.release]
 lto = 'off'
-[profile.release.package]
-triples = { opt-level = 1, incremental = true, debug-assertions = true, overflow-checks = true }
+package.triples = { opt-level = 1, incremental = true }
 ";
 
 /// The endings of the names of each pair's two tests. The names begin with that of the pair.
@@ -106,9 +105,9 @@ fn cargo(folder: &Path, seed: u32, arguments: &[&str]) -> (Option<i32>, String) 
     (result.status.code(), text)
 }
 
-/// Builds only one test program, and runs one of its tests.
+/// Builds only one test program, and runs the tests that `test` selects.
 fn run_test(folder: &Path, program: &str, test: &str, seed: u32) -> (Option<i32>, String) {
-    cargo(folder, seed, &["test", "--release", "--test", program, test])
+    cargo(folder, seed, &["test", "--release", "--test", program, "--", test])
 }
 
 /// Writes a file. One that is already right keeps its time, so cargo does not build it again.
@@ -119,13 +118,14 @@ fn write(path: PathBuf, text: &str) {
     }
 }
 
-/// Creates a crate with the dependencies that the manual gives.
-fn write_crate(folder: &Path, profile: &str) {
+/// Creates a crate with the manifest that the manual gives, and with a configuration of cargo.
+fn write_crate(folder: &Path, configuration: &str) {
     let page = read("docs/one-pair.md");
     let tables = page.split("```toml\n").filter_map(|rest| rest.split("```").next());
-    let dependencies = tables.skip(1).find(|it| it.contains("loom")).expect("the page has them");
+    let manifest = tables.skip(1).find(|it| it.contains("loom")).expect("the page has it");
     let package = "[workspace]\n[package]\nname = \"triples\"\nedition = \"2024\"\n";
-    write(folder.join("Cargo.toml"), &format!("{package}{dependencies}{profile}"));
+    write(folder.join("Cargo.toml"), &format!("{package}{manifest}"));
+    write(folder.join(".cargo/config.toml"), configuration);
     write(folder.join("src/lib.rs"), "");
 }
 
@@ -154,7 +154,7 @@ fn each_triple_and_each_case_gives_its_result_in_an_empty_crate() {
         check_unchanged_triples(&folder);
     }
 
-    write_crate(&folder, TOUR_PROFILE);
+    write_crate(&folder, QUICK_REBUILD);
     let mut wrong = Vec::new();
     for case in &cases {
         write_triple(&folder, case);
@@ -190,14 +190,14 @@ fn check_unchanged_triples(folder: &Path) {
 
 /// Runs the tests that a case needs. Returns the output of a run with the wrong result.
 fn check_case(folder: &Path, case: &Case) -> Result<(), String> {
-    let expect = |test, seed, passes: bool, parts: &[&str]| {
+    let expect = |test: &str, seed, passes: bool, parts: &[&str]| {
         let (code, text) = run_test(folder, case.pair, test, seed);
         let is_right = (code == Some(0)) == passes && parts.iter().all(|it| text.contains(it));
         if is_right { Ok(()) } else { Err(text) }
     };
     match case.expected {
         Expected::Passes if case.model.is_empty() && !case.code.is_empty() => {
-            expect(CODE_TEST, 0, true, &["1 passed"])
+            expect(&format!("--skip={MODEL_TEST}"), 0, true, &[CODE_TEST])
         }
         Expected::Passes => expect("", 0, true, &[MODEL_TEST, CODE_TEST]),
         Expected::Violates(property) => {
