@@ -34,19 +34,20 @@ fn raft_model_is_safe() {
         // Here a majority needs two replies, and an entry can replace one of a later term.
         Raft { servers: four_servers, candidates: 2, max_term: 3, max_index: 2 },
     ];
-    for raft in searches {
-        let Raft { candidates, max_term, max_index, .. } = raft;
+    let spawn = |raft| Model::checker(raft).finish_when(HasDiscoveries::AnyFailures).spawn_bfs();
+    for checker in searches.map(spawn) {
+        let checker = checker.join();
+        let raft @ Raft { candidates, max_term, max_index, .. } = checker.model();
         let start = if raft.servers[0].log.is_empty() { "empty" } else { "divergent" };
         let bounds = format!("{candidates} candidates, {max_term} terms, {max_index}-entry logs");
-        let checker = raft.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
-        for Property { name, .. } in invariants(checker.model()) {
+        for Property { name, .. } in invariants(raft) {
             let Some(path) = checker.discovery(name) else { continue };
-            let first = Vec::from_iter(checker.model().servers.iter().map(|it| (it.term, &it.log)));
+            let first = Vec::from_iter(raft.servers.iter().map(|it| (it.term, &it.log)));
             let first = format!("The servers start with these terms and logs: {first:?}");
             panic!("{name:?} counterexample\n{first}\n{path}Last state: {:?}", path.last_state());
         }
         checker.assert_properties();
-        let (states, servers) = (checker.unique_state_count(), checker.model().servers.len());
+        let (states, servers) = (checker.unique_state_count(), raft.servers.len());
         println!("{states} states: {servers} servers, {bounds}, {start} at first");
     }
 }
@@ -182,6 +183,10 @@ fn step(node: &mut Node<Command>, model: &mut Mapping, input: &Input) -> Checked
     if let Some(Property { name, .. }) = violated {
         return Err(format!("code and model both violate {name:?}"));
     }
+    // The invariant on commit indices tries each message up to `max_index`, which is 0 here.
+    if node.commit_index < old.commit_index && !matches!(input, Input::Restart) {
+        return Err("code and model both lower a commit index".to_owned());
+    }
     for (index, entry) in (1..).zip(&node.durable.log) {
         expect("a command", entry.command, (entry.term, index))?;
     }
@@ -275,6 +280,10 @@ fn check_output(
         };
         let due = Message { from: new.id, to: message.to, term: me.term, body };
         expect("a message", message, &due)?;
+    }
+    // If such a response caused a request, one duplicate would double all later requests.
+    if matches!(input, Input::Receive(Message { body: Body::Appended { .. }, .. })) && new == old {
+        expect("the messages after a response that changes nothing", &output.messages[..], &[])?;
     }
     Ok(())
 }

@@ -41,8 +41,25 @@ pub(crate) const CASES: &[Case] = &[
     case("raft", "a new term keeps the old vote", Fails("wins a new term"))
         .model(&[("term, voted_for: None,", "term,")])
         .code(&[("self.durable.voted_for = None;", "")]),
-    case("raft", "each response causes a request", Fails("the servers fall silent"))
+    case("raft", "Figure 2's literal commit index", Fails("both lower a commit index"))
+        .model(&[("follower.commit_index = me.commit_index.max(leader_commit.min(index));",
+            "if leader_commit > me.commit_index {
+                follower.commit_index = leader_commit.min(index);
+            }")])
+        .code(&[("self.commit_index = self.commit_index.max(commit.min(match_index));",
+            "if commit > self.commit_index && match_index > 0 {
+                self.commit_index = commit.min(match_index);
+            }")]),
+    case("raft", "each response causes a request", Fails("a response that changes nothing"))
         .code(&[("if has_more {", "if true {")]),
+    case("raft", "a duplicate causes a request", Fails("a response that changes nothing"))
+        .code(&[("next != old_next && ", "")]),
+    case("raft", "an index below zero", Fails("this step panics: attempt to subtract")).code(&[
+        ("index.checked_sub(1).and_then(|offset| self.durable.log.get(offset))",
+            "self.durable.log.get(index - 1)"),
+    ]),
+    case("raft", "a false `debug_assert!`", Fails("this step panics: assertion failed"))
+        .code(&[("votes.insert(voter);", "votes.insert(voter); debug_assert!(votes.len() < 2);")]),
     case("raft", "a panic", Fails("this step panics: attempt to subtract"))
         .code(&[("old_next.saturating_sub(step)", "(old_next - step - 1)")]),
     case("raft", "a new leader asks for votes", Fails("code and test differ in a message"))
