@@ -39,7 +39,8 @@ pub type Term = u64;
 /// A position in a log. The first entry has index 1.
 pub type Index = usize;
 
-/// The most entries in one message, and so in one round trip. Raise it for more throughput.
+/// The most entries in one message, and so in one round trip. Raise it for more throughput. It is
+/// also the most committed entries that a server may lack when it becomes a voter.
 pub const MAX_ENTRIES: usize = 2;
 
 /// An entry of the log, with the term of the leader that appended it.
@@ -67,7 +68,8 @@ pub enum Refusal {
     NewLeader,
     /// The last change is not yet committed. Try again soon.
     ChangePending,
-    /// The new server is silent, or lacks committed entries. Try again after a heartbeat.
+    /// The new server is silent, or lacks more than [`MAX_ENTRIES`] committed entries. Try again
+    /// after a heartbeat.
     CatchingUp,
     AlreadyVoter,
     NotVoter,
@@ -220,6 +222,11 @@ impl<C: Clone> Node<C> {
     /// Appends a configuration with one more server, once that server has caught up (4.2.1). The
     /// first call only makes it a follower that does not count, so repeat the call. The leader
     /// writes to such a follower until it appends a configuration, or steps down.
+    ///
+    /// Repeat the call at each heartbeat, on whichever server leads. A new server that holds a
+    /// pending configuration campaigns while no leader writes to it, and its next response then
+    /// deposes the leader. With slower calls, that can happen at each try. You can also stop that
+    /// server and add an empty disk under a new id, or extend this file with pre-vote (9.6).
     pub fn add_voter(&mut self, id: Id) -> Result<Output<C>, Refusal> {
         let mut voters = self.voters_to_change()?;
         require(voters.insert(id), Refusal::AlreadyVoter)?;
@@ -227,8 +234,10 @@ impl<C: Clone> Node<C> {
         let next_index = self.durable.log.len() + 1;
         let unknown = Progress { next_index, match_index: 0, has_responded: false };
         let progress = followers.entry(id).or_insert(unknown);
-        // The next majority may need this server, even to undo the change.
-        let has_caught_up = progress.has_responded && progress.match_index >= self.commit_index;
+        // The next majority may need this server, even to undo the change. But a lone voter commits
+        // at once, so under a steady load no other server ever has all committed entries.
+        let lag = self.commit_index.saturating_sub(progress.match_index);
+        let has_caught_up = progress.has_responded && lag <= MAX_ENTRIES;
         require(has_caught_up, Refusal::CatchingUp)?;
         Ok(self.change(voters))
     }

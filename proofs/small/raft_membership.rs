@@ -1,8 +1,8 @@
 //! Raft's changes of members: Stateright searches the model, and proptest runs the code beside it.
 //!
 //! The logs of code and model must be equal after each step. The model may be ahead in who leads
-//! and in what is committed, so it never obliges a server to act. The test adds those rules, and
-//! the ones for timers, replies and `nextIndex`. A restart keeps all of `durable`.
+//! and in what is committed, so it never obliges a server to act. The test adds a server's duties,
+//! each with its section of the dissertation. They rule out pipelining and pre-vote.
 //!
 //! Each run ends without faults, though some servers may stay stopped. The others must then add a
 //! server, remove their leader and commit a command. Scripts play the runs of the chapter.
@@ -13,7 +13,7 @@ pub mod code;
 pub mod model;
 
 use std::fmt::{self, Debug};
-use std::{cell::RefCell, mem, panic, vec};
+use std::{cell::RefCell, collections::BTreeSet, mem, panic, vec};
 
 use code::{Body, Content, Durable, Output, Progress, Refusal, Role};
 use model::{Id, Index, RaftMembership, Servers, State, Step, Term, last_entry, last_voters};
@@ -43,8 +43,9 @@ fn raft_membership_model_is_safe() {
         // Figure 8 of the Raft paper needs four terms.
         search(3, 3, &[&[0], &[1], &[0], &[1]], &[0], 1, 2),
     ];
-    for raft in searches {
-        let checker = raft.checker().finish_when(HasDiscoveries::AnyFailures).spawn_bfs().join();
+    let spawn = |raft| Model::checker(raft).finish_when(HasDiscoveries::AnyFailures).spawn_bfs();
+    for checker in searches.map(spawn) {
+        let checker = checker.join();
         let raft = checker.model();
         for property in invariants(raft) {
             let Some(path) = checker.discovery(property.name) else { continue };
@@ -124,7 +125,41 @@ fn call(node: &mut Node, input: &Input) -> Result<Output<Command>, Refusal> {
         Input::MissLeader => node.miss_leader(),
         Input::Restart => *node = Node::new(node.id, node.durable.clone()),
     }
-    Ok(Output { messages: Vec::new(), reset_timer: false })
+    Ok(SILENCE)
+}
+
+const SILENCE: Output<Command> = Output { messages: Vec::new(), reset_timer: false };
+
+/// A step of a real server.
+struct Transition<'a> {
+    old: &'a Node,
+    input: &'a Input,
+    new: &'a Node,
+    /// The output is [`SILENCE`] if there is a refusal.
+    output: &'a Output<Command>,
+    refusal: Option<Refusal>,
+}
+
+impl Transition<'_> {
+    /// Returns the response that the server sends, if any.
+    fn reply(&self) -> Option<&Body<Command>> {
+        let mut bodies = self.output.messages.iter().map(|message| &message.body);
+        bodies.find(|body| matches!(body, Body::Vote { .. } | Body::Appended { .. }))
+    }
+
+    fn grants_vote(&self) -> bool {
+        self.reply() == Some(&Body::Vote { granted: true })
+    }
+
+    /// Returns the sender and the body of the message, if the server now has the message's term.
+    fn received(&self) -> Option<(Id, &Body<Command>)> {
+        let Input::Receive(message) = self.input else { return None };
+        (message.term == self.new.durable.term).then_some((message.from, &message.body))
+    }
+
+    fn keeps_term(&self) -> bool {
+        self.new.durable.term == self.old.durable.term
+    }
 }
 
 /// Maps real entries to those of the model.
@@ -143,25 +178,31 @@ struct Mapping {
 }
 
 impl Mapping {
-    /// Takes the model's steps for an input that the code has accepted. The model must allow them.
+    /// Takes the model's steps for a real step. The model must allow them.
     fn follow(&mut self, real: &Transition) -> Checked {
-        let (id, me) = (real.old.id, &self.state.servers[real.old.id]);
+        let (id, me) = (real.new.id, &self.state.servers[real.new.id]);
         let voters = self.raft.voters(&me.log).ids();
         let change = |voters| Some(Step::Append(model::Content::Voters(voters)));
         let step = match (real.input, real.reply()) {
-            _ if real.campaigns() => Some(Step::Campaign { term: real.term() }),
+            _ if real.refusal.is_some() => None,
+            (Input::Timeout, _) if !real.keeps_term() => {
+                Some(Step::Campaign { term: real.new.durable.term })
+            }
             (Input::Propose, _) => Some(Step::Append(model::Content::Command)),
             (&Input::Add(other), _) => change(Servers::of(voters.chain([other]))),
             (&Input::Remove(other), _) => change(Servers::of(voters.filter(|&id| id != other))),
-            // A vote is no step if it is a repetition, or if the campaign is over in the model.
+            // A vote is no step if it is a repetition, or if the campaign is over in the model. Nor
+            // is it if the server has followed the winner of that term.
             (Input::Receive(request), Some(Body::Vote { granted: true })) => {
                 let candidate = &self.state.servers[request.from];
                 let is_open = candidate.is_candidate() && candidate.term == request.term;
-                let counts = is_open && !candidate.votes.contains(id);
+                let is_won = self.state.leaders.iter().any(|it| it.term == request.term);
+                let is_late = is_won && me.term == request.term;
+                let counts = is_open && !is_late && !candidate.votes.contains(id);
                 counts.then_some(Step::Vote { candidate: request.from })
             }
             // An acknowledgement is no step if the server had those entries of that leader before.
-            (Input::Receive(request), Some(Body::Appended { match_index: Some(index) })) => {
+            (Input::Receive(request), Some(&Body::Appended { match_index: Some(index) })) => {
                 let leader = self.state.leaders.iter().find(|it| it.term == request.term);
                 let entries = leader.and_then(|leader| leader.log.get(..index));
                 let is_known = entries.is_some_and(|entries| me.log.starts_with(entries));
@@ -169,7 +210,8 @@ impl Mapping {
             }
             _ => None,
         };
-        let blank = real.wins().then_some(Step::Append(model::Content::Command));
+        let wins = leads(real.new) && !leads(real.old);
+        let blank = wins.then_some(Step::Append(model::Content::Command));
         for action in step.into_iter().chain(blank).map(|step| (id, step)) {
             let Some(next) = self.raft.next_state(&self.state, action) else {
                 let step = self.raft.format_action(&action);
@@ -190,9 +232,7 @@ impl Mapping {
     fn compare(&self, node: &Node) -> Checked {
         let log = abstraction(&node.durable.log);
         compare("the log", &log, &self.state.servers[node.id].log)?;
-        // A joiner does not know the founders.
-        let founders = Servers::of(node.durable.founders.iter().copied());
-        compare("the voters", voters(node), last_voters(&log).unwrap_or(founders))?;
+        compare("the voters", voters(node), configurations(node)[0])?;
         let (found, due) = (&log[..node.commit_index], self.committed());
         compare("the committed entries", found, &due[..due.len().min(found.len())])
     }
@@ -203,267 +243,280 @@ impl Mapping {
     }
 }
 
-/// A step of a real server. Its methods state the rules that the model leaves out.
-#[derive(Clone, Copy)]
-struct Transition<'a> {
-    old: &'a Node,
-    input: &'a Input,
-    new: &'a Node,
-}
+// 3. The duties. Safety, progress or the documentation of the code demands each of them.
 
 impl Transition<'_> {
-    /// Returns whether the input is a candidate's request, although there is a leader (4.2.3).
-    fn is_disruption(&self) -> bool {
-        matches!(self.input, Input::Receive(Message { body: Body::RequestVote { .. }, .. }))
-            && (self.old.hears_leader || leads(self.old))
+    /// Checks the step against the server's duties, and against the model.
+    fn check(&self, model: &mut Mapping) -> Checked {
+        self.check_duties().map_err(|why| {
+            let (old, new) = (describe_node(self.old), describe_node(self.new));
+            format!("{why}\nbefore: {old}\nafter:  {new}\n{:?}", self.output)
+        })?;
+        model.follow(self)?;
+        model.compare(self.new)
     }
 
-    /// Returns whether the server must start an election.
-    fn campaigns(&self) -> bool {
-        matches!(self.input, Input::Timeout) && !leads(self.old) && !is_outside(self.old)
-    }
-
-    /// Returns the term that the server must have after the step.
-    fn term(&self) -> Term {
+    fn check_duties(&self) -> Checked {
         match self.input {
-            Input::Receive(it) if !self.is_disruption() => it.term.max(self.old.durable.term),
-            _ => self.old.durable.term + Term::from(self.campaigns()),
+            Input::Timeout => self.check_timeout()?,
+            Input::Heartbeat => self.check_heartbeat()?,
+            Input::Propose | Input::Add(_) | Input::Remove(_) => self.check_refusal()?,
+            Input::Restart => {
+                require(self.new.durable == self.old.durable, "a restart keeps `durable` (3.8)")?;
+            }
+            Input::Receive(message) => self.check_receipt(message)?,
+            Input::MissLeader => {}
         }
+        // These duties apply to each input.
+        self.check_role()?;
+        self.check_timers()?;
+        self.check_followers()?;
+        self.check_log()?;
+        self.output.messages.iter().try_for_each(|message| self.check_sent(message))
     }
 
-    /// Returns the sender and the body of the message, if it is of that term.
-    fn current(&self) -> Option<(Id, &Body<Command>)> {
-        let Input::Receive(message) = self.input else { return None };
-        (message.term == self.term()).then_some((message.from, &message.body))
-    }
-
-    /// Returns the reply that the server owes, if any. Its configuration plays no part (4.1).
-    fn reply(&self) -> Option<Body<Command>> {
-        let Input::Receive(Message { from, term, body, .. }) = self.input else { return None };
-        let (old, is_current) = (&self.old.durable, self.current().is_some());
-        match *body {
-            Body::RequestVote { last_term, last_index } if !self.is_disruption() => {
-                let is_free = *term > old.term || old.voted_for.is_none_or(|id| id == *from);
-                let is_up_to_date = (last_term, last_index) >= last_entry(&abstraction(&old.log));
-                Some(Body::Vote { granted: is_current && is_free && is_up_to_date })
-            }
-            Body::AppendEntries { prev_index, prev_term, ref entries, .. } => {
-                let is_stored = is_current && term_at(self.old, prev_index) == prev_term;
-                Some(Body::Appended {
-                    match_index: is_stored.then_some(prev_index + entries.len()),
-                })
-            }
-            _ => None,
+    fn check_timeout(&self) -> Checked {
+        let Self { old, new, output, .. } = *self;
+        if leads(old) {
+            let is_right = leads(new) == has_majority(old, |it| it.has_responded);
+            return require(is_right, "a leader stays exactly if a majority has responded (6.2)");
         }
-    }
-
-    /// Returns the server's votes after the step, if it is a candidate or has just won.
-    fn votes(&self) -> Option<Servers> {
-        let votes = votes(self.old).filter(|_| self.term() == self.old.durable.term);
-        match (self.input, self.current()) {
-            _ if self.campaigns() => Some(Servers::of([self.old.id])),
-            (Input::Restart, _) | (_, Some((_, Body::AppendEntries { .. }))) => None,
-            (_, Some((from, Body::Vote { granted: true }))) => {
-                Some(Servers::of(votes?.ids().chain([from])))
-            }
-            _ => votes,
+        if self.keeps_term() {
+            // The configuration before a pending one may still be needed.
+            let recent = &configurations(old)[..=usize::from(is_changing(old))];
+            let is_needed = recent.iter().any(|voters| voters.contains(old.id));
+            return require(!is_needed, "a server campaigns until its removal commits (4.2.2)");
         }
+        require(!is_outside(old), "a server outside the cluster starts no election (4.2.2)")?;
+        require(new.durable.voted_for == Some(new.id), "a candidate votes for itself (3.4)")?;
+        let is_asked = |id| id == new.id || output.messages.iter().any(|it| it.to == id);
+        require(voters(old).ids().all(is_asked), "a candidate asks each other voter (3.4)")
     }
 
-    fn wins(&self) -> bool {
-        self.votes().is_some_and(|votes| votes.is_majority_of(voters(self.old)))
-    }
-
-    /// Returns the leader's due progress for a server. `next_index` is still that before the step.
-    fn progress(&self, id: Id) -> Progress {
-        let Some(mut progress) = follower(self.old, id) else {
-            // A leader may start at any index.
-            let next_index = follower(self.new, id).map_or(1, |it| it.next_index);
-            return Progress { next_index, match_index: 0, has_responded: self.wins() };
-        };
-        match (self.input, self.current()) {
-            (Input::Timeout, _) => progress.has_responded = false,
-            (_, Some((from, Body::Appended { match_index }))) if from == id => {
-                progress.has_responded = true;
-                progress.match_index = progress.match_index.max(match_index.unwrap_or(0));
-            }
-            _ => {}
-        }
-        progress
-    }
-
-    /// Checks the server's term, vote and role.
-    fn check_role(&self) -> Checked {
-        let Self { old, input, new } = *self;
-        expect("the term", new.durable.term, self.term())?;
-        let earlier_vote = old.durable.voted_for.filter(|_| self.term() == old.durable.term);
-        let (vote, hears_leader) = match (input, self.current()) {
-            _ if self.campaigns() => (Some(old.id), false),
-            (Input::Timeout | Input::MissLeader | Input::Restart, _) => (earlier_vote, false),
-            // The model has no vote after a stored entry of the same term.
-            (_, Some((from, Body::AppendEntries { .. }))) => (earlier_vote.or(Some(from)), true),
-            (_, Some((from, _))) if self.reply() == Some(Body::Vote { granted: true }) => {
-                (Some(from), false)
-            }
-            _ => (earlier_vote, old.hears_leader),
-        };
-        expect("the vote", new.durable.voted_for, vote)?;
-        expect("whether the server hears a leader", new.hears_leader, hears_leader)?;
-
-        let has_responded = |id| follower(old, id).is_none_or(|it| it.has_responded);
-        let keeps_leading = match input {
-            Input::Restart => false,
-            Input::Timeout => those(has_responded).is_majority_of(voters(old)),
-            _ => self.term() == old.durable.term && !is_outside(new),
-        };
-        expect("whether the server leads", leads(new), self.wins() || leads(old) && keeps_leading)?;
-        expect("a candidate's votes", votes(new), self.votes().filter(|_| !self.wins()))
-    }
-
-    /// Checks that the server commits as soon as it can know, and no sooner.
-    fn check_commit_index(&self) -> Checked {
-        let Self { old, input, new } = *self;
-        let is_committed = |&index: &Index| {
-            let stored = those(|id| id == new.id || self.progress(id).match_index >= index);
-            term_at(new, index) == self.term() && stored.is_majority_of(voters(new))
-        };
-        let is_stored = matches!(self.reply(), Some(Body::Appended { match_index: Some(_) }));
-        let due = match (input, self.current()) {
-            (Input::Restart, _) => return expect("the commit index", new.commit_index, 0),
-            (_, Some((_, Body::AppendEntries { prev_index, entries, commit, .. }))) => {
-                is_stored.then_some((prev_index + entries.len()).min(*commit))
-            }
-            _ if self.wins() || leads(old) && self.term() == old.durable.term => {
-                (old.commit_index + 1..=new.durable.log.len()).rfind(is_committed)
-            }
-            _ => None,
-        };
-        expect("the commit index", new.commit_index, old.commit_index.max(due.unwrap_or(0)))
-    }
-
-    /// Checks a leader's followers against Figure 2 of the Raft paper.
-    fn check_followers(&self) -> Checked {
-        let Role::Leader { followers } = &self.new.role else { return Ok(()) };
-        let lacking =
-            voters(self.new).ids().find(|id| *id != self.new.id && !followers.contains_key(id));
-        expect("a voter that is no follower", lacking, None)?;
-        for (&id, &found) in followers {
-            let mut due = self.progress(id);
-            match self.current().filter(|&(from, _)| from == id) {
-                Some((_, Body::Appended { match_index: Some(_) })) => {
-                    due.next_index = due.match_index + 1;
-                }
-                // After a rejection, the leader may go back by any distance, but not to a match.
-                Some((_, Body::Appended { .. })) => {
-                    due.next_index =
-                        found.next_index.min(due.next_index - 1).max(due.match_index + 1);
-                }
-                _ => {}
-            }
-            expect("a follower's progress", found, due)?;
+    fn check_heartbeat(&self) -> Checked {
+        let Self { old, output, .. } = *self;
+        let is_led = |id| voters(old).contains(id) || follower(old, id).is_some();
+        for id in those(|id| leads(old) && id != old.id && is_led(id)).ids() {
+            let request = output.messages.iter().find(|it| it.to == id).map(|it| &it.body);
+            let Some(Body::AppendEntries { prev_index, entries, .. }) = request else {
+                return require(false, "a heartbeat goes to each voter and follower (3.4, 4.2.1)");
+            };
+            // An empty request may still look for the end of the entries that both logs share.
+            let is_probe = follower(old, id).is_some_and(|it| it.match_index < *prev_index);
+            let is_useful = !entries.is_empty() || is_probe || *prev_index == old.durable.log.len();
+            require(is_useful, "a heartbeat repeats the entries that a follower lacks (3.5)")?;
         }
         Ok(())
     }
 
-    /// Checks that the reason of a refusal is true, and that a new voter has caught up (4.2.1).
-    fn check_refusal(&self, refusal: Option<Refusal>) -> Checked {
+    /// The model checks that an accepted request is safe.
+    fn check_refusal(&self) -> Checked {
         let Self { old, input, .. } = *self;
-        let has_caught_up = |id| {
-            follower(old, id)
-                .is_some_and(|it| it.has_responded && it.match_index >= old.commit_index)
+        // Returns whether a server responds, and lacks at most `lag` of the entries up to `index`.
+        let is_near = |id, index: Index, lag| {
+            let is_near = |it: Progress| index.saturating_sub(it.match_index) <= lag;
+            follower(old, id).is_some_and(|it| it.has_responded && is_near(it))
         };
-        let is_right = match (refusal, input) {
-            (None, &Input::Add(id)) => has_caught_up(id),
-            (None, _) => true,
-            (Some(Refusal::NotLeader), _) => !leads(old),
+        let Some(refusal) = self.refusal else {
+            let Input::Add(id) = *input else { return Ok(()) };
+            let has_caught_up = is_near(id, old.commit_index, code::MAX_ENTRIES);
+            return require(has_caught_up, "a new voter has caught up (4.2.1)");
+        };
+        let is_true = match (refusal, input) {
+            (Refusal::NotLeader, _) => !leads(old),
             (_, Input::Propose) => false,
-            (Some(Refusal::NewLeader), _) => term_at(old, old.commit_index) < old.durable.term,
-            (Some(Refusal::ChangePending), _) => is_changing(old),
-            (Some(Refusal::CatchingUp), &Input::Add(id)) => !has_caught_up(id),
-            (Some(Refusal::AlreadyVoter), &Input::Add(id)) => voters(old).contains(id),
-            (Some(Refusal::NotVoter), &Input::Remove(id)) => !voters(old).contains(id),
-            (Some(Refusal::LastVoter), &Input::Remove(id)) => voters(old) == Servers::of([id]),
+            (Refusal::NewLeader, _) => term_at(old, old.commit_index) < old.durable.term,
+            (Refusal::ChangePending, _) => is_changing(old),
+            (Refusal::CatchingUp, &Input::Add(id)) => !is_near(id, old.durable.log.len(), 0),
+            (Refusal::AlreadyVoter, &Input::Add(id)) => voters(old).contains(id),
+            (Refusal::NotVoter, &Input::Remove(id)) => !voters(old).contains(id),
+            (Refusal::LastVoter, &Input::Remove(id)) => voters(old) == Servers::of([id]),
             _ => false,
         };
-        match refusal {
-            _ if is_right => Ok(()),
-            Some(reason) => Err(format!("the server refuses with {reason:?}, which is not true")),
-            None => Err("this test expects that a new voter has caught up".to_owned()),
-        }
+        require(is_true, &format!("a server refuses with {refusal:?} only if that is true (4.1)"))
     }
 
-    /// Checks the timer and the messages against Figure 2.
-    fn check_output(&self, output: &Output<Command>) -> Checked {
-        let (Self { old, input, new }, reply) = (*self, self.reply());
-        let restarts_timer = matches!(input, Input::Timeout)
-            || matches!(self.current(), Some((_, Body::AppendEntries { .. })))
-            || reply == Some(Body::Vote { granted: true });
-        expect("restarting the election timer", output.reset_timer, restarts_timer)?;
-
-        let receivers = Servers::of(output.messages.iter().map(|message| message.to));
-        let due_receivers = match input {
-            Input::Receive(request) if reply.is_some() => Servers::of([request.from]),
-            _ if self.campaigns() || self.wins() => {
-                those(|id| id != new.id && voters(old).contains(id))
+    fn check_receipt(&self, &Message { from, term, ref body, .. }: &Message) -> Checked {
+        let (Self { old, new, output, .. }, reply) = (self, self.reply());
+        let Durable { term: old_term, voted_for, ref log, .. } = old.durable;
+        let has_leader = old.hears_leader || leads(old);
+        match *body {
+            Body::RequestVote { .. } if has_leader && term > old_term => {
+                let ignores = new == old && !self.grants_vote();
+                return require(ignores, "a server with a leader ignores a candidate (4.2.3)");
             }
-            Input::Heartbeat => those(|id| follower(new, id).is_some()),
-            _ => receivers,
-        };
-        expect("the receivers", receivers, due_receivers)?;
+            Body::RequestVote { last_term, last_index } => {
+                let is_free = term > old_term || term == old_term && voted_for.is_none();
+                let is_up_to_date = (last_term, last_index) >= last_entry(&abstraction(log));
+                if self.grants_vote() {
+                    let is_saved = (new.durable.term, new.durable.voted_for) == (term, Some(from));
+                    require(is_saved, "a server votes only in its term, and saves its vote (3.4)")?;
+                    require(is_up_to_date, "no server votes for a log behind its own (3.6.1)")?;
+                } else if is_free && is_up_to_date {
+                    require(has_leader, "the reply grants a free vote, whoever is a voter (4.1)")?;
+                }
+            }
+            Body::AppendEntries { prev_index, prev_term, ref entries, .. } => {
+                require(reply.is_some(), "a leader gets a reply, whoever is a voter (4.1)")?;
+                let fits = term >= old_term && term_at(old, prev_index) == prev_term;
+                let last = prev_index + entries.len();
+                // The leader has all committed entries, so the reply may include those too.
+                let known = last..=last.max(old.commit_index);
+                let is_right = match reply {
+                    Some(Body::Appended { match_index: Some(it) }) => fits && known.contains(it),
+                    _ => !fits && reply == Some(&Body::Appended { match_index: None }),
+                };
+                require(is_right, "the reply says whether and how far the logs match (3.5)")?;
+                let follows = term < old_term || new.role == Role::Follower;
+                require(follows, "a candidate concedes to the leader of its term (3.4)")?;
+            }
+            // Otherwise one duplicate would double all later requests.
+            Body::Appended { .. } => {
+                let indices = |node| follower(node, from).map(|it| (it.next_index, it.match_index));
+                let is_right = indices(new) != indices(old) || output.messages.is_empty();
+                require(is_right, "a response that changes nothing causes no request (3.5)")?;
+            }
+            Body::Vote { .. } => {}
+        }
+        if term < old_term {
+            return require(new == old, "a message of an earlier term changes nothing (3.3)");
+        }
+        let follows = term == old_term || new.role == Role::Follower;
+        require(new.durable.term == term && follows, "a server follows a later term (3.3)")
+    }
 
-        for message in &output.messages {
-            let body = match (&reply, follower(new, message.to), &message.body) {
-                (Some(reply), ..) => reply.clone(),
-                (None, _, Body::Vote { .. }) if self.is_disruption() => {
-                    Body::Vote { granted: false }
+    fn check_role(&self) -> Checked {
+        let Self { old, input, new, .. } = *self;
+        if self.keeps_term() && old.durable.voted_for.is_some() {
+            let keeps_vote = new.durable.voted_for == old.durable.voted_for;
+            require(keeps_vote, "a server votes for one candidate in a term (3.4)")?;
+        }
+        if self.keeps_term() && leads(old) && !matches!(input, Input::Timeout | Input::Restart) {
+            let is_right = leads(new) != is_outside(new);
+            return require(is_right, "a leader stays until its removal commits (4.2.2)");
+        }
+        let mut votes = BTreeSet::from([new.id]);
+        if let (Role::Candidate { votes: earlier }, true) = (&old.role, self.keeps_term()) {
+            votes.extend(earlier);
+        }
+        if let Some((from, Body::Vote { granted: true })) = self.received() {
+            votes.insert(from);
+        }
+        let wins = those(|id| votes.contains(&id)).is_majority_of(voters(old));
+        let is_right = match &new.role {
+            Role::Candidate { votes: counted } => !wins && counted.is_subset(&votes),
+            Role::Leader { .. } => wins || leads(old),
+            Role::Follower => true,
+        };
+        require(is_right, "a candidate wins with this term's votes of a majority of voters (4.1)")
+    }
+
+    fn check_timers(&self) -> Checked {
+        let Self { old, input, new, output, .. } = *self;
+        let is_from_leader = matches!(self.received(), Some((_, Body::AppendEntries { .. })));
+        let is_timeout = matches!(input, Input::Timeout);
+        if is_from_leader || self.grants_vote() || is_timeout && !is_outside(new) {
+            require(output.reset_timer, "this step restarts the election timer (3.4)")?;
+        } else if !is_timeout && mem::discriminant(&new.role) == mem::discriminant(&old.role) {
+            require(!output.reset_timer, "this step lets the election timer run on (3.4)")?;
+        }
+        let may_forget = is_timeout || !self.keeps_term();
+        let is_right = match input {
+            Input::MissLeader => !new.hears_leader,
+            Input::Restart => true,
+            _ if is_from_leader => new.hears_leader,
+            _ => new.hears_leader == old.hears_leader || may_forget && !new.hears_leader,
+        };
+        require(is_right, "a server hears a leader from its request until `miss_leader` (4.2.3)")
+    }
+
+    fn check_followers(&self) -> Checked {
+        let Role::Leader { followers } = &self.new.role else { return Ok(()) };
+        let starts_period = leads(self.old) && matches!(self.input, Input::Timeout);
+        for (&id, &found) in followers {
+            // A leader may start at any index, and may assume at its election that all respond.
+            let has_responded = found.has_responded && !leads(self.old);
+            let unknown = Progress { match_index: 0, has_responded, ..found };
+            let mut due = follower(self.old, id).unwrap_or(unknown);
+            due.has_responded &= !starts_period;
+            let response = self.received().filter(|&(from, _)| from == id);
+            if let Some((_, &Body::Appended { match_index })) = response {
+                due.has_responded = true;
+                due.match_index = due.match_index.max(match_index.unwrap_or(0));
+                if match_index.is_none() && due.next_index > due.match_index + 1 {
+                    require(found.next_index < due.next_index, "a refused leader goes back (3.5)")?;
                 }
-                (None, _, Body::RequestVote { .. }) if self.campaigns() => {
-                    let (last_term, last_index) = last_entry(&abstraction(&old.durable.log));
-                    Body::RequestVote { last_term, last_index }
-                }
-                (None, Some(progress), Body::AppendEntries { entries, .. }) => {
-                    let prev_index = progress.next_index - 1;
-                    // The leader chooses the size of a batch, but must send a lacking entry.
-                    let size = entries.len().clamp(1, code::MAX_ENTRIES.max(1));
-                    let entries =
-                        new.durable.log[prev_index..].iter().take(size).cloned().collect();
-                    let (prev_term, commit) = (term_at(new, prev_index), new.commit_index);
-                    Body::AppendEntries { prev_index, prev_term, entries, commit }
-                }
-                _ => return expect("a message", Some(message), None),
-            };
-            let due = Message { from: new.id, to: message.to, term: self.term(), body };
-            expect("a message", message, &due)?;
+            }
+            due.next_index = found.next_index.max(due.match_index + 1);
+            expect("a leader records just what a follower has responded (3.5, 6.2)", found, due)?;
         }
         Ok(())
+    }
+
+    fn check_log(&self) -> Checked {
+        let Self { old, input, new, .. } = *self;
+        let is_committed = |&index: &Index| {
+            term_at(new, index) == new.durable.term
+                && has_majority(new, |it| it.match_index >= index)
+        };
+        let known = match (self.received(), self.reply()) {
+            (
+                Some((_, &Body::AppendEntries { commit, .. })),
+                Some(Body::Appended { match_index }),
+            ) => commit.min(match_index.unwrap_or(0)),
+            _ if leads(new) => (1..=new.durable.log.len()).rfind(is_committed).unwrap_or(0),
+            // A leader that steps down keeps no followers, so only the model checks this commit.
+            _ if leads(old) => new.commit_index,
+            _ => 0,
+        };
+        if !matches!(input, Input::Restart) {
+            let duty = "a server commits just what it knows to be committed (3.5, 3.6.2)";
+            expect(duty, new.commit_index, old.commit_index.max(known))?;
+        }
+        let committed = new.durable.log.get(..new.commit_index);
+        require(committed == Some(new.committed()), "`committed` ends at the commit index (3.5)")?;
+
+        // The model does not tell commands apart.
+        for (index, Entry { term, content }) in (1..).zip(&new.durable.log) {
+            let is_first = term_at(new, index - 1) != *term;
+            let due = if is_first { Content::Blank } else { Content::Command((*term, index)) };
+            let is_right = *content == due || matches!(content, Content::Voters(_));
+            require(is_right, "a term has a blank entry, and then the proposed commands (6.4)")?;
+        }
+        Ok(())
+    }
+
+    fn check_sent(&self, &Message { from, to, term, ref body }: &Message) -> Checked {
+        let Self { old, input, new, .. } = *self;
+        let is_signed = (from, term) == (new.id, new.durable.term);
+        require(is_signed, "a message names its sender, and the sender's term (3.3)")?;
+        match *body {
+            Body::RequestVote { last_term, last_index } => {
+                let is_true = (last_term, last_index) == last_entry(&abstraction(&new.durable.log));
+                let campaigns = matches!(new.role, Role::Candidate { .. });
+                require(campaigns && is_true, "a candidate names its last entry (3.6.1)")
+            }
+            Body::AppendEntries { prev_index, prev_term, ref entries, commit } => {
+                let has_led = leads(new) || leads(old) && self.keeps_term();
+                require(has_led, "only the leader of a term sends entries in it (3.5)")?;
+                let rest = new.durable.log.get(prev_index..).filter(|it| it.starts_with(entries));
+                let is_true = rest.is_some() && prev_term == term_at(new, prev_index);
+                require(is_true, "a request agrees with the leader's log (3.5)")?;
+                require(commit <= new.commit_index, "a leader announces no early commit (3.5)")?;
+                require(entries.len() <= code::MAX_ENTRIES, "a request obeys `MAX_ENTRIES`")
+            }
+            Body::Vote { .. } | Body::Appended { .. } => {
+                let is_asked = matches!(input, Input::Receive(request) if request.from == to);
+                require(is_asked && self.reply() == Some(body), "a request gets one reply (3.3)")
+            }
+        }
     }
 }
 
-/// Checks a real step against the model, and against the rules that the model leaves out.
-fn check(
-    real: &Transition,
-    result: &Result<Output<Command>, Refusal>,
-    model: &mut Mapping,
-) -> Checked {
-    let node = real.new;
-    real.check_role()?;
-    if let Ok(output) = result {
-        model.follow(real)?;
-        real.check_output(output)?;
-    }
-    model.compare(node)?;
-    // The model does not tell commands apart. A leader's first entry is blank.
-    for (index, Entry { term, content }) in (1..).zip(&node.durable.log) {
-        let is_first = term_at(node, index - 1) != *term;
-        let due = if is_first { Content::Blank } else { Content::Command((*term, index)) };
-        if !matches!(content, Content::Voters(_)) {
-            expect("an entry", content, &due)?;
-        }
-    }
-    expect("`committed`", node.committed(), &node.durable.log[..node.commit_index])?;
-    real.check_refusal(result.as_ref().err().copied())?;
-    real.check_commit_index()?;
-    real.check_followers()
+/// Returns whether a leader and the followers that fulfil a condition are a majority of its voters.
+fn has_majority(leader: &Node, condition: impl Fn(Progress) -> bool) -> bool {
+    those(|id| id == leader.id || follower(leader, id).is_some_and(&condition))
+        .is_majority_of(voters(leader))
 }
 
 fn leads(node: &Node) -> bool {
@@ -475,13 +528,14 @@ fn follower(node: &Node, id: Id) -> Option<Progress> {
     followers.get(&id).copied()
 }
 
-fn votes(node: &Node) -> Option<Servers> {
-    let Role::Candidate { votes } = &node.role else { return None };
-    Some(Servers::of(votes.iter().copied()))
-}
-
 fn voters(node: &Node) -> Servers {
     Servers::of(node.voters().iter().copied())
+}
+
+/// Returns the configurations of a server, the latest first. A joiner does not know the founders.
+fn configurations(node: &Node) -> Vec<Servers> {
+    let founders = Servers::of(node.durable.founders.iter().copied());
+    abstraction(&node.durable.log).rchunks(1).filter_map(last_voters).chain([founders]).collect()
 }
 
 fn is_changing(node: &Node) -> bool {
@@ -513,12 +567,14 @@ fn compare<T: PartialEq + Debug>(what: &str, found: T, due: T) -> Checked {
     ))
 }
 
-/// Checks an expectation of this test, about something that the model leaves out.
-fn expect<T: PartialEq + Debug>(what: &str, found: T, due: T) -> Checked {
-    if found == due {
-        return Ok(());
-    }
-    Err(format!("code and test differ in {what}.\ncode: {found:?}\ntest: {due:?}"))
+/// Checks a duty that the model leaves out.
+fn require(holds: bool, duty: &str) -> Checked {
+    if holds { Ok(()) } else { Err(format!("this test expects that {duty}")) }
+}
+
+/// Checks a duty that determines a value.
+fn expect<T: PartialEq + Debug>(duty: &str, found: T, due: T) -> Checked {
+    require(found == due, duty).map_err(|why| format!("{why}\ncode: {found:?}\ntest: {due:?}"))
 }
 
 /// Turns a panic into an error, so that it is reported with the steps that lead to it.
@@ -529,7 +585,7 @@ fn catch_panic<T>(step: impl FnOnce() -> Checked<T>) -> Checked<T> {
     })
 }
 
-// 3. The cluster.
+// 4. The cluster.
 
 const SERVERS: usize = 6;
 /// The server that is added at the end of a run. No earlier event concerns it.
@@ -574,8 +630,10 @@ impl Cluster {
         catch_panic(|| {
             let (old, new) = (&self.nodes[id].clone(), &mut self.nodes[id]);
             let result = call(new, &input);
+            let refusal = result.as_ref().err().copied();
+            let output = result.unwrap_or(SILENCE);
             if let Some(model) = &mut self.model {
-                check(&Transition { old, input: &input, new }, &result, model)?;
+                Transition { old, input: &input, new, output: &output, refusal }.check(model)?;
             }
             for (index, (found, due)) in (1..).zip(new.committed().iter().zip(&self.committed)) {
                 if found != due {
@@ -584,7 +642,7 @@ impl Cluster {
                 }
             }
             self.committed.extend(new.committed().iter().skip(self.committed.len()).cloned());
-            self.network.extend(result.into_iter().flat_map(|output| output.messages));
+            self.network.extend(output.messages);
             Ok(())
         })
     }
@@ -620,6 +678,19 @@ impl Cluster {
         Err("this test expects that the servers fall silent until the next timer".to_owned())
     }
 
+    /// Gives an input to a server, and then heartbeats for as long as they change some server.
+    fn replicate(&mut self, id: Id, input: Input) -> Checked {
+        self.settle(id, input)?;
+        for _ in 0..3 * (self.nodes[id].durable.log.len() + 2) {
+            let old = self.nodes.clone();
+            self.settle(id, Input::Heartbeat)?;
+            if self.nodes == old {
+                break;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the servers that are in a group, and fulfil a condition. The others stand still.
     fn running(&self, condition: impl Fn(&Node) -> bool) -> vec::IntoIter<Id> {
         let runs = |id| self.groups.iter().any(|group| group.contains(id));
@@ -647,7 +718,7 @@ impl Cluster {
             self.wait(turn % SERVERS)?;
             for id in self.running(leads) {
                 let last_index = self.nodes[id].durable.log.len();
-                self.settle(id, request.clone())?;
+                self.replicate(id, request.clone())?;
                 if self.nodes[id].commit_index > last_index {
                     return Ok(id);
                 }
@@ -671,12 +742,9 @@ impl Cluster {
         (0..SERVERS).try_for_each(|first| self.wait(first))?;
         let voters = voters(&self.nodes[leader]);
         for id in self.running(|it| voters.contains(it.id)) {
-            expect("a voter's last term", self.nodes[id].durable.term, term)?;
-            expect(
-                "a voter's last commit index",
-                self.nodes[id].commit_index,
-                self.committed.len(),
-            )?;
+            let Node { durable, commit_index, .. } = &self.nodes[id];
+            require(durable.term == term, "no removed server deposes this leader (4.2.3)")?;
+            require(*commit_index == self.committed.len(), "each voter learns of a commit (3.5)")?;
         }
         Ok(())
     }
@@ -738,6 +806,13 @@ fn describe_input(input: &Input) -> String {
     }
 }
 
+fn describe_node(node @ Node { role, commit_index, hears_leader, .. }: &Node) -> String {
+    let Durable { term, voted_for, log, .. } = &node.durable;
+    let (terms, voters) = (Vec::from_iter(log.iter().map(|it| it.term)), node.voters());
+    format!("term {term}, vote {voted_for:?}, log {terms:?}, commit index {commit_index}, ")
+        + &format!("voters {voters:?}, hears a leader: {hears_leader}, {role:?}")
+}
+
 fn describe_entry(Entry { term, content }: &Entry) -> String {
     match content {
         Content::Command(_) => format!("a command of term {term}"),
@@ -746,7 +821,7 @@ fn describe_entry(Entry { term, content }: &Entry) -> String {
     }
 }
 
-// 4. The property test.
+// 5. The property test.
 
 /// An event in the cluster. A message that no event delivers is lost.
 #[derive(Clone, Debug)]
@@ -893,7 +968,7 @@ fn raft_membership_code_follows_the_model() {
     );
 }
 
-// 5. The scripts.
+// 6. The scripts.
 
 /// Plays a script twice: first without the model, so that a wrong rule shows its harm.
 fn play(founders: usize, script: fn(&mut Cluster) -> Checked) {
@@ -974,6 +1049,20 @@ fn a_new_leader_commits_before_it_changes_the_members() {
 }
 
 #[test]
+fn a_restart_does_not_bring_back_the_founders() {
+    play(3, |cluster| {
+        cluster.connect(&[&[0, 2]]);
+        cluster.achieve(Input::Remove(1))?;
+        cluster.achieve(Input::Remove(2))?;
+        cluster.give(2, Input::Restart)?;
+        cluster.connect(&[&[0], &[1, 2]]);
+        cluster.settle(0, Input::Propose)?;
+        cluster.elect(2)?;
+        cluster.settle(2, Input::Heartbeat)
+    });
+}
+
+#[test]
 fn a_leader_that_has_missed_a_change_steps_down() {
     play(3, |cluster| {
         cluster.achieve(Input::Propose)?;
@@ -1012,6 +1101,56 @@ fn an_absent_server_is_not_added() {
             cluster.settle(0, input)?;
         }
         cluster.achieve(Input::Propose).map(drop)
+    });
+}
+
+#[test]
+fn a_lone_founder_adds_a_server_under_load() {
+    play(1, |cluster| {
+        cluster.achieve(Input::Propose)?;
+        // At each request, a command is committed but has not yet reached server 1.
+        for _ in 0..10 {
+            cluster.give(0, Input::Propose)?;
+            cluster.replicate(0, Input::Add(1))?;
+        }
+        require(voters(&cluster.nodes[0]).contains(1), "a server that keeps up joins (4.2.1)")
+    });
+}
+
+// The next two scripts show the price of doing without pre-vote. Delete them if you add it.
+
+#[test]
+fn a_lost_addition_deposes_leaders_until_it_is_repeated_at_each_heartbeat() {
+    play(3, |cluster| {
+        cluster.achieve(Input::Propose)?;
+        cluster.connect(&[&[0, 3]]);
+        (0..2).try_for_each(|_| cluster.replicate(0, Input::Add(3)))?;
+        cluster.connect(&[&[1, 2, 3]]);
+        for _ in 0..3 {
+            let leader = cluster.achieve(Input::Propose)?;
+            cluster.wait(3)?;
+            cluster.replicate(leader, Input::Add(3))?;
+            require(!leads(&cluster.nodes[leader]), "each slow try deposes the leader")?;
+        }
+        cluster.achieve(Input::Add(3)).map(drop)
+    });
+}
+
+#[test]
+fn a_restart_lets_a_server_that_is_no_voter_depose_the_leader() {
+    play(3, |cluster| {
+        cluster.achieve(Input::Remove(2))?;
+        // The restarted follower heeds the removed server. The restarted new server has forgotten
+        // that the removal is committed, and so campaigns itself.
+        for (restarted, candidate) in [(1, 2), (3, 3)] {
+            let leader = cluster.achieve(Input::Propose)?;
+            cluster.replicate(leader, Input::Add(3))?;
+            cluster.give(restarted, Input::Restart)?;
+            cluster.settle(candidate, Input::Timeout)?;
+            cluster.settle(leader, Input::Heartbeat)?;
+            require(!leads(&cluster.nodes[leader]), "the candidate's term deposes the leader")?;
+        }
+        Ok(())
     });
 }
 

@@ -24,6 +24,9 @@ const ADDS_ALL: Replacements = &[(
 const NEVER_STEPS_DOWN: Replacements =
     &[("is_majority(&voters, |id| id == self.id || followers[&id].has_responded)", "true")];
 const ADDS_AT_ONCE: Replacements = &[("require(has_caught_up, Refusal::CatchingUp)?;", "")];
+const COUNTS_LATE: (&str, &str) = ("(&self.durable.log).unwrap", "(self.committed()).unwrap");
+const KEEPS_WRITING: (&str, &str) = ("followers.retain(|id, _| voters.contains(id));", "");
+const LACKS_NOTHING: Replacements = &[("lag <= MAX_ENTRIES", "lag == 0")];
 
 #[rustfmt::skip]
 pub(crate) const CASES: &[Case] = &[
@@ -63,7 +66,11 @@ pub(crate) const CASES: &[Case] = &[
         ("require(self.voters(&other.log).contains(id))?;", ""),
     ]),
     case(PAIR, "a change counts once it is committed", Fails(""))
-        .code(&[("last_voters(&self.durable.log).", "last_voters(self.committed()).")]),
+        .code(&[COUNTS_LATE]),
+    case(PAIR, "a change counts once it is committed, in the chapter", Harms(
+        "a_restart_does_not_bring_back_the_founders",
+        "index 4 is committed as a command of term 1, and now as the blank of term 2",
+    )).code(&[COUNTS_LATE, KEEPS_WRITING]),
 
     // async-raft/async-raft@99ac191, nats-io/nats-server#7600
     case(PAIR, "a leaving leader counts itself", Violates(COMPLETE)).model(&[(MAJORITY,
@@ -104,7 +111,7 @@ pub(crate) const CASES: &[Case] = &[
     case(PAIR, "Figure 8", Fails("commit")).code(&[(" && is_own_term", "")]),
 
     // The rules for progress, which the model leaves out.
-    case(PAIR, "no check of the quorum", Fails("whether the server leads")).code(NEVER_STEPS_DOWN),
+    case(PAIR, "no check of the quorum", Fails("a majority has responded")).code(NEVER_STEPS_DOWN),
     case(PAIR, "the first stall", Harms("a_leader_that_has_missed_a_change_steps_down", "stall:"))
         .code(NEVER_STEPS_DOWN),
     case(PAIR, "the second stall",
@@ -116,23 +123,39 @@ pub(crate) const CASES: &[Case] = &[
     case(PAIR, "no catching up", Fails("has caught up")).code(ADDS_AT_ONCE),
     case(PAIR, "no catching up, in the chapter", Harms("an_absent_server_is_not_added", "stall:"))
         .code(ADDS_AT_ONCE),
-    case(PAIR, "a removed server disrupts", Fails(""))
+    case(PAIR, "a silent server joins", Fails("has caught up"))
+        .code(&[("progress.has_responded && ", "")]),
+    case(PAIR, "a lone founder cannot grow",
+        Harms("a_lone_founder_adds_a_server_under_load", "a server that keeps up joins"))
+        .code(LACKS_NOTHING),
+    case(PAIR, "only a voter votes", Fails("the reply grants a free vote"))
+        .code(&[("is_current && self.vote", "is_current && !self.is_outside() && self.vote")]),
+    case(PAIR, "only a voter is heeded", Fails("a leader gets a reply")).code(&[(
+        "// A later term ends",
+        "if matches!(body, Body::AppendEntries { .. }) && self.voters().contains(&self.id)
+            && !self.voters().contains(&from) { return silence() }
+        // A later term ends")]),
+    case(PAIR, "a duplicate causes a request", Fails("a response that changes nothing"))
+        .code(&[("next != old_next && ", "")]),
+    case(PAIR, "a request names a wrong term", Fails("agrees with the leader's log"))
+        .code(&[("prev_term = self.term_at(prev_index);", "prev_term = self.durable.term;")]),
+    case(PAIR, "a removed server disrupts", Fails("ignores a candidate"))
         .code(&[("(self.hears_leader || self.leads())", "self.leads()")]),
     case(PAIR, "a removed server deposes the leader",
-        Harms("a_leader_that_has_missed_a_change_steps_down", "a voter's last term"))
+        Harms("a_leader_that_has_missed_a_change_steps_down", "no removed server deposes"))
         .code(&[("(self.hears_leader || self.leads())", "false")]),
-    case(PAIR, "a removed leader stays", Fails("whether the server leads"))
+    case(PAIR, "a removed leader stays", Fails("until its removal commits"))
         .code(&[("if self.is_outside() {", "if false {")]),
-    case(PAIR, "a leaving server does not campaign", Fails(""))
+    case(PAIR, "a leaving server does not campaign", Fails("a server campaigns until"))
         .code(&[("|| self.is_outside()", "|| !self.voters().contains(&self.id)")]),
 
     // Details that the model does not see.
-    case(PAIR, "a follower stores commands as blanks", Fails("an entry")).code(&[(
+    case(PAIR, "a follower stores commands as blanks", Fails("the proposed commands")).code(&[(
         "self.durable.log.push(entry);",
         "let is_command = matches!(entry.content, Content::Command(_));
          let content = if is_command { Content::Blank } else { entry.content };
          self.durable.log.push(Entry { content, ..entry });")]),
-    case(PAIR, "a candidate never concedes", Fails("a candidate's votes"))
+    case(PAIR, "a candidate never concedes", Fails("a candidate concedes"))
         .code(&[("self.role = Role::Follower; // A candidate", "//")]),
     case(PAIR, "an ignored candidate restarts the timer", Fails("election timer"))
         .code(&[("    return silence();", "return Output { reset_timer: true, ..silence() };")]),
@@ -142,6 +165,23 @@ pub(crate) const CASES: &[Case] = &[
 
     // Correct variants.
     case(PAIR, "larger batches", Passes).code(&[("usize = 2;", "usize = 64;")]),
+    case(PAIR, "a new voter lacks nothing, without the script of the lone founder", Passes)
+        .code(LACKS_NOTHING).test(&[("fn a_lone_founder", "#[ignore] fn a_lone_founder")]),
+    case(PAIR, "a command waits for the next heartbeat", Passes)
+        .code(&[("majority.\n        self.heartbeat()", "majority.\n silence()")]),
+    case(PAIR, "a backlog waits for the next heartbeat", Passes)
+        .code(&[("if has_more {", "if false {")]),
+    case(PAIR, "a candidate asks again", Passes).code(&[("&self.role else { return silence() };",
+        "&self.role else {
+            let (last_term, last_index) = self.last_entry();
+            let ask = |to| self.message(to, Body::RequestVote { last_term, last_index });
+            let others = self.others().filter(|_| self.role != Role::Follower);
+            return Output { messages: others.map(ask).collect(), reset_timer: false };
+        };")]),
+    case(PAIR, "ignores only candidates of a later term", Passes)
+        .code(&[("&& (self.hears_leader", "&& term > self.durable.term && (self.hears_leader")]),
+    case(PAIR, "a follower keeps its vote", Passes)
+        .code(&[("self.durable.voted_for.get_or_insert(from);", "")]),
     case(PAIR, "denies a disruptive candidate", Passes).code(&[("    return silence();",
         "let messages = vec![self.message(from, Body::Vote { granted: false })];
          return Output { messages, reset_timer: false };")]),
@@ -149,8 +189,7 @@ pub(crate) const CASES: &[Case] = &[
         ("Progress { next_index, match_index: 0, has_responded: false }",
             "Progress { next_index: 1, match_index: 0, has_responded: false }"),
     ]),
-    case(PAIR, "keeps writing to a removed server", Passes)
-        .code(&[("followers.retain(|id, _| voters.contains(id));", "")]),
+    case(PAIR, "keeps writing to a removed server", Passes).code(&[KEEPS_WRITING]),
     case(PAIR, "a removed leader may change the members", Passes)
         .model(&[(" && old.contains(id)", "")]),
 ];
