@@ -141,8 +141,8 @@ fn moved() -> String {
     }
     let fair = 100.0 / 6.0;
     let caption = format!(
-        "Whose the circle is, with 10 virtual nodes each, and what moves: to f alone, from b \
-         alone; a sixth is {fair:.1} %"
+        "Keys move only to f when it joins, and from b when it leaves. Each node has 10 points; \
+         an even share is {fair:.1} %"
     );
     text(&mut body, 82.0, 18.0, "start", &caption);
     picture(262.0, &caption, &body)

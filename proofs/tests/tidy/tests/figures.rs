@@ -3,8 +3,9 @@
 use super::text;
 
 /// For each row of README's table, texts that select its rows in the page's table.
-const SOURCES: [(&str, &[&str]); 5] = [
+const SOURCES: [(&str, &[&str]); 6] = [
     ("raft-rs", &["`raft-rs` 0.7"]),
+    ("OmniPaxos", &["OmniPaxos 0.2"]),
     ("hashring", &["hashring 0.3"]),
     ("std", &["8 threads | std"]),
     ("TLC", &["TLC 2.15"]),
