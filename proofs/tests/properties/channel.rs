@@ -1,9 +1,9 @@
-//! The named tests of the family `channel`, which check its full models and the library.
+//! The named tests of the family `channel`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F channel` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F channel` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # channel
 //!
@@ -11,11 +11,10 @@
 //!   `channel::covered`, `channel::mutants`
 //! - Model: `models/src/channel/channel.rs`
 //! - Code: `impls/src/channel/mod.rs`, `impls/src/lock/token_lock.rs`
-//! - proptest draws: 3 or 4 threads, 1 to 4 calls each, the last one closes; random schedules
-//! - Generator: `proofs/src/channel/channel/mapping.rs`,
-//!   `proofs/src/channel/channel/scenarios/mod.rs`,
-//!   `proofs/src/channel/channel/scenarios/selects.rs`,
-//!   `proofs/src/channel/channel/scenarios/token_lock.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/channel/channel/scenarios/mod.rs`
+//! - Cases: 3 or 4 threads, 1 to 4 calls each, the last one closes; and others. proptest draws
+//!   these and shuttle's schedule.
 //! - Mapping: `proofs/src/channel/channel/mapping.rs`
 //!
 //! # rendezvous
@@ -24,22 +23,21 @@
 //!   `rendezvous::mutants`
 //! - Model: `models/src/channel/rendezvous.rs`
 //! - Code: `impls/src/channel/mod.rs`
-//! - proptest draws: 3 or 4 threads, 1 to 4 calls each, the last one closes; random schedules
-//! - Generator: `proofs/src/channel/channel/mapping.rs`,
-//!   `proofs/src/channel/channel/scenarios/mod.rs`,
-//!   `proofs/src/channel/channel/scenarios/selects.rs`,
-//!   `proofs/src/channel/channel/scenarios/token_lock.rs`
-//! - Mapping: `proofs/src/channel/channel/mapping.rs`,
-//!   `proofs/src/channel/channel/scenarios/token_lock.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/channel/channel/scenarios/mod.rs`
+//! - Cases: 3 or 4 threads, 1 to 4 calls each, the last one closes; and others. proptest draws
+//!   these and shuttle's schedule.
+//! - Mapping: `proofs/src/channel/channel/mapping.rs`
 //!
 //! # select
 //!
 //! - Tests: `select::explored`, `select::interleaved`, `select::sampled`, `select::mutants`
 //! - Model: `models/src/channel/select.rs`
 //! - Code: `impls/src/channel/select.rs`
-//! - proptest draws: 2 channels, 3 or 4 threads that compete, or of which the last one closes;
-//!   random schedules
-//! - Generator: `proofs/src/channel/select/scenarios/mod.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/channel/select/scenarios/mod.rs`
+//! - Cases: 2 channels, 3 or 4 threads that compete, or of which the last one closes; and others.
+//!   proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/channel/select/mapping.rs`
 //!
 //! # fifo
@@ -53,8 +51,10 @@
 //!   `blocking_queue::mutants`
 //! - Model: `models/src/channel/blocking_queue.rs`
 //! - Code: `impls/src/channel/blocking_queue.rs`
-//! - proptest draws: 1 to 3 producers and consumers, capacity 1 to 3; random schedules
-//! - Generator: `proofs/src/channel/blocking_queue/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/channel/blocking_queue/scenarios.rs`
+//! - Cases: 1 to 3 producers and consumers, capacity 1 to 3. proptest draws these and shuttle's
+//!   schedule.
 //! - Mapping: `proofs/src/channel/blocking_queue/mapping.rs`
 
 use crate::runner::Family;

@@ -1,9 +1,6 @@
-//! The named tests of the family `classics`, which check its full models and the library.
+//! The named tests of the family `classics`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F classics` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F classics` runs them. `docs/property-tests.md` has more.
 //!
 //! # abstract-lock
 //!

@@ -1,17 +1,19 @@
-//! The named tests of the family `counter`, which check its full models and the library.
+//! The named tests of the family `counter`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F counter` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F counter` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # counter
 //!
 //! - Tests: `counter::explored`, `counter::interleaved`, `counter::sampled`, `counter::mutants`
 //! - Model: `models/src/counter/counter.rs`
 //! - Code: `impls/src/counter/locked.rs`, `impls/src/lock/wait_group.rs`
-//! - proptest draws: 1 to 3 goroutines of 1 or 2 increments, and a wait group; random schedules
-//! - Generator: `proofs/src/counter/counter/mapping.rs`, `proofs/src/counter/counter/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/counter/counter/mapping.rs`
+//! - Cases: 1 to 3 goroutines of 1 or 2 increments, and a wait group. proptest draws these and
+//!   shuttle's schedule.
 //! - Mapping: `proofs/src/counter/counter/mapping.rs`
 //!
 //! # shared-counter
@@ -20,10 +22,10 @@
 //! - Model: `models/src/counter/shared.rs`
 //! - Code: `impls/src/counter/atomic.rs`, `impls/src/counter/bounded.rs`,
 //!   `impls/src/counter/locked.rs`, `impls/src/counter/actor.rs`
-//! - proptest draws: atomic, bounded and locked counters, 2 to 4 threads, 1 to 4 calls each; random
-//!   schedules
-//! - Generator: `proofs/src/counter/shared_counter/mapping/calls.rs`,
-//!   `proofs/src/counter/shared_counter/scenarios/mod.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/counter/shared_counter/scenarios/mod.rs`
+//! - Cases: atomic, bounded and locked counters, 2 to 4 threads, 1 to 4 calls each. proptest draws
+//!   these and shuttle's schedule.
 //! - Mapping: `proofs/src/counter/shared_counter/mapping`
 //!
 //! # striped-counter
@@ -32,10 +34,10 @@
 //!   `striped_counter::sampled`, `striped_counter::mutants`
 //! - Model: `models/src/counter/striped.rs`
 //! - Code: `impls/src/counter/striped.rs`
-//! - proptest draws: 2 to 4 threads, up to 2 additions each, and one read of the sum; random
-//!   schedules
-//! - Generator: `proofs/src/counter/striped_counter/mapping/production.rs`,
-//!   `proofs/src/counter/striped_counter/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/counter/striped_counter/scenarios.rs`
+//! - Cases: 2 to 4 threads, up to 2 additions each, and one read of the sum. proptest draws these
+//!   and shuttle's schedule.
 //! - Mapping: `proofs/src/counter/striped_counter/mapping`
 //!
 //! # g-counter
@@ -44,8 +46,10 @@
 //!   `g_counter::covered`, `g_counter::simulated`, `g_counter::mutants`
 //! - Model: `models/src/counter/gossip/g_counter.rs`
 //! - Code: `impls/src/counter/gossip`
-//! - proptest draws: 2 to 4 nodes; random schedules of events and faults
-//! - Generator: `proofs/src/counter/gossip.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/counter/gossip.rs`
+//! - Cases: 2 to 4 nodes. proptest draws the cluster and a seed, from which our sampler draws
+//!   events and faults.
 //! - Mapping: `proofs/src/counter/gossip.rs`
 //!
 //! # pn-counter
@@ -54,8 +58,10 @@
 //!   `pn_counter::covered`, `pn_counter::simulated`, `pn_counter::mutants`
 //! - Model: `models/src/counter/gossip/pn_counter.rs`
 //! - Code: `impls/src/counter/gossip`
-//! - proptest draws: 2 to 4 nodes; random schedules of events and faults
-//! - Generator: `proofs/src/counter/gossip.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/counter/gossip.rs`
+//! - Cases: 2 to 4 nodes. proptest draws the cluster and a seed, from which our sampler draws
+//!   events and faults.
 //! - Mapping: `proofs/src/counter/gossip.rs`
 //!
 //! # escrow-counter
@@ -64,8 +70,10 @@
 //!   `escrow_counter::covered`, `escrow_counter::simulated`, `escrow_counter::mutants`
 //! - Model: `models/src/counter/gossip/escrow_counter.rs`
 //! - Code: `impls/src/counter/gossip`
-//! - proptest draws: 2 to 4 nodes; random schedules of events and faults
-//! - Generator: `proofs/src/counter/gossip.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/counter/gossip.rs`
+//! - Cases: 2 to 4 nodes. proptest draws the cluster and a seed, from which our sampler draws
+//!   events and faults.
 //! - Mapping: `proofs/src/counter/gossip.rs`
 //!
 //! # replicated-counter
@@ -75,9 +83,10 @@
 //!   `replicated_counter::tied`, `replicated_counter::mutants`
 //! - Model: `models/src/counter/replicated_counter.rs`
 //! - Code: `impls/src/counter/replicated_counter`
-//! - proptest draws: 2 to 4 clients and a store; random schedules of events and faults
-//! - Generator: `proofs/src/counter/replicated_counter/mapping.rs`,
-//!   `proofs/src/counter/replicated_counter/scenarios.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/counter/replicated_counter/mapping.rs`
+//! - Cases: 2 to 4 clients and a store. proptest draws the cluster and a seed, from which our
+//!   sampler draws events and faults.
 //! - Mapping: `proofs/src/counter/replicated_counter/mapping.rs`
 
 use crate::runner::Family;

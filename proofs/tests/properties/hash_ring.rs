@@ -1,24 +1,19 @@
-//! The named tests of the family `hash_ring`, which check its full models and the library.
+//! The named tests of the family `hash_ring`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F hash_ring` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F hash_ring` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # hash-ring
 //!
 //! - Tests: `hash_ring::explored`, `hash_ring::sampled`, `hash_ring::tied`, `hash_ring::mutants`
 //! - Model: `models/src/hash_ring/ring.rs`
 //! - Code: `impls/src/hash_ring`
-//! - proptest draws: 2 to 5 nodes of weight 0 to 3, 1 to 4 points per unit of weight, 8, 2^10 or
-//!   2^64 hash values, up to 60 operations
-//! - Generator: `proofs/src/hash_ring/hash_ring/mapping/batches.rs`,
-//!   `proofs/src/hash_ring/hash_ring/mapping/compatible.rs`,
-//!   `proofs/src/hash_ring/hash_ring/mapping/jump.rs`,
-//!   `proofs/src/hash_ring/hash_ring/mapping/mod.rs`,
-//!   `proofs/src/hash_ring/hash_ring/mapping/rendezvous.rs`,
-//!   `proofs/src/hash_ring/hash_ring/mapping/small.rs`,
-//!   `proofs/src/hash_ring/hash_ring/scenarios.rs`
+//! - Property: `sample` in `proofs/conformance/src/sequences/run.rs`
+//! - Generator: `sampled_operations` in `proofs/src/hash_ring/hash_ring/scenarios.rs`
+//! - Cases: 2 to 5 nodes of weight 0 to 3, 1 to 4 points per unit of weight, 8, 2^10 or 2^64 hash
+//!   values, up to 60 operations. proptest draws the bounds and the operations.
 //! - Mapping: `proofs/src/hash_ring/hash_ring/mapping`
 //!
 //! # bounded-load
@@ -26,11 +21,10 @@
 //! - Tests: `bounded_load::explored`, `bounded_load::sampled`, `bounded_load::mutants`
 //! - Model: `models/src/hash_ring/bounded_load.rs`
 //! - Code: `impls/src/hash_ring/bounded.rs`
-//! - proptest draws: 2 to 5 bins of 1 to 3 points, 12 keys or requests, factor 1 to 2, 8 or 2^64
-//!   hash values, up to 60 operations
-//! - Generator: `proofs/src/hash_ring/bounded_load/mapping/mod.rs`,
-//!   `proofs/src/hash_ring/bounded_load/mapping/weighted.rs`,
-//!   `proofs/src/hash_ring/bounded_load/scenarios.rs`
+//! - Property: `sample` in `proofs/conformance/src/sequences/run.rs`
+//! - Generator: `operations` in `proofs/src/hash_ring/bounded_load/scenarios.rs`
+//! - Cases: 2 to 5 bins of 1 to 3 points, 12 keys or requests, factor 1 to 2, 8 or 2^64 hash
+//!   values, up to 60 operations. proptest draws the bounds and the operations.
 //! - Mapping: `proofs/src/hash_ring/bounded_load/mapping`
 
 use crate::runner::Family;

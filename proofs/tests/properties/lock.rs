@@ -1,9 +1,9 @@
-//! The named tests of the family `lock`, which check its full models and the library.
+//! The named tests of the family `lock`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F lock` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F lock` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # mutex
 //!
@@ -11,8 +11,9 @@
 //!   `mutex::mutants`
 //! - Model: `models/src/lock/mutex.rs`
 //! - Code: `impls/src/lock/raw_mutex.rs`, `impls/src/lock/mutex.rs`
-//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
-//! - Generator: `proofs/src/lock/mutex/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/conformance/src/threads/algorithm.rs`
+//! - Cases: 2 to 4 threads, 1 to 4 calls each. proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/lock/mutex/mapping.rs`
 //!
 //! # condvar
@@ -20,9 +21,10 @@
 //! - Tests: `condvar::explored`, `condvar::interleaved`, `condvar::sampled`, `condvar::mutants`
 //! - Model: `models/src/lock/condvar.rs`
 //! - Code: `impls/src/lock/condvar/mod.rs`, `impls/src/lock/condvar/waiter.rs`
-//! - proptest draws: 1 to 3 threads of 1 or 2 calls, and one that adds tokens and notifies; random
-//!   schedules
-//! - Generator: `proofs/src/lock/condvar/scenarios/mod.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/lock/condvar/scenarios/mod.rs`
+//! - Cases: 1 to 3 threads of 1 or 2 calls, and one that adds tokens and notifies; and others.
+//!   proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/lock/condvar/mapping.rs`
 //!
 //! # rw-lock
@@ -31,8 +33,10 @@
 //!   `rw_lock::mutants`
 //! - Model: `models/src/lock/rw_lock/mod.rs`
 //! - Code: `impls/src/lock/rw_lock.rs`
-//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
-//! - Generator: `proofs/src/lock/rw_lock/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/lock/rw_lock/scenarios.rs`
+//! - Cases: 2 to 4 threads, 1 to 4 calls each; and others. proptest draws these and shuttle's
+//!   schedule.
 //! - Mapping: `proofs/src/lock/rw_lock/mapping.rs`
 //!
 //! # ticket-lock
@@ -41,8 +45,9 @@
 //!   `ticket_lock::mutants`
 //! - Model: `models/src/lock/ticket_lock.rs`
 //! - Code: `impls/src/lock/ticket_lock.rs`
-//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
-//! - Generator: `proofs/src/lock/ticket_lock/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/conformance/src/threads/algorithm.rs`
+//! - Cases: 2 to 4 threads, 1 to 4 calls each. proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/lock/ticket_lock/mapping.rs`
 //!
 //! # semaphore
@@ -51,8 +56,10 @@
 //!   `semaphore::mutants`
 //! - Model: `models/src/lock/semaphore.rs`
 //! - Code: `impls/src/lock/semaphore.rs`
-//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
-//! - Generator: `proofs/src/lock/semaphore/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/lock/semaphore/scenarios.rs`
+//! - Cases: 2 to 4 threads, 1 to 4 calls each; and others. proptest draws these and shuttle's
+//!   schedule.
 //! - Mapping: `proofs/src/lock/semaphore/mapping.rs`
 //!
 //! # permits
@@ -60,8 +67,10 @@
 //! - Tests: `permits::explored`, `permits::interleaved`, `permits::sampled`, `permits::mutants`
 //! - Model: `models/src/lock/permits/mod.rs`
 //! - Code: `impls/src/lock/permits/raw.rs`, `impls/src/lock/permits/mod.rs`
-//! - proptest draws: 1 to 4 permits, 2 to 5 threads, 1 to 3 calls each; random schedules
-//! - Generator: `proofs/src/lock/permits/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/lock/permits/scenarios.rs`
+//! - Cases: 1 to 4 permits, 2 to 5 threads, 1 to 3 calls each; and others. proptest draws these and
+//!   shuttle's schedule.
 //! - Mapping: `proofs/src/lock/permits/mapping.rs`
 //!
 //! # wait-group
@@ -70,8 +79,9 @@
 //!   `wait_group::mutants`
 //! - Model: `models/src/lock/wait_group.rs`
 //! - Code: `impls/src/lock/wait_group.rs`
-//! - proptest draws: 2 to 4 threads, 1 to 4 calls each; random schedules
-//! - Generator: `proofs/src/lock/wait_group/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/conformance/src/threads/algorithm.rs`
+//! - Cases: 2 to 4 threads, 1 to 4 calls each. proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/lock/wait_group/mapping.rs`
 //!
 //! # actor-lock
@@ -80,8 +90,10 @@
 //!   `actor_lock::mutants`
 //! - Model: `models/src/lock/actor_lock.rs`
 //! - Code: `impls/src/lock/actor_lock.rs`
-//! - proptest draws: 2 or 3 clients and the owner, 1 to 4 calls each; random schedules
-//! - Generator: `proofs/src/lock/actor_lock/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/lock/actor_lock/scenarios.rs`
+//! - Cases: 2 or 3 clients and the owner, 1 to 4 calls each; and others. proptest draws these and
+//!   shuttle's schedule.
 //! - Mapping: `proofs/src/lock/actor_lock/mapping.rs`
 //!
 //! # lease-lock
@@ -91,9 +103,10 @@
 //!   `lease_lock::mutants`
 //! - Model: `models/src/lock/lease_lock.rs`
 //! - Code: `impls/src/lock/lease_lock`, `impls/src/store/session.rs`
-//! - proptest draws: 2 to 4 clients and a store; random schedules of events and faults
-//! - Generator: `proofs/src/lock/lease_lock/mapping.rs`,
-//!   `proofs/src/lock/lease_lock/scenarios/crowded.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/lock/lease_lock/mapping.rs`
+//! - Cases: 2 to 4 clients and a store. proptest draws the cluster and a seed, from which our
+//!   sampler draws events and faults.
 //! - Mapping: `proofs/src/lock/lease_lock/mapping.rs`
 
 mod last_attempts;

@@ -1,9 +1,9 @@
-//! The named tests of the family `paxos`, which check its full models and the library.
+//! The named tests of the family `paxos`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F paxos` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F paxos` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # consensus
 //!
@@ -23,8 +23,10 @@
 //! - Code: `impls/src/paxos/acceptor.rs`, `impls/src/paxos/ballot.rs`,
 //!   `impls/src/paxos/durable.rs`, `impls/src/paxos/learner.rs`, `impls/src/paxos/node.rs`,
 //!   `impls/src/paxos/proposer.rs`
-//! - proptest draws: 3 to 7 nodes, each with all three roles; random schedules of events and faults
-//! - Generator: `proofs/src/paxos/paxos/scenarios/mod.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/paxos/paxos/scenarios/mod.rs`
+//! - Cases: 3 to 7 nodes, each with all three roles. proptest draws the cluster and a seed, from
+//!   which our sampler draws events and faults.
 //! - Mapping: `proofs/src/paxos/paxos/mapping`
 //!
 //! # multi-paxos
@@ -34,8 +36,10 @@
 //!   `multi_paxos::recovers`, `multi_paxos::walked`, `multi_paxos::tied`, `multi_paxos::mutants`
 //! - Model: `models/src/paxos/multi_paxos/mod.rs`
 //! - Code: `impls/src/paxos/multi_paxos`
-//! - proptest draws: 2 to 5 nodes; random schedules of events and faults
-//! - Generator: `proofs/src/paxos/multi_paxos/mapping/mod.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/paxos/multi_paxos/mapping/mod.rs`
+//! - Cases: 2 to 5 nodes. proptest draws the cluster and a seed, from which our sampler draws
+//!   events and faults.
 //! - Mapping: `proofs/src/paxos/multi_paxos/mapping`
 
 mod chooses;

@@ -1,9 +1,9 @@
-//! The named tests of the family `raft`, which check its full models and the library.
+//! The named tests of the family `raft`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F raft` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F raft` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # raft
 //!
@@ -13,8 +13,10 @@
 //! - Model: `models/src/raft/mod.rs`
 //! - Code: `impls/src/raft`, `impls/src/consensus/log.rs`, `impls/src/replica/apply.rs`,
 //!   `impls/src/session.rs`
-//! - proptest draws: 3 to 7 nodes; random schedules of events and faults
-//! - Generator: `proofs/src/raft/raft/scenarios/mod.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/raft/raft/scenarios/mod.rs`
+//! - Cases: 3 to 7 nodes. proptest draws the cluster and a seed, from which our sampler draws
+//!   events and faults.
 //! - Mapping: `proofs/src/raft/raft/mapping`
 //!
 //! # raft-elections
@@ -23,8 +25,10 @@
 //!   `raft_elections::mutants`
 //! - Model: `models/src/raft_elections/mod.rs`
 //! - Code: `impls/src/raft`
-//! - proptest draws: 1 to 5 servers with mixed options
-//! - Generator: `proofs/src/raft/raft_elections/scenarios.rs`
+//! - Property: `conform` in `proofs/src/raft/raft_elections/scenarios.rs`
+//! - Generator: `random` in `proofs/src/raft/raft_elections/scenarios.rs`
+//! - Cases: 1 to 5 servers with mixed options. Our sampler draws the cluster, the events and the
+//!   faults. proptest draws nothing.
 //! - Mapping: `proofs/src/raft/raft_elections/mapping.rs`
 
 mod chunks;

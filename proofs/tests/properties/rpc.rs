@@ -1,9 +1,9 @@
-//! The named tests of the family `rpc`, which check its full models and the library.
+//! The named tests of the family `rpc`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F rpc` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F rpc` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # rpc
 //!
@@ -11,9 +11,10 @@
 //!   `rpc::mutants`
 //! - Model: `models/src/rpc/rpc.rs`
 //! - Code: `impls/src/rpc`
-//! - proptest draws: 1 to 3 clients and a server, with each call semantics; random schedules of
-//!   events and faults
-//! - Generator: `proofs/src/rpc/rpc/mapping.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/rpc/rpc/mapping.rs`
+//! - Cases: 1 to 3 clients and a server, with each call semantics. proptest draws the cluster and a
+//!   seed, from which our sampler draws events and faults.
 //! - Mapping: `proofs/src/rpc/rpc/mapping.rs`
 //!
 //! # alternating-bit

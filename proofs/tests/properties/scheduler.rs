@@ -1,9 +1,9 @@
-//! The named tests of the family `scheduler`, which check its full models and the library.
+//! The named tests of the family `scheduler`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F scheduler` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F scheduler` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # task-queue
 //!
@@ -11,9 +11,10 @@
 //!   `task_queue::mutants`
 //! - Model: `models/src/scheduler/task_queue.rs`
 //! - Code: `impls/src/scheduler/task_queue/mod.rs`
-//! - proptest draws: 1 or 2 executors, 1 or 2 clients with 1 to 3 tasks each, panics, a shutdown at
-//!   any time; random schedules
-//! - Generator: `proofs/src/scheduler/task_queue/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/scheduler/task_queue/scenarios.rs`
+//! - Cases: 1 or 2 executors, 1 or 2 clients with 1 to 3 tasks each, panics, a shutdown at any
+//!   time; and others. proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/scheduler/task_queue/mapping.rs`
 //!
 //! # work-stealing
@@ -22,8 +23,10 @@
 //!   `work_stealing::mutants`
 //! - Model: `models/src/scheduler/work_stealing.rs`
 //! - Code: `impls/src/scheduler/deque/mod.rs`
-//! - proptest draws: an owner and 1 or 2 thieves, 1 to 4 calls each; random schedules
-//! - Generator: `proofs/src/scheduler/work_stealing/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/scheduler/work_stealing/scenarios.rs`
+//! - Cases: an owner and 1 or 2 thieves, 1 to 4 calls each. proptest draws these and shuttle's
+//!   schedule.
 //! - Mapping: `proofs/src/scheduler/work_stealing/mapping.rs`
 //!
 //! # sleep-protocol
@@ -32,8 +35,9 @@
 //!   `sleep_protocol::mutants`
 //! - Model: `models/src/scheduler/sleep_protocol.rs`
 //! - Code: `impls/src/scheduler/executor/sleep.rs`
-//! - proptest draws: 1 to 3 tasks, 1 or 2 workers; random schedules
-//! - Generator: `proofs/src/scheduler/sleep_protocol/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/scheduler/sleep_protocol/scenarios.rs`
+//! - Cases: 1 to 3 tasks, 1 or 2 workers. proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/scheduler/sleep_protocol/mapping.rs`
 //!
 //! # executor
@@ -41,9 +45,10 @@
 //! - Tests: `executor::explored`, `executor::sampled`, `executor::mutants`
 //! - Model: `models/src/scheduler/executor.rs`
 //! - Code: `impls/src/scheduler/executor/mod.rs`
-//! - proptest draws: 1 or 2 workers, graphs of 1 to 4 tasks, panics, a shutdown that the model
-//!   takes only after the last call; random schedules
-//! - Generator: `proofs/src/scheduler/executor/scenarios.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/scheduler/executor/scenarios.rs`
+//! - Cases: 1 or 2 workers, graphs of 1 to 4 tasks, panics, a shutdown that the model takes only
+//!   after the last call; and others. proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/scheduler/executor/mapping.rs`
 //!
 //! # fork-join
@@ -53,12 +58,11 @@
 //! - Model: `models/src/scheduler/fork_join.rs`
 //! - Code: `impls/src/scheduler/executor/worker/join.rs`, `impls/src/scheduler/executor/scope.rs`,
 //!   `impls/src/scheduler/executor/latch.rs`
-//! - proptest draws: 0 to 3 workers, 1 or 2 clients, joins, scopes and handles three deep or 140
-//!   wide, chains, panics, a shutdown after the first client's calls or from a task; random
-//!   schedules
-//! - Generator: `proofs/src/scheduler/fork_join/scenarios/mod.rs`,
-//!   `proofs/src/scheduler/fork_join/scenarios/program.rs`,
-//!   `proofs/src/scheduler/fork_join/scenarios/real.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/scheduler/fork_join/scenarios/mod.rs`
+//! - Cases: 0 to 3 workers, 1 or 2 clients, joins, scopes and handles three deep or 140 wide,
+//!   chains, panics, a shutdown after the first client's calls or from a task; and others. proptest
+//!   draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/scheduler/fork_join/mapping.rs`
 //!
 //! # timing-wheel
@@ -66,9 +70,10 @@
 //! - Tests: `timing_wheel::explored`, `timing_wheel::sampled`, `timing_wheel::mutants`
 //! - Model: `models/src/scheduler/timing_wheel.rs`
 //! - Code: `impls/src/scheduler/timers/wheel.rs`
-//! - proptest draws: all 11 levels, ticks up to 2^64 - 1, up to 60 operations
-//! - Generator: `proofs/src/scheduler/timing_wheel/mapping.rs`,
-//!   `proofs/src/scheduler/timing_wheel/scenarios.rs`
+//! - Property: `sample` in `proofs/conformance/src/sequences/run.rs`
+//! - Generator: `operations` in `proofs/src/scheduler/timing_wheel/scenarios.rs`
+//! - Cases: all 11 levels, ticks up to 2^64 - 1, up to 60 operations. proptest draws the bounds and
+//!   the operations.
 //! - Mapping: `proofs/src/scheduler/timing_wheel/mapping.rs`
 //!
 //! # timers
@@ -76,9 +81,10 @@
 //! - Tests: `timers::explored`, `timers::interleaved`, `timers::sampled`, `timers::mutants`
 //! - Model: `models/src/scheduler/timers.rs`
 //! - Code: `impls/src/scheduler/timers/mod.rs`
-//! - proptest draws: 0 to 2 workers, 1 to 3 timers, cancels, also by destructors, panics and a
-//!   shutdown, in 4 ticks; random schedules
-//! - Generator: `proofs/src/scheduler/timers/scenarios/mod.rs`
+//! - Property: `sampled` in `proofs/conformance/src/threads/sample.rs`
+//! - Generator: `sampled` in `proofs/src/scheduler/timers/scenarios/mod.rs`
+//! - Cases: 0 to 2 workers, 1 to 3 timers, cancels, also by destructors, panics and a shutdown, in
+//!   4 ticks. proptest draws these and shuttle's schedule.
 //! - Mapping: `proofs/src/scheduler/timers/mapping.rs`
 //!
 //! # lease-queue
@@ -88,8 +94,10 @@
 //!   `lease_queue::tied`, `lease_queue::mutants`
 //! - Model: `models/src/scheduler/lease_queue.rs`
 //! - Code: `impls/src/scheduler/lease_queue`
-//! - proptest draws: 2 or 3 clients and a store; random schedules of events and faults
-//! - Generator: `proofs/src/scheduler/lease_queue/mapping.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/scheduler/lease_queue/mapping.rs`
+//! - Cases: 2 or 3 clients and a store. proptest draws the cluster and a seed, from which our
+//!   sampler draws events and faults.
 //! - Mapping: `proofs/src/scheduler/lease_queue/mapping.rs`
 //!
 //! # resource-allocator

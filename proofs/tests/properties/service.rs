@@ -1,9 +1,9 @@
-//! The named tests of the family `service`, which check its full models and the library.
+//! The named tests of the family `service`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F service` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F service` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # reconfiguration
 //!
@@ -11,9 +11,10 @@
 //!   `reconfiguration::retires_ids`, `reconfiguration::tied`, `reconfiguration::mutants`
 //! - Model: `models/src/service/reconfiguration/mod.rs`
 //! - Code: `impls/src/service`
-//! - proptest draws: 2 to 5 members with Raft, Zab or Multi-Paxos; random schedules of events and
-//!   faults
-//! - Generator: `proofs/src/service/sampled/bounds.rs`, `proofs/src/service/sampled/lockstep.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `any` in `proofs/src/service/sampled/bounds.rs`
+//! - Cases: 2 to 5 members with Raft, Zab or Multi-Paxos. proptest draws the cluster and a seed,
+//!   from which our sampler draws events and faults.
 //! - Mapping: `proofs/src/service/reconfiguration/mapping.rs`
 //!
 //! # read-index
@@ -22,9 +23,10 @@
 //!   `read_index::mutants`
 //! - Model: `models/src/service/read_index/mod.rs`
 //! - Code: `impls/src/service/member/reads.rs`
-//! - proptest draws: 2 to 5 members with Raft, Zab or Multi-Paxos; random schedules of events and
-//!   faults
-//! - Generator: `proofs/src/service/sampled/bounds.rs`, `proofs/src/service/sampled/lockstep.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `any` in `proofs/src/service/sampled/bounds.rs`
+//! - Cases: 2 to 5 members with Raft, Zab or Multi-Paxos. proptest draws the cluster and a seed,
+//!   from which our sampler draws events and faults.
 //! - Mapping: `proofs/src/service/read_index/mapping.rs`
 //!
 //! # journal
@@ -32,8 +34,10 @@
 //! - Tests: `journal::explored`, `journal::sampled`, `journal::mutants`
 //! - Model: `models/src/service/journal/mod.rs`
 //! - Code: `impls/src/service/member/checkpoints.rs`, `impls/src/service/member/recovery.rs`
-//! - proptest draws: one member of Raft, with leaders, two donors and crashes
-//! - Generator: `proofs/src/service/journal/scenarios/mod.rs`
+//! - Property: `sample` in `proofs/conformance/src/sequences/run.rs`
+//! - Generator: `operations` in `proofs/src/service/journal/scenarios/mod.rs`
+//! - Cases: one member of Raft, with leaders, two donors and crashes. proptest draws the bounds and
+//!   the operations.
 //! - Mapping: `proofs/src/service/journal/mapping.rs`
 //!
 //! # The whole family

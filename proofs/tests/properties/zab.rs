@@ -1,9 +1,9 @@
-//! The named tests of the family `zab`, which check its full models and the library.
+//! The named tests of the family `zab`, at full size. This head is generated.
 //!
-//! `cargo test -p bisim-family -F zab` runs them. Each test `sampled` is a
-//! property test, which compares the code with its model after each step.
-//! `docs/property-tests.md` describes the other kinds, and the long tests. This head
-//! is generated from the catalogue.
+//! `cargo test -p bisim-family -F zab` runs them. `docs/property-tests.md` has more.
+//! Each test `sampled` calls the function under "Property", which draws the cases,
+//! runs the code and compares each step with the model. A target's `mod.rs` may add
+//! further checks to that test. Those need not use proptest or the model.
 //!
 //! # zab
 //!
@@ -11,8 +11,10 @@
 //!   `zab::one_step`, `zab::recovers`, `zab::walked`, `zab::tied`, `zab::mutants`
 //! - Model: `models/src/zab/mod.rs`
 //! - Code: `impls/src/zab`
-//! - proptest draws: 2 to 5 nodes; random schedules of events and faults
-//! - Generator: `proofs/src/zab/zab/mapping/mod.rs`
+//! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
+//! - Generator: `scopes` in `proofs/src/zab/zab/mapping/mod.rs`
+//! - Cases: 2 to 5 nodes. proptest draws the cluster and a seed, from which our sampler draws
+//!   events and faults.
 //! - Mapping: `proofs/src/zab/zab/mapping`
 
 use crate::runner::Family;

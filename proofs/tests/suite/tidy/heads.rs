@@ -6,11 +6,82 @@ use serde_json::Value;
 
 use super::book::LIST;
 use super::tables::is_fresh;
-use super::{files, root, text};
+use super::{root, text};
 
 const MAX_COLUMNS: usize = 100;
-/// The modules of a target that neither draw nor map the cases of its test `sampled`.
-const OTHER_CHECKS: [&str; 4] = ["/bugs", "/one_step", "/recovery", "/theorem"];
+
+/// A function that draws cases, runs the code and compares it with the model.
+struct Property {
+    function: &'static str,
+    file: &'static str,
+    /// A sentence that follows the description of the cases, and names their source.
+    draws: &'static str,
+}
+
+const THREADS: Property = Property {
+    function: "sampled",
+    file: "proofs/conformance/src/threads/sample.rs",
+    draws: "proptest draws these and shuttle's schedule.",
+};
+const CLUSTER: Property = Property {
+    function: "sample_for",
+    file: "proofs/conformance/src/sampling/run.rs",
+    draws: "proptest draws the cluster and a seed, from which our sampler draws events and faults.",
+};
+const SEQUENCE: Property = Property {
+    function: "sample",
+    file: "proofs/conformance/src/sequences/run.rs",
+    draws: "proptest draws the bounds and the operations.",
+};
+const ELECTIONS: Property = Property {
+    function: "conform",
+    file: "proofs/src/raft/raft_elections/scenarios.rs",
+    draws: "Our sampler draws the cluster, the events and the faults. proptest draws nothing.",
+};
+
+/// Each target with code, the property of its first sampled system, and the function and the file
+/// of that system's generator.
+const SAMPLED_TARGETS: &[(&str, Property, &str, &str)] = &[
+    ("counter", THREADS, "sampled", "proofs/src/counter/counter/mapping.rs"),
+    ("shared-counter", THREADS, "sampled", "proofs/src/counter/shared_counter/scenarios/mod.rs"),
+    ("striped-counter", THREADS, "sampled", "proofs/src/counter/striped_counter/scenarios.rs"),
+    ("g-counter", CLUSTER, "scopes", "proofs/src/counter/gossip.rs"),
+    ("pn-counter", CLUSTER, "scopes", "proofs/src/counter/gossip.rs"),
+    ("escrow-counter", CLUSTER, "scopes", "proofs/src/counter/gossip.rs"),
+    ("replicated-counter", CLUSTER, "scopes", "proofs/src/counter/replicated_counter/mapping.rs"),
+    ("mutex", THREADS, "sampled", "proofs/conformance/src/threads/algorithm.rs"),
+    ("condvar", THREADS, "sampled", "proofs/src/lock/condvar/scenarios/mod.rs"),
+    ("rw-lock", THREADS, "sampled", "proofs/src/lock/rw_lock/scenarios.rs"),
+    ("ticket-lock", THREADS, "sampled", "proofs/conformance/src/threads/algorithm.rs"),
+    ("semaphore", THREADS, "sampled", "proofs/src/lock/semaphore/scenarios.rs"),
+    ("permits", THREADS, "sampled", "proofs/src/lock/permits/scenarios.rs"),
+    ("wait-group", THREADS, "sampled", "proofs/conformance/src/threads/algorithm.rs"),
+    ("actor-lock", THREADS, "sampled", "proofs/src/lock/actor_lock/scenarios.rs"),
+    ("lease-lock", CLUSTER, "scopes", "proofs/src/lock/lease_lock/mapping.rs"),
+    ("channel", THREADS, "sampled", "proofs/src/channel/channel/scenarios/mod.rs"),
+    ("rendezvous", THREADS, "sampled", "proofs/src/channel/channel/scenarios/mod.rs"),
+    ("select", THREADS, "sampled", "proofs/src/channel/select/scenarios/mod.rs"),
+    ("blocking-queue", THREADS, "sampled", "proofs/src/channel/blocking_queue/scenarios.rs"),
+    ("task-queue", THREADS, "sampled", "proofs/src/scheduler/task_queue/scenarios.rs"),
+    ("work-stealing", THREADS, "sampled", "proofs/src/scheduler/work_stealing/scenarios.rs"),
+    ("sleep-protocol", THREADS, "sampled", "proofs/src/scheduler/sleep_protocol/scenarios.rs"),
+    ("executor", THREADS, "sampled", "proofs/src/scheduler/executor/scenarios.rs"),
+    ("fork-join", THREADS, "sampled", "proofs/src/scheduler/fork_join/scenarios/mod.rs"),
+    ("timing-wheel", SEQUENCE, "operations", "proofs/src/scheduler/timing_wheel/scenarios.rs"),
+    ("timers", THREADS, "sampled", "proofs/src/scheduler/timers/scenarios/mod.rs"),
+    ("lease-queue", CLUSTER, "scopes", "proofs/src/scheduler/lease_queue/mapping.rs"),
+    ("rpc", CLUSTER, "scopes", "proofs/src/rpc/rpc/mapping.rs"),
+    ("paxos", CLUSTER, "scopes", "proofs/src/paxos/paxos/scenarios/mod.rs"),
+    ("multi-paxos", CLUSTER, "scopes", "proofs/src/paxos/multi_paxos/mapping/mod.rs"),
+    ("raft", CLUSTER, "scopes", "proofs/src/raft/raft/scenarios/mod.rs"),
+    ("raft-elections", ELECTIONS, "random", "proofs/src/raft/raft_elections/scenarios.rs"),
+    ("zab", CLUSTER, "scopes", "proofs/src/zab/zab/mapping/mod.rs"),
+    ("reconfiguration", CLUSTER, "any", "proofs/src/service/sampled/bounds.rs"),
+    ("read-index", CLUSTER, "any", "proofs/src/service/sampled/bounds.rs"),
+    ("journal", SEQUENCE, "operations", "proofs/src/service/journal/scenarios/mod.rs"),
+    ("hash-ring", SEQUENCE, "sampled_operations", "proofs/src/hash_ring/hash_ring/scenarios.rs"),
+    ("bounded-load", SEQUENCE, "operations", "proofs/src/hash_ring/bounded_load/scenarios.rs"),
+];
 
 /// Returns an item of a list in a module's documentation, on as many lines as it needs.
 fn item(label: &str, text: &str) -> String {
@@ -31,16 +102,15 @@ fn quoted<T: AsRef<str>>(names: impl IntoIterator<Item = T>) -> String {
 }
 
 /// Returns the description that the target's first sampled system gives of its cases.
-fn drawn(target: &Target) -> Option<String> {
+fn cases(target: &Target) -> Option<String> {
     let system = target.systems.iter().find(|it| it.evidence().contains(&Evidence::Sampled))?;
     let options = ConformOptions { cases: 1, quick: true, ..ConformOptions::default() };
-    let scope = system.conform_by(Evidence::Sampled, &options).remove(0).scope;
-    // The seed and the length of a schedule depend on the options.
-    let scope = scope.trim_start_matches("shuttle: ").split(", seed ").next()?;
-    Some(match scope.split_once(", schedules of up to ") {
-        Some((nodes, _)) => format!("{nodes}; random schedules of events and faults"),
-        None => scope.to_owned(),
-    })
+    let reports = system.conform_by(Evidence::Sampled, &options);
+    let mut scope = reports[0].scope.trim_start_matches("shuttle: ");
+    for ending in ["; random schedules", ", schedules of up to ", ", seed "] {
+        scope = scope.split(ending).next()?;
+    }
+    Some(if reports.len() > 1 { format!("{scope}; and others") } else { scope.to_owned() })
 }
 
 /// Returns the files of the target's code. If its entry names only a page, its rules name them.
@@ -56,53 +126,45 @@ fn code(target: &Target) -> String {
     quoted(listed.iter().filter_map(toml::Value::as_str))
 }
 
-/// Returns the file or the folder of a module, given its path without an extension.
-fn module(path: &str) -> Option<String> {
-    [format!("{path}.rs"), path.to_owned()].into_iter().find(|it| root().join(it).exists())
+/// Returns the file or the folder of the target's mapping, which some targets share.
+fn mapping(target: &Target) -> String {
+    let module = match target.name() {
+        "g-counter" | "pn-counter" | "escrow-counter" => "proofs/src/counter/gossip".to_owned(),
+        "rendezvous" => "proofs/src/channel/channel/mapping".to_owned(),
+        _ => format!("{}/mapping", target.proofs()),
+    };
+    let paths = [format!("{module}.rs"), module.clone()];
+    let path = paths.into_iter().find(|it| root().join(it).exists());
+    path.unwrap_or_else(|| panic!("write {module}.rs, or correct `mapping` in {}", file!()))
 }
 
-/// Returns those files of some modules that serve the test `sampled`, and contain one of `words`.
-fn files_with(modules: &[String], words: &[&str]) -> Option<Vec<String>> {
-    let of =
-        |path: &String| if path.ends_with(".rs") { vec![path.clone()] } else { files(path, ".rs") };
-    let mut found = Vec::from_iter(modules.iter().flat_map(of));
-    found.retain(|path| !OTHER_CHECKS.iter().any(|other| path.contains(other)));
-    found.retain(|path| words.iter().any(|word| text(path).contains(word)));
-    (!found.is_empty()).then_some(found)
-}
-
-/// Returns the files of the target's generator and of its mapping. A target that lacks one shares
-/// it with a module of its family, which its entry imports.
-fn generator_and_mapping(target: &Target) -> [Vec<String>; 2] {
-    let (family, folder) = (target.folder, target.proofs());
-    let (entry, absolute) = (text(&format!("{folder}/mod.rs")), format!("use crate::{family}::"));
-    let imports = entry.lines().filter_map(|line| {
-        line.strip_prefix("use super::").or_else(|| line.strip_prefix(&absolute))
-    });
-    let names = imports.flat_map(|it| it.split(|it: char| !it.is_alphanumeric() && it != '_'));
-    let names = names.filter(|name| !name.is_empty());
-    let shared =
-        Vec::from_iter(names.filter_map(|it| module(&format!("proofs/src/{family}/{it}"))));
-
-    let own = |name| module(&format!("{folder}/{name}")).map(|path| vec![path]);
-    let draws = ["proptest::", "Samples"];
-    let generator = files_with(std::slice::from_ref(&folder), &draws)
-        .or_else(|| files_with(&shared, &draws))
-        .or_else(|| own("scenarios"));
-    let mapping = own("mapping").or_else(|| files_with(&shared, &["Mapping<", "Mapping for"]));
-    [generator, mapping].map(|paths| paths.unwrap_or_else(|| vec![format!("{folder}/mod.rs")]))
+/// Returns the name of a function with its file. Panics if the file lacks that function.
+fn located(function: &str, file: &str) -> String {
+    let source = text(file);
+    let is_defined = ['(', '<'].iter().any(|next| source.contains(&format!("fn {function}{next}")));
+    assert!(is_defined, "{file} has no function `{function}`: correct the name in {}", file!());
+    format!("`{function}` in `{file}`")
 }
 
 fn section(target: &Target, tests: &[&str]) -> String {
     let mut text = format!("//!\n//! # {}\n//!\n{}", target.name(), item("Tests", &quoted(tests)));
     let models = target.files.iter().filter(|path| path.starts_with("models/"));
     text += &item("Model", &quoted(models));
-    if let Some(drawn) = drawn(target) {
-        let [generator, mapping] = generator_and_mapping(target);
+    if let Some(cases) = cases(target) {
+        let name = target.name();
+        let row = SAMPLED_TARGETS.iter().find(|(listed, ..)| *listed == name);
+        let Some((_, property, generator, file)) = row else {
+            panic!(
+                "add a row for \"{name}\" to `SAMPLED_TARGETS` in {}, with its property (such as \
+                 `THREADS`), the function that generates its cases, and that function's file",
+                file!()
+            );
+        };
         text += &item("Code", &code(target));
-        text += &item("proptest draws", &drawn);
-        text += &item("Generator", &quoted(generator));
-        text += &item("Mapping", &quoted(mapping));
+        text += &item("Property", &located(property.function, property.file));
+        text += &item("Generator", &located(generator, file));
+        text += &item("Cases", &format!("{cases}. {}", property.draws));
+        text += &item("Mapping", &quoted([mapping(target)]));
     }
     text
 }
@@ -110,13 +172,16 @@ fn section(target: &Target, tests: &[&str]) -> String {
 fn head(family: &[Target], list: &Value) -> String {
     let name = family[0].folder;
     let mut head = format!(
-        "//! The named tests of the family `{name}`, which check its full models and the library.\n\
+        "//! The named tests of the family `{name}`, at full size. This head is generated.\n\
          //!\n\
-         //! `cargo test -p bisim-family -F {name}` runs them. Each test `sampled` is a\n\
-         //! property test, which compares the code with its model after each step.\n\
-         //! `docs/property-tests.md` describes the other kinds, and the long tests. This head\n\
-         //! is generated from the catalogue.\n"
+         //! `cargo test -p bisim-family -F {name}` runs them. `docs/property-tests.md` has more.\n"
     );
+    if family.iter().any(|target| target.evidence().contains(&Evidence::Sampled)) {
+        head += "\
+            //! Each test `sampled` calls the function under \"Property\", which draws the cases,\n\
+            //! runs the code and compares each step with the model. A target's `mod.rs` may add\n\
+            //! further checks to that test. Those need not use proptest or the model.\n";
+    }
     let mut others = Vec::new();
     for target in family {
         let mut entries = list["targets"].as_array().into_iter().flatten();
