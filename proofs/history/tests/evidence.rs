@@ -154,7 +154,8 @@ fn lost_and_invented_elements_are_counted() {
     }
 
     // An unfinished dequeue may have taken an element, unless it began after the drain.
-    let (dequeue, lost) = ("1\t:invoke\t:dequeue\n", table(&(each("enqueue", 3) + "drain > []")));
+    let dequeue = "1\t:invoke\t:dequeue\tnil\n";
+    let lost = table(&(each("enqueue", 3) + "drain > []"));
     assert!(report(&format!("{dequeue}{lost}")).ends_with(", nor 1 other"));
     assert!(report(&format!("{lost}{dequeue}")).ends_with(", nor 2 others"));
 }
