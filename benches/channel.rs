@@ -240,5 +240,5 @@ fn main() {
         );
     let tokio = common_loads::<tokio::sync::mpsc::Receiver<_>>("tokio");
     let kanal = cases::<kanal::Receiver<_>>("kanal").load(MANY, four_to_four::<kanal::Receiver<_>>);
-    compare("channel", &[ours, cases::<mpsc::Receiver<_>>("std"), crossbeam, tokio, kanal]);
+    compare(&[("channel", &[ours, cases::<mpsc::Receiver<_>>("std"), crossbeam, tokio, kanal])]);
 }

@@ -121,5 +121,5 @@ fn main() {
         cases::<std::sync::Condvar>("std"),
         cases::<parking_lot::Condvar>("parking_lot"),
     ];
-    compare("Condvar", &subjects);
+    compare(&[("Condvar", &subjects)]);
 }

@@ -65,5 +65,5 @@ fn main() {
             bencher.iter(|| handle.add(1))
         }),
     ];
-    compare("counters", &subjects);
+    compare(&[("counters", &subjects)]);
 }

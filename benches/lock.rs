@@ -203,14 +203,12 @@ fn main() {
         exclusive::<parking_lot::FairMutex<()>>("FairMutex"),
         exclusive::<OnePermit>("one permit"),
     ];
-    compare("Mutex", &mutexes);
 
     let rw_locks = [
         shared::<RwLock<()>>("bisim"),
         shared::<std::sync::RwLock<()>>("std"),
         shared::<parking_lot::RwLock<()>>("parking_lot"),
     ];
-    compare("RwLock", &rw_locks);
 
     let semaphores = [
         shared::<Permits>("bisim").overhead(REFUSED, |bencher| {
@@ -221,5 +219,5 @@ fn main() {
             refused::<tokio::sync::Semaphore>(bencher, |it| it.try_acquire().is_ok())
         }),
     ];
-    compare("Permits", &semaphores);
+    compare(&[("Mutex", &mutexes), ("RwLock", &rw_locks), ("Permits", &semaphores)]);
 }

@@ -183,7 +183,6 @@ fn main() {
         forking::<rayon::ThreadPool>("rayon"),
         cases::<Runtime>("tokio"),
     ];
-    compare("Executor", &pools);
 
     let ours = Subject::new("bisim").overhead(PUSH_AND_TAKE, |bencher| {
         let deque = Deque::<Option<&'static u64>>::new(256);
@@ -199,5 +198,5 @@ fn main() {
             deque.pop()
         })
     });
-    compare("Deque", &[ours, crossbeam]);
+    compare(&[("Executor", &pools), ("Deque", &[ours, crossbeam])]);
 }

@@ -71,14 +71,21 @@ impl Subject {
     }
 }
 
-/// Measures the selected cases of the first subject, together with the cases of the same name of
-/// the other subjects.
-pub fn compare(title: &str, subjects: &[Subject]) {
+/// Runs a benchmark, whose tables each have a title and subjects. Measures the selected cases of a
+/// table's first subject, together with the cases of the same name of its other subjects.
+pub fn compare(tables: &[(&str, &[Subject])]) {
     machine::be_busy_if_asked();
-    let Some(ours) = subjects.first() else { return };
-    if env::args().any(|word| word == "--loads") {
-        return compare_loads(title, ours, subjects);
+    if !env::args().any(|word| word == "--loads") {
+        return tables.iter().for_each(|(title, subjects)| compare_overheads(title, subjects));
     }
+    let rows: usize = tables.iter().map(|(title, subjects)| compare_loads(title, subjects)).sum();
+    if rows == 0 {
+        eprintln!("no load is selected: a row must contain every word after --loads");
+    }
+}
+
+fn compare_overheads(title: &str, subjects: &[Subject]) {
+    let Some(ours) = subjects.first() else { return };
     let mut criterion = crate::few_samples().configure_from_args();
     for (name, _) in &ours.overheads {
         let mut group = criterion.benchmark_group(format!("{title}/{name}"));
@@ -90,8 +97,9 @@ pub fn compare(title: &str, subjects: &[Subject]) {
     }
 }
 
-/// Prints the table of the selected loads.
-fn compare_loads(title: &str, ours: &Subject, subjects: &[Subject]) {
+/// Prints the table of the selected loads, and returns the number of its rows.
+fn compare_loads(title: &str, subjects: &[Subject]) -> usize {
+    let Some(ours) = subjects.first() else { return 0 };
     let is_known = |word: &str| ["--bench", "--loads", "--quick"].contains(&word);
     if let Some(flag) = env::args().skip(1).find(|word| word.starts_with('-') && !is_known(word)) {
         eprintln!("error: --loads has no {flag}: write --quick, or words that select rows");
@@ -111,7 +119,7 @@ fn compare_loads(title: &str, ours: &Subject, subjects: &[Subject]) {
         "99th percentile, µs",
         "99.9th percentile, µs",
     ];
-    let rows = loads.map(|(name, machine)| {
+    let rows = loads.clone().map(|(name, machine)| {
         let cases = subjects.iter().map(|subject| find(&subject.loads, name));
         let rounds = machine.run(|| take_turns(cases.collect()));
         let cells = [
@@ -125,6 +133,7 @@ fn compare_loads(title: &str, ours: &Subject, subjects: &[Subject]) {
         format!("{name} | {} | {}", machine.name(), cells.join(" | "))
     });
     print_table(&heading, &columns, rows);
+    loads.count()
 }
 
 /// Returns whether each argument that is no flag occurs in one of a row's `labels`, in any case.
