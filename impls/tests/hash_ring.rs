@@ -308,6 +308,7 @@ fn requests_follow_weights_and_stay_where_they_are() {
     assert_eq!((requests.load("three"), requests.in_flight()), (30, 40));
     assert_eq!(requests.acquire("key"), Some("one"));
     assert!(requests.release("three") && !requests.release("nobody"));
+    assert_eq!((requests.load("nobody"), requests.capacity("nobody")), (0, 0));
     requests.set_ring(HashRing::default());
     assert_eq!((requests.acquire("key"), requests.in_flight()), (None, 40));
 }
@@ -331,6 +332,7 @@ fn keys_have_their_choice_in_the_order_of_their_places() {
         assert_eq!(placed.node(key), Some(node), "{key}");
     }
     assert_eq!(placed.capacity("node 3"), 79, "ceil(1.1 * 500 / 7)");
+    assert_eq!((placed.load("nobody"), placed.capacity("nobody")), (0, 0));
     assert!(loads.values().any(|load| *load == 79), "somebody is full");
 }
 

@@ -4,6 +4,7 @@ use alloc::string::ToString;
 use alloc::vec;
 use alloc::vec::Vec;
 
+use super::search::{Next, Search, Worker};
 use super::{Client, Queue, Reply, Request, Status, Task, Timer, Token};
 use crate::protocol::Event;
 use crate::store::testing::{Net, STORE, arrives, effects_of};
@@ -119,6 +120,28 @@ fn a_task_that_ends_every_worker_is_buried() {
     assert_eq!(work(&mut net, 3), []);
     let reason = "the last attempt ended without a result";
     assert_eq!(submit(&mut net, "a"), [dead(reason)]);
+}
+
+#[test]
+fn a_task_that_is_too_large_to_be_dead_lettered_blocks_no_other() {
+    let mut net = net(3);
+    submit(&mut net, "a");
+    for client in [1, 2] {
+        work(&mut net, client);
+        lease_ends(&mut net, client);
+    }
+    submit(&mut net, "b");
+
+    let (mut store, mut search) = (net.store.store().clone(), Search::default());
+    let worker = Worker { queue: &queue(), lease: LeaseId(1), beaten: false };
+    let mut next = Next::Ask(search.begin(worker.queue));
+    for step in ["list", "read a", "dead-letter a", "list", "read b"] {
+        let Next::Ask(txn) = next else { panic!("the search ends before it can {step}") };
+        let is_refused = step == "dead-letter a";
+        let response = (!is_refused).then(|| store.execute(&txn.into(), &mut Vec::new()).unwrap());
+        next = search.answer(worker, response.as_ref().map(|response| &response.answer));
+    }
+    assert!(matches!(next, Next::Claim(_, id, _) if *id == *b"b"));
 }
 
 #[test]
