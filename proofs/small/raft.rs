@@ -281,9 +281,11 @@ fn check_output(
         let due = Message { from: new.id, to: message.to, term: me.term, body };
         expect("a message", message, &due)?;
     }
-    // If such a response caused a request, one duplicate would double all later requests.
-    if matches!(input, Input::Receive(Message { body: Body::Appended { .. }, .. })) && new == old {
-        expect("the messages after a response that changes nothing", &output.messages[..], &[])?;
+    // Otherwise one duplicate would double all later requests.
+    if let Input::Receive(Message { body: Body::Appended { match_index: Some(_) }, .. }) = input
+        && new == old
+    {
+        expect("the messages after a repeated acknowledgement", &output.messages[..], &[])?;
     }
     Ok(())
 }

@@ -157,6 +157,10 @@ impl Transition<'_> {
         (message.term == self.new.durable.term).then_some((message.from, &message.body))
     }
 
+    fn is_from_leader(&self) -> bool {
+        matches!(self.received(), Some((_, Body::AppendEntries { .. })))
+    }
+
     fn keeps_term(&self) -> bool {
         self.new.durable.term == self.old.durable.term
     }
@@ -371,12 +375,12 @@ impl Transition<'_> {
                 require(follows, "a candidate concedes to the leader of its term (3.4)")?;
             }
             // Otherwise one duplicate would double all later requests.
-            Body::Appended { .. } => {
+            Body::Appended { match_index: Some(_) } => {
                 let indices = |node| follower(node, from).map(|it| (it.next_index, it.match_index));
                 let is_right = indices(new) != indices(old) || output.messages.is_empty();
-                require(is_right, "a response that changes nothing causes no request (3.5)")?;
+                require(is_right, "a repeated acknowledgement causes no request (3.5)")?;
             }
-            Body::Vote { .. } => {}
+            Body::Vote { .. } | Body::Appended { .. } => {}
         }
         if term < old_term {
             return require(new == old, "a message of an earlier term changes nothing (3.3)");
@@ -387,16 +391,25 @@ impl Transition<'_> {
 
     fn check_role(&self) -> Checked {
         let Self { old, input, new, .. } = *self;
-        if self.keeps_term() && old.durable.voted_for.is_some() {
-            let keeps_vote = new.durable.voted_for == old.durable.voted_for;
-            require(keeps_vote, "a server votes for one candidate in a term (3.4)")?;
-        }
+        let earlier = old.durable.voted_for.filter(|_| self.keeps_term());
+        let vote = match self.received() {
+            Some((leader, Body::AppendEntries { .. })) => Some(leader),
+            Some((candidate, _)) if self.grants_vote() => earlier.or(Some(candidate)),
+            _ if matches!(input, Input::Timeout) && !self.keeps_term() => Some(new.id),
+            _ => earlier,
+        };
+        let is_right = [earlier, vote].contains(&new.durable.voted_for);
+        require(is_right, "a server records one vote in a term, and only a granted one (3.4)")?;
+
         if self.keeps_term() && leads(old) && !matches!(input, Input::Timeout | Input::Restart) {
             let is_right = leads(new) != is_outside(new);
             return require(is_right, "a leader stays until its removal commits (4.2.2)");
         }
+
         let mut votes = BTreeSet::from([new.id]);
         if let (Role::Candidate { votes: earlier }, true) = (&old.role, self.keeps_term()) {
+            let may_concede = self.is_from_leader() || matches!(input, Input::Restart);
+            require(may_concede || new.role != Role::Follower, "a candidate persists (3.4)")?;
             votes.extend(earlier);
         }
         if let Some((from, Body::Vote { granted: true })) = self.received() {
@@ -413,9 +426,8 @@ impl Transition<'_> {
 
     fn check_timers(&self) -> Checked {
         let Self { old, input, new, output, .. } = *self;
-        let is_from_leader = matches!(self.received(), Some((_, Body::AppendEntries { .. })));
         let is_timeout = matches!(input, Input::Timeout);
-        if is_from_leader || self.grants_vote() || is_timeout && !is_outside(new) {
+        if self.is_from_leader() || self.grants_vote() || is_timeout && !is_outside(new) {
             require(output.reset_timer, "this step restarts the election timer (3.4)")?;
         } else if !is_timeout && mem::discriminant(&new.role) == mem::discriminant(&old.role) {
             require(!output.reset_timer, "this step lets the election timer run on (3.4)")?;
@@ -424,7 +436,7 @@ impl Transition<'_> {
         let is_right = match input {
             Input::MissLeader => !new.hears_leader,
             Input::Restart => true,
-            _ if is_from_leader => new.hears_leader,
+            _ if self.is_from_leader() => new.hears_leader,
             _ => new.hears_leader == old.hears_leader || may_forget && !new.hears_leader,
         };
         require(is_right, "a server hears a leader from its request until `miss_leader` (4.2.3)")
@@ -434,8 +446,9 @@ impl Transition<'_> {
         let Role::Leader { followers } = &self.new.role else { return Ok(()) };
         let starts_period = leads(self.old) && matches!(self.input, Input::Timeout);
         for (&id, &found) in followers {
-            // A leader may start at any index, and may assume at its election that all respond.
-            let has_responded = found.has_responded && !leads(self.old);
+            // A leader may start at any index. If its timer runs on, its first check must pass.
+            let is_assumed = found.has_responded || !self.output.reset_timer;
+            let has_responded = is_assumed && !leads(self.old);
             let unknown = Progress { match_index: 0, has_responded, ..found };
             let mut due = follower(self.old, id).unwrap_or(unknown);
             due.has_responded &= !starts_period;
@@ -1117,7 +1130,9 @@ fn a_lone_founder_adds_a_server_under_load() {
     });
 }
 
-// The next two scripts show the price of doing without pre-vote. Delete them if you add it.
+// The next two scripts show the price of doing without pre-vote.
+
+const DEPOSED: &str = "the leader is deposed. If your change has cured that, delete this script";
 
 #[test]
 fn a_lost_addition_deposes_leaders_until_it_is_repeated_at_each_heartbeat() {
@@ -1130,7 +1145,7 @@ fn a_lost_addition_deposes_leaders_until_it_is_repeated_at_each_heartbeat() {
             let leader = cluster.achieve(Input::Propose)?;
             cluster.wait(3)?;
             cluster.replicate(leader, Input::Add(3))?;
-            require(!leads(&cluster.nodes[leader]), "each slow try deposes the leader")?;
+            require(!leads(&cluster.nodes[leader]), DEPOSED)?;
         }
         cluster.achieve(Input::Add(3)).map(drop)
     });
@@ -1139,16 +1154,19 @@ fn a_lost_addition_deposes_leaders_until_it_is_repeated_at_each_heartbeat() {
 #[test]
 fn a_restart_lets_a_server_that_is_no_voter_depose_the_leader() {
     play(3, |cluster| {
+        cluster.achieve(Input::Propose)?;
+        cluster.connect(&[&[0, 1, 3]]);
         cluster.achieve(Input::Remove(2))?;
         // The restarted follower heeds the removed server. The restarted new server has forgotten
         // that the removal is committed, and so campaigns itself.
         for (restarted, candidate) in [(1, 2), (3, 3)] {
             let leader = cluster.achieve(Input::Propose)?;
             cluster.replicate(leader, Input::Add(3))?;
+            cluster.connect(&[&[0, 1, 2, 3]]);
             cluster.give(restarted, Input::Restart)?;
             cluster.settle(candidate, Input::Timeout)?;
             cluster.settle(leader, Input::Heartbeat)?;
-            require(!leads(&cluster.nodes[leader]), "the candidate's term deposes the leader")?;
+            require(!leads(&cluster.nodes[leader]), DEPOSED)?;
         }
         Ok(())
     });

@@ -135,10 +135,12 @@ pub(crate) const CASES: &[Case] = &[
         "if matches!(body, Body::AppendEntries { .. }) && self.voters().contains(&self.id)
             && !self.voters().contains(&from) { return silence() }
         // A later term ends")]),
-    case(PAIR, "a duplicate causes a request", Fails("a response that changes nothing"))
+    case(PAIR, "a duplicate causes a request", Fails("a repeated acknowledgement"))
         .code(&[("next != old_next && ", "")]),
     case(PAIR, "a request names a wrong term", Fails("agrees with the leader's log"))
         .code(&[("prev_term = self.term_at(prev_index);", "prev_term = self.durable.term;")]),
+    case(PAIR, "a refusal uses up the vote", Fails("only a granted one"))
+        .code(&[("if granted {", "if is_free {")]),
     case(PAIR, "a removed server disrupts", Fails("ignores a candidate"))
         .code(&[("(self.hears_leader || self.leads())", "self.leads()")]),
     case(PAIR, "a removed server deposes the leader",

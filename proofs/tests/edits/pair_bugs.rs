@@ -50,9 +50,9 @@ pub(crate) const CASES: &[Case] = &[
             "if commit > self.commit_index && match_index > 0 {
                 self.commit_index = commit.min(match_index);
             }")]),
-    case("raft", "each response causes a request", Fails("a response that changes nothing"))
+    case("raft", "each response causes a request", Fails("a repeated acknowledgement"))
         .code(&[("if has_more {", "if true {")]),
-    case("raft", "a duplicate causes a request", Fails("a response that changes nothing"))
+    case("raft", "a duplicate causes a request", Fails("a repeated acknowledgement"))
         .code(&[("next != old_next && ", "")]),
     case("raft", "an index below zero", Fails("this step panics: attempt to subtract")).code(&[
         ("index.checked_sub(1).and_then(|offset| self.durable.log.get(offset))",
