@@ -48,8 +48,8 @@
 //! - Code: `impls/src/counter/gossip`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/counter/gossip.rs`
-//! - Cases: 2 to 4 nodes. proptest draws the cluster and a seed, from which our sampler draws
-//!   events and faults.
+//! - Cases: 2 to 4 nodes. proptest draws a cluster and a seed. Our sampler draws the events and the
+//!   faults, or extends an earlier run.
 //! - Mapping: `proofs/src/counter/gossip.rs`
 //!
 //! # pn-counter
@@ -60,8 +60,8 @@
 //! - Code: `impls/src/counter/gossip`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/counter/gossip.rs`
-//! - Cases: 2 to 4 nodes. proptest draws the cluster and a seed, from which our sampler draws
-//!   events and faults.
+//! - Cases: 2 to 4 nodes. proptest draws a cluster and a seed. Our sampler draws the events and the
+//!   faults, or extends an earlier run.
 //! - Mapping: `proofs/src/counter/gossip.rs`
 //!
 //! # escrow-counter
@@ -72,8 +72,8 @@
 //! - Code: `impls/src/counter/gossip`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/counter/gossip.rs`
-//! - Cases: 2 to 4 nodes. proptest draws the cluster and a seed, from which our sampler draws
-//!   events and faults.
+//! - Cases: 2 to 4 nodes. proptest draws a cluster and a seed. Our sampler draws the events and the
+//!   faults, or extends an earlier run.
 //! - Mapping: `proofs/src/counter/gossip.rs`
 //!
 //! # replicated-counter
@@ -85,8 +85,8 @@
 //! - Code: `impls/src/counter/replicated_counter`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/counter/replicated_counter/mapping.rs`
-//! - Cases: 2 to 4 clients and a store. proptest draws the cluster and a seed, from which our
-//!   sampler draws events and faults.
+//! - Cases: 2 to 4 clients and a store. proptest draws a cluster and a seed. Our sampler draws the
+//!   events and the faults, or extends an earlier run.
 //! - Mapping: `proofs/src/counter/replicated_counter/mapping.rs`
 
 use crate::runner::Family;

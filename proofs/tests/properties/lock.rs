@@ -105,8 +105,8 @@
 //! - Code: `impls/src/lock/lease_lock`, `impls/src/store/session.rs`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/lock/lease_lock/mapping.rs`
-//! - Cases: 2 to 4 clients and a store. proptest draws the cluster and a seed, from which our
-//!   sampler draws events and faults.
+//! - Cases: 2 to 4 clients and a store. proptest draws a cluster and a seed. Our sampler draws the
+//!   events and the faults, or extends an earlier run.
 //! - Mapping: `proofs/src/lock/lease_lock/mapping.rs`
 
 mod last_attempts;

@@ -25,8 +25,8 @@
 //!   `impls/src/paxos/proposer.rs`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/paxos/paxos/scenarios/mod.rs`
-//! - Cases: 3 to 7 nodes, each with all three roles. proptest draws the cluster and a seed, from
-//!   which our sampler draws events and faults.
+//! - Cases: 3 to 7 nodes, each with all three roles. proptest draws a cluster and a seed. Our
+//!   sampler draws the events and the faults, or extends an earlier run.
 //! - Mapping: `proofs/src/paxos/paxos/mapping`
 //!
 //! # multi-paxos
@@ -38,8 +38,8 @@
 //! - Code: `impls/src/paxos/multi_paxos`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/paxos/multi_paxos/mapping/mod.rs`
-//! - Cases: 2 to 5 nodes. proptest draws the cluster and a seed, from which our sampler draws
-//!   events and faults.
+//! - Cases: 2 to 5 nodes. proptest draws a cluster and a seed. Our sampler draws the events and the
+//!   faults, or extends an earlier run.
 //! - Mapping: `proofs/src/paxos/multi_paxos/mapping`
 
 mod chooses;

@@ -15,8 +15,8 @@
 //!   `impls/src/session.rs`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/raft/raft/scenarios/mod.rs`
-//! - Cases: 3 to 7 nodes. proptest draws the cluster and a seed, from which our sampler draws
-//!   events and faults.
+//! - Cases: 3 to 7 nodes. proptest draws a cluster and a seed. Our sampler draws the events and the
+//!   faults, or extends an earlier run.
 //! - Mapping: `proofs/src/raft/raft/mapping`
 //!
 //! # raft-elections

@@ -13,8 +13,8 @@
 //! - Code: `impls/src/rpc`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/rpc/rpc/mapping.rs`
-//! - Cases: 1 to 3 clients and a server, with each call semantics. proptest draws the cluster and a
-//!   seed, from which our sampler draws events and faults.
+//! - Cases: 1 to 3 clients and a server, with each call semantics. proptest draws a cluster and a
+//!   seed. Our sampler draws the events and the faults, or extends an earlier run.
 //! - Mapping: `proofs/src/rpc/rpc/mapping.rs`
 //!
 //! # alternating-bit

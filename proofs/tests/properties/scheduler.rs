@@ -96,8 +96,8 @@
 //! - Code: `impls/src/scheduler/lease_queue`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/scheduler/lease_queue/mapping.rs`
-//! - Cases: 2 or 3 clients and a store. proptest draws the cluster and a seed, from which our
-//!   sampler draws events and faults.
+//! - Cases: 2 or 3 clients and a store. proptest draws a cluster and a seed. Our sampler draws the
+//!   events and the faults, or extends an earlier run.
 //! - Mapping: `proofs/src/scheduler/lease_queue/mapping.rs`
 //!
 //! # resource-allocator

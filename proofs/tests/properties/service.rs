@@ -13,8 +13,8 @@
 //! - Code: `impls/src/service`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `any` in `proofs/src/service/sampled/bounds.rs`
-//! - Cases: 2 to 5 members with Raft, Zab or Multi-Paxos. proptest draws the cluster and a seed,
-//!   from which our sampler draws events and faults.
+//! - Cases: 2 to 5 members with Raft, Zab or Multi-Paxos. proptest draws a cluster and a seed. Our
+//!   sampler draws the events and the faults, or extends an earlier run.
 //! - Mapping: `proofs/src/service/reconfiguration/mapping.rs`
 //!
 //! # read-index
@@ -25,8 +25,8 @@
 //! - Code: `impls/src/service/member/reads.rs`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `any` in `proofs/src/service/sampled/bounds.rs`
-//! - Cases: 2 to 5 members with Raft, Zab or Multi-Paxos. proptest draws the cluster and a seed,
-//!   from which our sampler draws events and faults.
+//! - Cases: 2 to 5 members with Raft, Zab or Multi-Paxos. proptest draws a cluster and a seed. Our
+//!   sampler draws the events and the faults, or extends an earlier run.
 //! - Mapping: `proofs/src/service/read_index/mapping.rs`
 //!
 //! # journal

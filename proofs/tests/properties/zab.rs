@@ -13,8 +13,8 @@
 //! - Code: `impls/src/zab`
 //! - Property: `sample_for` in `proofs/conformance/src/sampling/run.rs`
 //! - Generator: `scopes` in `proofs/src/zab/zab/mapping/mod.rs`
-//! - Cases: 2 to 5 nodes. proptest draws the cluster and a seed, from which our sampler draws
-//!   events and faults.
+//! - Cases: 2 to 5 nodes. proptest draws a cluster and a seed. Our sampler draws the events and the
+//!   faults, or extends an earlier run.
 //! - Mapping: `proofs/src/zab/zab/mapping`
 
 use crate::runner::Family;

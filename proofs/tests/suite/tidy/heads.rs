@@ -26,7 +26,8 @@ const THREADS: Property = Property {
 const CLUSTER: Property = Property {
     function: "sample_for",
     file: "proofs/conformance/src/sampling/run.rs",
-    draws: "proptest draws the cluster and a seed, from which our sampler draws events and faults.",
+    draws: "proptest draws a cluster and a seed. Our sampler draws the events and the \
+            faults, or extends an earlier run.",
 };
 const SEQUENCE: Property = Property {
     function: "sample",
