@@ -221,7 +221,8 @@ impl<C: Clone> Node<C> {
 
     /// Appends a configuration with one more server, once that server has caught up (4.2.1). The
     /// first call only makes it a follower that does not count, so repeat the call. The leader
-    /// writes to such a follower until it appends a configuration, or steps down.
+    /// writes to such a follower until it appends a configuration, or steps down. The server
+    /// catches up only while fewer than [`MAX_ENTRIES`] commands arrive in each round trip.
     ///
     /// Repeat the call at each heartbeat, on whichever server leads. A new server that holds a
     /// pending configuration campaigns while no leader writes to it, and its next response then

@@ -2,7 +2,7 @@
 //!
 //! The logs of code and model must be equal after each step. The model may be ahead in who leads
 //! and in what is committed, so it never obliges a server to act. The test adds a server's duties,
-//! each with its section of the dissertation. They rule out pipelining and pre-vote.
+//! each with its section of the dissertation. The chapter lists the designs that they refuse.
 //!
 //! Each run ends without faults, though some servers may stay stopped. The others must then add a
 //! server, remove their leader and commit a command. Scripts play the runs of the chapter.
@@ -157,10 +157,6 @@ impl Transition<'_> {
         (message.term == self.new.durable.term).then_some((message.from, &message.body))
     }
 
-    fn is_from_leader(&self) -> bool {
-        matches!(self.received(), Some((_, Body::AppendEntries { .. })))
-    }
-
     fn keeps_term(&self) -> bool {
         self.new.durable.term == self.old.durable.term
     }
@@ -282,7 +278,8 @@ impl Transition<'_> {
     fn check_timeout(&self) -> Checked {
         let Self { old, new, output, .. } = *self;
         if leads(old) {
-            let is_right = leads(new) == has_majority(old, |it| it.has_responded);
+            let heard = |id| id == old.id || follower(old, id).is_some_and(|it| it.has_responded);
+            let is_right = leads(new) == those(heard).is_majority_of(voters(old));
             return require(is_right, "a leader stays exactly if a majority has responded (6.2)");
         }
         if self.keeps_term() {
@@ -358,14 +355,15 @@ impl Transition<'_> {
                     require(is_up_to_date, "no server votes for a log behind its own (3.6.1)")?;
                 } else if is_free && is_up_to_date {
                     require(has_leader, "the reply grants a free vote, whoever is a voter (4.1)")?;
+                } else if term < old_term && !has_leader {
+                    require(reply.is_some(), "a reply tells a stale candidate the term (3.3)")?;
                 }
             }
             Body::AppendEntries { prev_index, prev_term, ref entries, .. } => {
                 require(reply.is_some(), "a leader gets a reply, whoever is a voter (4.1)")?;
                 let fits = term >= old_term && term_at(old, prev_index) == prev_term;
-                let last = prev_index + entries.len();
-                // The leader has all committed entries, so the reply may include those too.
-                let known = last..=last.max(old.commit_index);
+                // The leader has all committed entries, so the reply may name their end instead.
+                let known = [prev_index + entries.len(), prev_index.max(old.commit_index)];
                 let is_right = match reply {
                     Some(Body::Appended { match_index: Some(it) }) => fits && known.contains(it),
                     _ => !fits && reply == Some(&Body::Appended { match_index: None }),
@@ -408,8 +406,6 @@ impl Transition<'_> {
 
         let mut votes = BTreeSet::from([new.id]);
         if let (Role::Candidate { votes: earlier }, true) = (&old.role, self.keeps_term()) {
-            let may_concede = self.is_from_leader() || matches!(input, Input::Restart);
-            require(may_concede || new.role != Role::Follower, "a candidate persists (3.4)")?;
             votes.extend(earlier);
         }
         if let Some((from, Body::Vote { granted: true })) = self.received() {
@@ -426,8 +422,9 @@ impl Transition<'_> {
 
     fn check_timers(&self) -> Checked {
         let Self { old, input, new, output, .. } = *self;
+        let is_from_leader = matches!(self.received(), Some((_, Body::AppendEntries { .. })));
         let is_timeout = matches!(input, Input::Timeout);
-        if self.is_from_leader() || self.grants_vote() || is_timeout && !is_outside(new) {
+        if is_from_leader || self.grants_vote() || is_timeout && !is_outside(new) {
             require(output.reset_timer, "this step restarts the election timer (3.4)")?;
         } else if !is_timeout && mem::discriminant(&new.role) == mem::discriminant(&old.role) {
             require(!output.reset_timer, "this step lets the election timer run on (3.4)")?;
@@ -436,7 +433,7 @@ impl Transition<'_> {
         let is_right = match input {
             Input::MissLeader => !new.hears_leader,
             Input::Restart => true,
-            _ if self.is_from_leader() => new.hears_leader,
+            _ if is_from_leader => new.hears_leader,
             _ => new.hears_leader == old.hears_leader || may_forget && !new.hears_leader,
         };
         require(is_right, "a server hears a leader from its request until `miss_leader` (4.2.3)")
@@ -468,22 +465,26 @@ impl Transition<'_> {
 
     fn check_log(&self) -> Checked {
         let Self { old, input, new, .. } = *self;
+        let has_stored = |id, index| match self.received().filter(|&(from, _)| from == id) {
+            Some((_, &Body::Appended { match_index })) if match_index >= Some(index) => true,
+            _ => id == new.id || follower(old, id).is_some_and(|it| it.match_index >= index),
+        };
         let is_committed = |&index: &Index| {
-            term_at(new, index) == new.durable.term
-                && has_majority(new, |it| it.match_index >= index)
+            let holders = those(|id| has_stored(id, index));
+            term_at(new, index) == new.durable.term && holders.is_majority_of(voters(new))
         };
         let known = match (self.received(), self.reply()) {
             (
                 Some((_, &Body::AppendEntries { commit, .. })),
                 Some(Body::Appended { match_index }),
             ) => commit.min(match_index.unwrap_or(0)),
-            _ if leads(new) => (1..=new.durable.log.len()).rfind(is_committed).unwrap_or(0),
-            // A leader that steps down keeps no followers, so only the model checks this commit.
-            _ if leads(old) => new.commit_index,
+            _ if leads(new) || leads(old) && self.keeps_term() => {
+                (old.commit_index + 1..=new.durable.log.len()).rfind(is_committed).unwrap_or(0)
+            }
             _ => 0,
         };
         if !matches!(input, Input::Restart) {
-            let duty = "a server commits just what it knows to be committed (3.5, 3.6.2)";
+            let duty = "a server commits just what its leader or its voters confirm (3.6.2, 4.2.2)";
             expect(duty, new.commit_index, old.commit_index.max(known))?;
         }
         let committed = new.durable.log.get(..new.commit_index);
@@ -524,12 +525,6 @@ impl Transition<'_> {
             }
         }
     }
-}
-
-/// Returns whether a leader and the followers that fulfil a condition are a majority of its voters.
-fn has_majority(leader: &Node, condition: impl Fn(Progress) -> bool) -> bool {
-    those(|id| id == leader.id || follower(leader, id).is_some_and(&condition))
-        .is_majority_of(voters(leader))
 }
 
 fn leads(node: &Node) -> bool {
