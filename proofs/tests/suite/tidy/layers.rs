@@ -57,6 +57,7 @@ fn the_targets_and_their_harness_import_in_one_direction() {
     imports_follow("proofs/src", PROOFS, |module| {
         if targets.iter().any(|target| target.folder == module) { "FAMILY" } else { module }
     });
+    assert!(!text("proofs/src/cli/overview.rs").contains("screen::"), "`screen` imports it");
 }
 
 #[test]
