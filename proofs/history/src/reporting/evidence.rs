@@ -146,7 +146,7 @@ fn may_precede(write: &Request, read: &Request) -> bool {
 
 /// Returns the values that `request` tries to write if `writes` is true, or else those that it
 /// read. Each item is `[register, value]` for a transaction, and `[value]` otherwise.
-fn accesses(object: Object, request: &Request, writes: bool) -> Vec<&[Datum]> {
+pub(super) fn accesses(object: Object, request: &Request, writes: bool) -> Vec<&[Datum]> {
     let values = match request.function() {
         Function::Txn => {
             let answer = request.answer.as_ref().filter(|answer| answer.list().is_some());

@@ -5,9 +5,10 @@ use std::fmt;
 
 use serde_json::json;
 
-use crate::datum::Datum;
 use crate::object::{Function, Object};
-use crate::reporting::evidence::{failed_hand_over, failed_write, later_write, unfinished_writes};
+use crate::reporting::evidence::{
+    accesses, failed_hand_over, failed_write, later_write, unfinished_writes,
+};
 use crate::reporting::hints::{
     lost_element, may_show_initial_value, odd_element, out_of_range, second_holder, text_and_number,
 };
@@ -125,14 +126,12 @@ impl Report {
     /// Returns whether some operation has a result that depends on the state of its object.
     fn observes_anything(&self) -> bool {
         use Function::{Add, Append, Enqueue, Put, Txn, Write};
-        let is_read = |step: &Datum| {
-            matches!(step.members().first().and_then(Datum::text), Some("r" | "read"))
-        };
-        let mut completed =
-            self.keys().flat_map(KeyReport::operations).filter(|it| it.end().is_some());
-        completed.any(|Span(request)| match request.function() {
-            Txn => request.answer.iter().flat_map(Datum::members).any(is_read),
-            function => !matches!(function, Add | Append | Enqueue | Put | Write),
+        self.keys().any(|key| {
+            let mut completed = key.operations().filter(|it| it.end().is_some());
+            completed.any(|Span(request)| match request.function() {
+                Txn => !accesses(key.of.object, request, false).is_empty(),
+                function => !matches!(function, Add | Append | Enqueue | Put | Write),
+            })
         })
     }
 
