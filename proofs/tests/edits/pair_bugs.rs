@@ -50,8 +50,9 @@ pub(crate) const CASES: &[Case] = &[
             "if commit > self.commit_index && match_index > 0 {
                 self.commit_index = commit.min(match_index);
             }")]),
-    case("raft", "each response causes a request", Fails("a repeated acknowledgement"))
-        .code(&[("if has_more {", "if true {")]),
+    // The check of repeated acknowledgements would fail first, so this case turns it off.
+    case("raft", "each response causes a request", Fails("the servers fall silent"))
+        .code(&[("if has_more {", "if true {")]).test(&[("&& new == old", "&& false")]),
     case("raft", "a duplicate causes a request", Fails("a repeated acknowledgement"))
         .code(&[("next != old_next && ", "")]),
     case("raft", "an index below zero", Fails("this step panics: attempt to subtract")).code(&[

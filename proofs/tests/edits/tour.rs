@@ -197,7 +197,7 @@ fn check_case(folder: &Path, case: &Case) -> Result<(), String> {
     };
     match case.expected {
         Expected::Passes if case.model.is_empty() && !case.code.is_empty() => {
-            expect(&format!("--skip={MODEL_TEST}"), 0, true, &[CODE_TEST])
+            expect(&format!("--skip={MODEL_TEST}"), 0, true, &[&format!("{CODE_TEST} ... ok")])
         }
         Expected::Passes => expect("", 0, true, &[MODEL_TEST, CODE_TEST]),
         Expected::Violates(property) => {
