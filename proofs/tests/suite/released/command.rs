@@ -24,7 +24,7 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn releases() -> [Released; 12] {
+fn releases() -> [Released; 13] {
     let records = [
         include_str!("command.json"),
         include_str!("command-dadb819.json"),
@@ -38,6 +38,7 @@ fn releases() -> [Released; 12] {
         include_str!("command-e83092f9.json"),
         include_str!("command-f8bcb6cd.json"),
         include_str!("command-3f491c4b.json"),
+        include_str!("command-a437391b.json"),
     ];
     records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
 }
