@@ -2,6 +2,7 @@
 
 use std::ffi::OsStr;
 use std::io::{self, Write as _};
+use std::path::Path;
 use std::{env, process, thread};
 
 use crate::{Failure, Property, Server, Summary, Test, run, watchdog};
@@ -37,7 +38,8 @@ impl Test {
                 failure = failure
                     .with("To test the server as it is, add `.skip(Property::Determinism)`.");
             }
-            let failure = failure.replayed_by(cargo_command);
+            let program = env::current_exe().unwrap_or_default();
+            let failure = failure.replayed_by(|seed| cargo_command(&program, seed));
             if failure.has_hung {
                 // The test harness would keep the output of `eprintln!` to itself.
                 _ = writeln!(io::stderr(), "{failure}");
@@ -55,19 +57,24 @@ fn variable(name: &str) -> Result<Option<u64>, Failure> {
     number.map(Some).ok_or_else(|| Failure::unusable(why))
 }
 
-/// Returns the command that runs the current test or program again, from `seed`.
-fn cargo_command(seed: u64) -> String {
-    let program = env::current_exe().unwrap_or_default();
+/// Returns the command that runs `program`, or its current test, again from `seed`.
+fn cargo_command(program: &Path, seed: u64) -> String {
     let is_in =
         |level, folder| program.ancestors().nth(level).is_some_and(|it| it.ends_with(folder));
     let name = program.file_stem().unwrap_or_default().to_string_lossy();
+    // A test is in `PROFILE/deps`, or from Cargo 1.100 on in `PROFILE/build/PACKAGE/HASH/out`.
+    let hash = program.iter().nth_back(2).and_then(OsStr::to_str).unwrap_or_default();
+    let has_hash = hash.len() >= 16 && hash.bytes().all(|it| it.is_ascii_hexdigit());
+    let is_nested = is_in(1, "out") && has_hash && is_in(4, "build");
+    let is_test = is_nested || is_in(1, "deps");
     let (verb, what) = match thread::current().name() {
         _ if is_in(1, "examples") => ("run", format!(" --example {name}")),
-        _ if !is_in(1, "deps") => return format!("BISIM_SEED={seed} {}", quote(&program)),
+        _ if !is_test => return format!("BISIM_SEED={seed} {}", quote(&program)),
         Some(test) if test != "main" => ("test", format!(" {test}")),
         _ => ("test", String::new()),
     };
-    let release = if is_in(2, "release") { " --release" } else { "" };
+    let profile_level = if is_nested { 5 } else { 2 };
+    let release = if is_in(profile_level, "release") { " --release" } else { "" };
     let package = env::var("CARGO_PKG_NAME").map_or(String::new(), |name| format!(" -p {name}"));
     format!("BISIM_SEED={seed} cargo {verb}{release}{package}{what}")
 }
@@ -80,5 +87,21 @@ pub(crate) fn quote(word: &impl AsRef<OsStr>) -> String {
         word.into_owned()
     } else {
         format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
+
+#[test]
+fn a_replay_builds_the_test_again_in_both_layouts_of_cargo() {
+    for (program, start) in [
+        ("debug/deps/raft", "cargo test"),
+        ("release/deps/raft", "cargo test --release"),
+        ("debug/build/release/0123456789abcdef/out/raft", "cargo test"),
+        ("release/build/mine/0123456789abcdef/out/raft", "cargo test --release"),
+        ("release/examples/raft", "cargo run --release"),
+        ("build/mine/linux/out/raft", "build/mine/linux/out/raft"),
+    ] {
+        let command = cargo_command(Path::new(program), 7);
+        assert!(command.starts_with(&format!("BISIM_SEED=7 {start}")), "{command}");
+        assert_eq!(command.contains("--release"), start.contains("--release"), "{command}");
     }
 }
