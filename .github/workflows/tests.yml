@@ -44,6 +44,8 @@ jobs:
         with: { node-version: "24" }
       # The checkout belongs to the host's user, and `go build` asks Git for its revision.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - if: endsWith(matrix.command, 'newest-rust')
+        run: rustup toolchain install stable --profile minimal --no-self-update
       - run: ${{ matrix.command }}
   readme:
     strategy:
