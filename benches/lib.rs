@@ -5,6 +5,8 @@ pub mod load;
 
 use std::time::Duration;
 
+// Cargo would call this dependency unused, but it causes a new build in a copied clone.
+use bisim_clone as _;
 use criterion::Criterion;
 
 /// Configures criterion to spend under two seconds on each subject.

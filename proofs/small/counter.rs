@@ -9,6 +9,7 @@
 // below, with the rest of the real `std`.
 extern crate self as std;
 extern crate std as real;
+pub use real::primitive::u64; // This hides the deprecated module of the same name.
 pub use real::*;
 pub mod sync {
     pub mod atomic {
@@ -184,6 +185,16 @@ impl AtomicU64 {
                 Err(found) => old = found,
             }
         }
+    }
+
+    /// The newer name of `fetch_update`.
+    pub fn try_update(
+        &self,
+        ok: Ordering,
+        err: Ordering,
+        change: impl FnMut(u64) -> Option<u64>,
+    ) -> Reply {
+        self.fetch_update(ok, err, change)
     }
 }
 

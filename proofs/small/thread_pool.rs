@@ -8,6 +8,7 @@
 // threads and locks, with the rest of the real `std`.
 extern crate self as std;
 extern crate std as real;
+pub use real::primitive::usize; // This hides the deprecated module of the same name.
 pub use real::*;
 pub mod sync {
     pub use crate::Condvar;

@@ -13,6 +13,9 @@ mod copy;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+// Cargo would call this dependency unused, but it causes a new build in a copied clone.
+use bisim_clone as _;
+
 const ALLOW: &str = "#[allow(warnings, missing_docs, clippy::all, clippy::restriction)]";
 
 /// The slug of an edit, with the edited source or the reason why the edit does not apply.

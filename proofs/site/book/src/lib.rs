@@ -31,6 +31,9 @@ mod specification;
 
 use std::path::{Path, PathBuf};
 
+// Cargo would call this dependency unused, but it causes a new build in a copied clone.
+use bisim_clone as _;
+
 pub use chapter::{CHAPTERS, Chapter};
 pub use edit::{Edit, NamedEdit, Program, edits};
 pub use rules::{Bug, Rule, Test};

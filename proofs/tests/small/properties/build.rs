@@ -5,6 +5,9 @@ mod copy;
 use std::path::PathBuf;
 use std::{env, fs, io};
 
+// Cargo would call this dependency unused, but it causes a new build in a copied clone.
+use bisim_clone as _;
+
 fn main() -> io::Result<()> {
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
     let mut modules = String::new();
