@@ -9,6 +9,12 @@ use std::time::Duration;
 use bisim_clone as _;
 use criterion::Criterion;
 
+// Only the benchmarks use these. They are no dev-dependencies, because those cannot be optional.
+#[cfg(feature = "etcd")]
+use bisim_client as _;
+#[cfg(feature = "node")]
+use {bisim_node as _, tempfile as _};
+
 /// Configures criterion to spend under two seconds on each subject.
 pub fn few_samples() -> Criterion {
     let millis = Duration::from_millis;

@@ -9,8 +9,7 @@
 // below, with the rest of the real `std`.
 extern crate self as std;
 extern crate std as real;
-pub use real::primitive::u64; // This hides the deprecated module of the same name.
-pub use real::*;
+pub use real::*; // This has the deprecated module `u64`, so we write `<u64>` for the type.
 pub mod sync {
     pub mod atomic {
         pub use {crate::AtomicU64, loom::sync::atomic::*};
@@ -226,11 +225,11 @@ struct Program {
 }
 
 fn programs() -> impl Strategy<Value = Program> {
-    let amount = || prop::sample::select(&[1, 1, 1, 2, 0, u64::MAX]);
+    let amount = || prop::sample::select(&[1, 1, 1, 2, 0, <u64>::MAX]);
     let (add, subtract) = (amount().prop_map(Call::Add), amount().prop_map(Call::Subtract));
     let call = prop_oneof![1 => Just(Call::Get), 2 => add, 2 => subtract];
     let threads = prop_oneof![vec(vec(call.clone(), 1..=2), 1..=2), vec(vec(call, 1), 1..=3)];
-    let limit = prop::sample::select(&[2, 3, 3, u64::MAX]);
+    let limit = prop::sample::select(&[2, 3, 3, <u64>::MAX]);
     (limit, 0..=3_u64, threads, any::<bool>()).prop_map(
         |(limit, start, threads, fails_spuriously)| Program {
             limit,

@@ -8,8 +8,7 @@
 // threads and locks, with the rest of the real `std`.
 extern crate self as std;
 extern crate std as real;
-pub use real::primitive::usize; // This hides the deprecated module of the same name.
-pub use real::*;
+pub use real::*; // This has the deprecated module `usize`, so we write `<usize>` for the type.
 pub mod sync {
     pub use crate::Condvar;
     pub use loom::sync::{Mutex, MutexGuard, RwLock, atomic};
@@ -48,7 +47,8 @@ fn thread_pool_model_is_safe() {
 // 2. The mapping: the tasks, the workers' threads and the pool's owner report their own actions.
 
 /// The code's queue has no bound. Each run replaces the number of workers.
-const MODEL: ThreadPool = ThreadPool { workers: 0, capacity: usize::MAX, max_tasks: usize::MAX };
+const MODEL: ThreadPool =
+    ThreadPool { workers: 0, capacity: <usize>::MAX, max_tasks: <usize>::MAX };
 
 // loom runs all its threads on one real thread, and switches only before its own operations. So its
 // threads share these variables.
