@@ -142,6 +142,7 @@ impl Tests {
         shell.args(["-c", &format!("ulimit -v {MEMORY}; exec \"$0\" \"$@\"")]);
         shell.arg(&self.programs[program]).arg(test).env("BISIM_EDIT", edit);
         shell.env_remove("PROPTEST_CASES").env_remove("BISIM_SEED");
+        shell.env_remove("PROPTEST_RNG_SEED");
         match program {
             Program::Family(_) => {
                 shell.arg("--exact").current_dir(self.folder.join("proofs/tests/family"))

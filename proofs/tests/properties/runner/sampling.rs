@@ -16,7 +16,11 @@ pub(crate) struct Sampling {
 
 impl Sampling {
     pub(super) fn from_environment() -> Result<Self, String> {
-        Ok(Self { seed: number(SEED, 0)?, cases: number(CASES, 1)? })
+        let seed = match number(SEED, 0)? {
+            None => number("PROPTEST_RNG_SEED", 0)?,
+            seed => seed,
+        };
+        Ok(Self { seed, cases: number(CASES, 1)? })
     }
 
     /// Returns the start of a command line that makes the same choices.

@@ -16,12 +16,13 @@ pub struct Sampling {
 }
 
 impl Sampling {
-    /// Reads `BISIM_SEED` and `PROPTEST_CASES`.
+    /// Reads `BISIM_SEED` or else `PROPTEST_RNG_SEED`, and `PROPTEST_CASES`.
     ///
     /// # Panics
     /// If one of them is not a number in its range.
     pub fn from_environment() -> Self {
-        Self { seed: number("BISIM_SEED", 0).unwrap_or(0), cases: number("PROPTEST_CASES", 1) }
+        let seed = number("BISIM_SEED", 0).or_else(|| number("PROPTEST_RNG_SEED", 0));
+        Self { seed: seed.unwrap_or(0), cases: number("PROPTEST_CASES", 1) }
     }
 
     /// Returns the number of cases for a check that has `default` cases of its own.
