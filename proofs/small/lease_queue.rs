@@ -1,7 +1,8 @@
 //! The lease queue: Stateright searches the model, and proptest runs the code beside that model.
 //!
 //! A restart keeps all of `durable`. The model has only one task, so this test adds their order.
-//! It refuses a queue with priorities until you change `Mapping::claim`.
+//! It refuses a queue with priorities until you change `Mapping::claim`. The test draws at most
+//! four attempts for a task, so it misses a delay that overflows after more.
 
 #[path = "../../impls/small/lease_queue.rs"]
 pub mod code;
@@ -203,13 +204,16 @@ impl Mapping {
         for _ in 0..self.settings.max_attempts {
             self.now += MAX_DELAY;
             (0..TASKS).for_each(|_| _ = self.queue.claim(self.now));
-            self.now += self.settings.ttl;
+            // `Event::Rescue` checks that a rescue is on time, and names it if it is late.
+            self.now += MAX_DELAY;
             self.queue.rescue(self.now);
         }
         let is_open = |id| matches!(self.status(id), Status::Waiting | Status::Running);
         expect(!(0..TASKS).any(is_open), "each task ends, with no delay above `MAX_DELAY`")?;
         let dead = (0..TASKS).filter(|&id| self.status(id) == Status::Dead);
-        expect(dead.eq(self.queue.dead_letters().map(|(_, &id)| id)), "the dead letters are listed")
+        let mut listed = Vec::from_iter(self.queue.dead_letters().map(|(_, &id)| id));
+        listed.sort_unstable();
+        expect(dead.eq(listed), "the dead letters are listed")
     }
 
     /// Returns the status of a real task, in the terms of the model.

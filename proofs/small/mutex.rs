@@ -286,8 +286,37 @@ fn explore(program: Vec<Vec<Call>>, has_spurious_events: bool) -> Result<(), Str
     Err(format!("counterexample:\n{}{why}", numbered_steps()))
 }
 
+/// Tells whether `T` is `Send` or `Sync`. A constant hides that of `Fallback` if its bound holds.
+pub struct Traits<T>(T);
+impl<T: Send> Traits<T> {
+    pub const SEND: bool = true;
+}
+impl<T: Sync> Traits<T> {
+    pub const SYNC: bool = true;
+}
+trait Fallback {
+    const SEND: bool = false;
+    const SYNC: bool = false;
+}
+impl<T> Fallback for Traits<T> {}
+
+/// Checks the bounds of `Send` and `Sync`. No schedule shows that one is missing.
+fn check_bounds() {
+    type OnlySync = real::sync::MutexGuard<'static, u8>;
+    type OnlySend = Cell<u8>;
+    for (is_unsound, what) in [
+        (Traits::<code::Mutex<OnlySync>>::SYNC, "`Mutex<T>` is `Sync` without `T: Send`"),
+        (Traits::<code::Mutex<OnlySync>>::SEND, "`Mutex<T>` is `Send` without `T: Send`"),
+        (Traits::<code::Guard<'_, OnlySend>>::SYNC, "`Guard<T>` is `Sync` without `T: Sync`"),
+        (Traits::<code::Guard<'_, OnlySync>>::SEND, "`Guard<T>` is `Send` without `T: Send`"),
+    ] {
+        assert!(!is_unsound, "counterexample: {what}, so safe code can cause a data race");
+    }
+}
+
 #[test]
 fn mutex_code_follows_the_model() {
+    check_bounds();
     let config = Config {
         cases: 64,
         rng_seed: RngSeed::Fixed(0),

@@ -378,6 +378,17 @@ impl Transition<'_> {
                 let is_right = indices(new) != indices(old) || output.messages.is_empty();
                 require(is_right, "a repeated acknowledgement causes no request (3.5)")?;
             }
+            // One refusal may always arrive first, although a majority would elect the candidate.
+            Body::Vote { granted } if term == old_term => {
+                let is_right = match (&old.role, &new.role) {
+                    (Role::Candidate { votes: earlier }, Role::Candidate { votes }) => {
+                        votes.is_superset(earlier) && (!granted || votes.contains(&from))
+                    }
+                    (Role::Candidate { .. }, Role::Follower) => false,
+                    _ => true,
+                };
+                require(is_right, "a candidate counts each vote, and outlasts a refusal (3.4)")?;
+            }
             Body::Vote { .. } | Body::Appended { .. } => {}
         }
         if term < old_term {
@@ -457,8 +468,10 @@ impl Transition<'_> {
                     require(found.next_index < due.next_index, "a refused leader goes back (3.5)")?;
                 }
             }
+            let skips = found.next_index > due.next_index.max(due.match_index + 1);
             due.next_index = found.next_index.max(due.match_index + 1);
             expect("a leader records just what a follower has responded (3.5, 6.2)", found, due)?;
+            require(!skips, "`next_index` advances only over acknowledged entries (3.5)")?;
         }
         Ok(())
     }
@@ -517,6 +530,12 @@ impl Transition<'_> {
                 let is_true = rest.is_some() && prev_term == term_at(new, prev_index);
                 require(is_true, "a request agrees with the leader's log (3.5)")?;
                 require(commit <= new.commit_index, "a leader announces no early commit (3.5)")?;
+                if let Some(Progress { next_index, match_index, .. }) = follower(new, to) {
+                    require(prev_index < next_index, "a request does not skip `next_index` (3.5)")?;
+                    // Under a steady load, no request is empty.
+                    let is_announced = commit >= old.commit_index.min(match_index);
+                    require(is_announced, "each request announces the commit index (3.5)")?;
+                }
                 require(entries.len() <= code::MAX_ENTRIES, "a request obeys `MAX_ENTRIES`")
             }
             Body::Vote { .. } | Body::Appended { .. } => {
@@ -733,7 +752,9 @@ impl Cluster {
             }
         }
         let running = Servers::of(self.running(|_| true));
-        Err(format!("the servers {running:?} stall: no leader commits the request {request:?}"))
+        let why = format!("the servers {running:?} stall: no leader commits the request");
+        let state = |id: Id| format!("\nserver {id}: {}", describe_node(&self.nodes[id]));
+        Err(format!("{why} {request:?}{}", String::from_iter(running.ids().map(state))))
     }
 
     /// Ends the faults, except that some servers stop. Checks that the others make progress.

@@ -26,7 +26,7 @@ pub(crate) enum Expected {
     /// On at least four of five seeds, the property test prints `counterexample`, numbered steps
     /// and this text, which may be empty.
     Fails(&'static str),
-    /// The test with this name, which plays a script, fails and prints this text.
+    /// The test with this name, such as a script, fails and prints this text.
     Harms(&'static str, &'static str),
 }
 

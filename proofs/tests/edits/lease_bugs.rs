@@ -133,6 +133,8 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("due.min_by_key(", "due.max_by_key(")]),
     case(QUEUE, "a new task overtakes each retry", Fails("a new task is due from now on"))
         .code(&[("{ until: now };", "{ until: 0 };")]),
+    case(QUEUE, "a rescue is one tick late", Fails("a rescue ends every expired lease"))
+        .code(&[(".. } if until <= now", ".. } if until < now")]),
 
     case(LOCK, "a larger margin", Passes)
         .code(&[(" - self.settings.margin;", " - 2 * self.settings.margin;")]),
@@ -144,6 +146,7 @@ pub(crate) const CASES: &[Case] = &[
         ("2_u64.saturating_pow(self.attempts - 1))", "self.attempts.into()) + now % 3"),
         ("last_token += 1;", "last_token += 5;"),
     ]),
+    case(QUEUE, "a hash map", Passes).code(&[("::BTreeMap;", "::HashMap as BTreeMap;")]),
     case(QUEUE, "each claim rescues first", Passes)
         .code(&[("let due =", "self.rescue(now); let due =")]),
 ];

@@ -150,6 +150,19 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("if self.is_outside() {", "if false {")]),
     case(PAIR, "a leaving server does not campaign", Fails("a server campaigns until"))
         .code(&[("|| self.is_outside()", "|| !self.voters().contains(&self.id)")]),
+    case(PAIR, "`next_index` jumps to the end", Fails("only over acknowledged entries"))
+        .code(&[("= progress.match_index + 1;", "= self.durable.log.len() + 1;")]),
+    case(PAIR, "a candidate gives up at a refusal", Fails("outlasts a refusal")).code(&[(
+        "Body::Vote { granted: true }", "Body::Vote { granted: false }
+            if is_current && !self.leads() => { self.role = Role::Follower; Vec::new() }
+        Body::Vote { granted: true }")]),
+    case(PAIR, "only empty requests commit", Fails("announces the commit index")).code(&[(
+        "commit = self.commit_index;",
+        "commit = if prev_index < self.durable.log.len() { 0 } else { self.commit_index };")]),
+    case(PAIR, "a request skips an entry", Fails("does not skip `next_index`"))
+        .code(&[("next_index - 1;", "next_index;")]),
+    case(PAIR, "a stall shows the states", Harms("an_absent_server_is_not_added", "\nserver 0: "))
+        .code(ADDS_AT_ONCE),
 
     // Details that the model does not see.
     case(PAIR, "a follower stores commands as blanks", Fails("the proposed commands")).code(&[(
@@ -173,6 +186,10 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("majority.\n        self.heartbeat()", "majority.\n silence()")]),
     case(PAIR, "a backlog waits for the next heartbeat", Passes)
         .code(&[("if has_more {", "if false {")]),
+    case(PAIR, "sends before it commits", Passes).code(&[
+        ("self.advance_commit_index();\n        if has_more", "let sent = if has_more"),
+        ("else { Vec::new() }", "else { Vec::new() }; self.advance_commit_index(); sent"),
+    ]),
     case(PAIR, "a candidate asks again", Passes).code(&[("&self.role else { return silence() };",
         "&self.role else {
             let (last_term, last_index) = self.last_entry();

@@ -1,13 +1,15 @@
 //! Seeded bugs that are in a model and its code alike, and bugs of the code with a required report.
 
-use crate::case::Expected::{Fails, Violates};
+use crate::case::Expected::{Fails, Harms, Violates};
 use crate::case::{Case, Replacements, case};
+use crate::variants::TRY_UPDATE;
 
 const MODEL_TIMEOUT: &str = "require(!me.leads())?;";
 const CODE_TIMEOUT: &str = "if matches!(self.role, Role::Leader { .. }) {";
 const EXCHANGE: &str = "self.count.compare_exchange_weak(old, new, SeqCst, SeqCst)";
 const LOAD_THEN_STORE: Replacements = &[(EXCHANGE, "Ok(self.count.store(new, SeqCst))")];
 const FIRST_HEARTBEAT: &str = "        self.heartbeat().messages\n";
+const MUTEX_TEST: &str = "mutex_code_follows_the_model";
 const IGNORED: &str = "Body::Vote { .. } | Body::Appended { .. } => Vec::new(),";
 
 #[rustfmt::skip]
@@ -119,7 +121,17 @@ pub(crate) const CASES: &[Case] = &[
             let change = new.wrapping_sub(old);
             return Ok(self.count.fetch_add(change, SeqCst).wrapping_add(change));
         }")]),
+    case("counter", "`try_update` with a relaxed load", Fails(""))
+        .code(&[TRY_UPDATE, ("SeqCst, &change", "std::sync::atomic::Ordering::Relaxed, &change")]),
 
+    case("mutex", "shares any value", Harms(MUTEX_TEST, "`Mutex<T>` is `Sync`"))
+        .code(&[("<T: Send> Sync", "<T> Sync")]),
+    case("mutex", "sends any value", Harms(MUTEX_TEST, "`Mutex<T>` is `Send`"))
+        .code(&[("unsafe impl", "unsafe impl<T> Send for Mutex<T> {} unsafe impl")]),
+    case("mutex", "shares any guard", Harms(MUTEX_TEST, "`Guard<T>` is `Sync`"))
+        .code(&[("PhantomData<&'a mut T>", "PhantomData<()>")]),
+    case("mutex", "sends any guard", Harms(MUTEX_TEST, "`Guard<T>` is `Send`"))
+        .code(&[("unsafe impl", "unsafe impl<T> Send for Guard<'_, T> {} unsafe impl")]),
     case("mutex", "repeats a step", Fails("(2 times)"))
         .code(&[("atomic_wait::wait(&self.state, CONTENDED);",
             "for _ in 0..2 { self.state.swap(CONTENDED, Acquire); } break;")]),

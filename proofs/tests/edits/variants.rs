@@ -5,6 +5,11 @@ use crate::case::{Case, Replacements, case};
 
 const MARK: &str = "while self.state.swap(CONTENDED, Acquire) != UNLOCKED {";
 const CONDVAR: &str = "changed: Condvar,";
+pub(crate) const TRY_UPDATE: (&str, &str) = (
+    "let mut old =",
+    "return self.count.try_update(SeqCst, SeqCst, &change).map(|old| change(old).unwrap());
+     let mut old =",
+);
 
 #[rustfmt::skip]
 pub(crate) const CASES: &[Case] = &[
@@ -45,6 +50,7 @@ pub(crate) const CASES: &[Case] = &[
 
     case("counter", "loads again after a failure", Passes)
         .code(&[("Err(current) => old = current", "Err(_) => old = self.get()")]),
+    case("counter", "`try_update`", Passes).code(&[TRY_UPDATE]),
     case("counter", "an atomic of another type", Passes).code(&[
         ("    limit: u64,\n}", "limit: u64, calls: std::sync::atomic::AtomicUsize }"),
         ("const fn new", "fn new"),
