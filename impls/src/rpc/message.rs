@@ -36,7 +36,7 @@ impl Epoch {
 pub struct CallId {
     /// The epoch of the client.
     pub epoch: Epoch,
-    /// The number of the call in this epoch, from 1.
+    /// The number of the call, which grows within an epoch. A new client value counts from 1.
     pub number: u64,
 }
 

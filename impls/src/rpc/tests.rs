@@ -103,6 +103,38 @@ fn the_promise_shows_when_the_server_crashes() {
 }
 
 #[test]
+fn a_used_client_forgets_its_calls_when_it_restarts() {
+    for semantics in [Semantics::AtLeastOnce, Semantics::AtMostOnce, Semantics::ExactlyOnce] {
+        // With `Epoch(0)` on the disk, the client's epoch repeats.
+        for (keeps_timer, stored) in [(false, 1), (true, 1), (false, 0), (true, 0)] {
+            let mut network = Network::new(semantics, 1);
+            network.call(0, 0);
+            network.deliver();
+            network.call(0, 100);
+            let (_, late_answer) = network.calls_arrive().remove(0);
+
+            network.clients.sites[0].disk = Epoch(stored);
+            network.clients.restart(0);
+            if keeps_timer {
+                network.clients.give(0, Event::Fired(Retry));
+                assert_eq!(network.clients.take(), [], "the old timer repeats nothing");
+            }
+
+            // The new call is lost, so only its retry arrives.
+            network.call(0, 1);
+            network.clients.take();
+            network.clients.hear(0, SERVER, late_answer);
+            network.clients.fire(0, Retry);
+            network.deliver();
+            let case = (semantics, keeps_timer, stored);
+            assert_eq!(network.sum(), 101, "{case:?}");
+            assert_eq!(network.outputs(), [Some(0), Some(101)], "{case:?}");
+            assert_eq!(network.clients.sites[0].node.last().number, 3, "{case:?}");
+        }
+    }
+}
+
+#[test]
 fn a_client_that_restarts_takes_no_old_answer() {
     let mut network = Network::new(Semantics::ExactlyOnce, 1);
     network.call(0, 1);
