@@ -19,6 +19,7 @@ mod log;
 mod marks;
 mod nearest;
 mod overview;
+mod overwrite;
 mod pages;
 mod prove;
 mod quick;
@@ -68,6 +69,7 @@ pub fn main() -> ExitCode {
 
 /// Runs the command in `args`. An `Err` holds a one-line usage error.
 fn run(args: Args, interrupt: &Arc<AtomicBool>) -> Result<Exit, String> {
+    args.command.as_ref().map_or(Ok(()), overwrite::check)?;
     match args.command {
         None => Ok(quick::run(args.verbose, interrupt)),
         Some(_) if args.verbose => {

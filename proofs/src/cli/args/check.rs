@@ -95,6 +95,9 @@ pub(crate) struct CheckArgs {
     #[arg(hide_short_help = true)]
     pub(crate) bless: bool,
     /// Write the traces to FILE as an interactive HTML page.
+    ///
+    /// An existing FILE is replaced, unless it is the file of --hosts, or has the same extension.
+    /// An empty file, or a page that bisim has written, is always replaced.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
     /// Print a run that reaches each `sometimes` property, such as one in which Paxos chooses a

@@ -81,7 +81,7 @@ pub(super) struct BugsArgs {
     /// faster, but too small for some.
     #[arg(long, value_enum, default_value_t = BugPresetArg::Standard)]
     pub(super) preset: BugPresetArg,
-    /// Write the traces to FILE as an interactive HTML page.
+    /// Write the traces to FILE as an interactive HTML page. An existing FILE is replaced.
     #[arg(long, value_name = "FILE")]
     pub(super) html: Option<PathBuf>,
     /// Print the results as one JSON object instead of text.

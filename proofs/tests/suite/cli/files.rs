@@ -143,3 +143,34 @@ fn a_printed_trace_leaves_out_extensions_that_are_off() {
         assert!(!text.contains(field) && json.contains(field), "{field}: {text}");
     }
 }
+
+#[test]
+#[cfg(unix)]
+fn a_page_replaces_no_file_that_looks_like_an_input() {
+    let folder = folder("page-or-input");
+    let history = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}\n";
+    for name in ["a.txt", "b.txt", "c.TXT", "a", "b", "other.html"] {
+        fs::write(folder.join(name), history).unwrap();
+    }
+    fs::write(folder.join("empty.txt"), "").unwrap();
+    std::os::unix::fs::symlink("a.txt", folder.join("link.edn")).unwrap();
+
+    for (command, page) in [
+        ("history b.txt", "a.txt"),
+        ("history b.txt", "c.TXT"),
+        ("history b", "a"),
+        ("history a.txt", "./a.txt"),
+        ("history link.edn", "a.txt"),
+        ("conform raft --log a.txt", "a.txt"),
+        ("check mutex --process 0 --hosts a.txt", "a.txt"),
+    ] {
+        is_refused(&folder, &format!("{command} --html {page}"), "as in --html page.html");
+        assert_eq!(fs::read_to_string(folder.join(page)).unwrap(), history, "{command}");
+    }
+    // The second `new.txt` is a page by then.
+    for page in ["new.txt", "new.txt", "empty.txt", "other.html", "a"] {
+        let output = bisim(&folder, &format!("history b.txt --html {page}"));
+        assert_eq!(exit(&output), 0, "{page}: {}", stderr(&output));
+        assert!(fs::read_to_string(folder.join(page)).unwrap().starts_with("<!doctype"), "{page}");
+    }
+}
