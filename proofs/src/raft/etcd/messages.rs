@@ -142,10 +142,13 @@ impl Run {
     }
 
     /// Appends the leader's pending proposals in the model. etcd may drop a membership change.
+    ///
+    /// No event announces the entry that updates a node or leaves a joint configuration. So a
+    /// leader without a pending proposal may append one entry.
     fn append_proposals(&mut self, i: ServerId, msg: &Msg) -> Outgoing {
         let (normal, changes) = std::mem::take(&mut self.node(i).proposed);
         let appended = msg.index.saturating_sub(self.last_index(i));
-        for _ in 0..appended.clamp(normal, normal + changes) {
+        for _ in 0..appended.clamp(normal, (normal + changes).max(1)) {
             self.step(&Action::ClientRequest { i, v: 0 })?;
         }
         expect("msg.reject", msg.reject, false)?;

@@ -78,6 +78,26 @@ fn a_wrong_number_is_refused_at_its_line() {
 }
 
 #[test]
+fn a_leader_may_append_one_entry_that_no_event_announces() {
+    let is_append = |it: &Value| it["msg"]["type"] == "MsgAppResp" && it["msg"]["to"] == it["nid"];
+    for (announced, appended, holds) in
+        [(0, 1, true), (1, 1, true), (0, 2, false), (1, 0, false), (1, 2, false), (1, 20, false)]
+    {
+        let mut events = events(THREE);
+        events.truncate(events.iter().position(is_append).unwrap() + 1);
+        (0..announced).for_each(|_| _ = then(&mut events, "Replicate"));
+        let append = then(&mut events, "SendAppendEntriesResponse");
+        append["log"] = (append["log"].as_u64().unwrap() + appended).into();
+        append["msg"]["index"] = append["log"].clone();
+        if holds {
+            assert!(verdict(&events).unwrap().is_none(), "{announced} announced");
+        } else {
+            ends_in_violation(&events, "msg.index is");
+        }
+    }
+}
+
+#[test]
 fn a_leader_needs_a_majority() {
     let mut events = until("BecomeCandidate");
     then(&mut events, "BecomeLeader")["role"] = "StateLeader".into();
