@@ -220,7 +220,7 @@ async fn a_task_takes_few_requests_beside_many_running_ones() {
 async fn a_crowd_of_adders_takes_turns() {
     let (server, etcd) = Server::start().await;
     let unserved = Arc::new(Semaphore::new(50));
-    let total = Arc::new(AtomicU64::new(0));
+    let total = Arc::new(Finished::default());
     let adders = (0..50).map(|_| {
         let (mut counter, unserved) = (Counter::new(&etcd, "orders"), Arc::clone(&unserved));
         let total = Arc::clone(&total);
@@ -243,21 +243,31 @@ async fn a_crowd_of_adders_takes_turns() {
     assert!(requests < 15.0, "{requests} requests for an add");
 }
 
+/// The numbers of a crowd's finished adds.
+#[derive(Default)]
+struct Finished {
+    all: AtomicU64,
+    /// The adds that 50 or more others have overtaken, and that have thus waited for a turn.
+    queued: AtomicU64,
+}
+
 /// Adds 1 to `counter`, and counts the add in `total`. Makes up to 20 attempts, because an add may
-/// time out on a busy machine. Panics if an attempt fails after 200 other adds have overtaken this
-/// one, which counts as starvation.
-async fn add_in_turn(counter: &mut Counter, number: u64, total: &AtomicU64) {
-    let before = total.load(Relaxed);
+/// time out on a busy machine. Panics if an attempt fails after 200 queued adds have finished,
+/// which is four rounds of the queue. The other adds do not count: one that seldom conflicts never
+/// queues, and about seven of those pass in each turn.
+async fn add_in_turn(counter: &mut Counter, number: u64, total: &Finished) {
+    let (all_before, queued_before) = (total.all.load(Relaxed), total.queued.load(Relaxed));
     for _ in 0..20 {
         match counter.add_once(number, 1).await {
             Ok(_) => {
-                total.fetch_add(1, Relaxed);
+                let has_queued = total.all.fetch_add(1, Relaxed) - all_before >= 50;
+                total.queued.fetch_add(has_queued.into(), Relaxed);
                 return;
             }
             Err(Error::Unanswered(_) | Error::Busy) => {}
             Err(why) => panic!("{why}"),
         }
-        let overtakers = total.load(Relaxed) - before;
+        let overtakers = total.queued.load(Relaxed) - queued_before;
         assert!(overtakers < 200, "an add starves behind {overtakers} others");
     }
     panic!("the crowd makes no progress");
