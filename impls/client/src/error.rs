@@ -5,6 +5,10 @@ use std::{fmt, iter};
 use bisim::store;
 use tonic::{Code, Status};
 
+/// Advice on the credentials that `etcdctl` takes, but rustls does not.
+pub(crate) const TLS_LIMITS: &str = "X.509 v1 certificates, server certificates with CA:TRUE, and \
+    P-521 keys, as from --auto-tls, are not supported";
+
 /// An error from a connection to etcd, or from a lock, counter or queue that uses one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
@@ -51,11 +55,14 @@ impl Error {
     /// that mentions a certificate into a `Refused`.
     pub(crate) fn with_advice(self) -> Self {
         match self {
-            Self::Unanswered(why) if why.to_lowercase().contains("certificate") => Self::Refused(
-                format!("{why}; check the CA, the host name and the client certificate"),
-            ),
+            Self::Unanswered(why) if why.to_lowercase().contains("certificate") => {
+                Self::Refused(format!(
+                    "{why}; check the CA, the host name and the client certificate; {TLS_LIMITS}"
+                ))
+            }
             Self::Unanswered(why) => Self::Unanswered(format!(
-                "{why}; check the address, and whether etcd needs TLS or a client certificate"
+                "{why}; check the address, and whether etcd needs TLS or a client certificate; \
+                 {TLS_LIMITS}"
             )),
             Self::Refused(why) if why.contains("user name is empty") => {
                 Self::Refused(format!("{why}; log in with Options::with_user"))

@@ -82,6 +82,9 @@ impl Etcd {
     /// Each item of `endpoints` is `host:port`, an `http` or `https` URL, or a comma-separated list
     /// of these. A host name with several addresses counts as a list of them.
     ///
+    /// Each call starts at the first endpoint. A timeout around it must therefore allow over five
+    /// seconds for each endpoint, or it never gets past a frozen member.
+    ///
     /// # Signals and forks
     /// The first call in a process starts the thread that runs all connections. That thread
     /// inherits the caller's signal mask, so block the signals for `sigwait` before you connect.

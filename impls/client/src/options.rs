@@ -4,7 +4,7 @@ use std::fmt;
 
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity, Uri};
 
-use crate::error::{Error, with_cause};
+use crate::error::{Error, TLS_LIMITS, with_cause};
 use crate::proto::AuthenticateRequest;
 
 /// The TLS certificates and login for [`Etcd::connect_with`](crate::Etcd::connect_with). The
@@ -65,7 +65,7 @@ impl Options {
         let unusable = |why: &str| {
             Error::Refused(format!(
                 "cannot set up TLS ({why}); pass the contents of PEM files, and use an unencrypted \
-                 key"
+                 key; {TLS_LIMITS}"
             ))
         };
         let is_pem = |ca: &[u8]| String::from_utf8_lossy(ca).contains("BEGIN CERTIFICATE");

@@ -23,6 +23,7 @@ macro_rules! tests {
 }
 
 mod backoff;
+mod cancelled;
 mod connection;
 mod cost;
 mod counter;
@@ -56,6 +57,7 @@ fn main() -> std::process::ExitCode {
     }
     let modules = [
         backoff::tests(),
+        cancelled::tests(),
         connection::tests(),
         cost::tests(),
         counter::tests(),

@@ -172,6 +172,11 @@ impl Server {
         values.reduce(|sum, value| sum + value).expect(prefix)
     }
 
+    /// Sends the server a signal. `STOP` freezes it with its connections open, until `CONT`.
+    pub(crate) fn signal(&self, name: &str) {
+        self.process.signal(name);
+    }
+
     /// Kills the server with SIGKILL. It keeps its folder.
     pub(crate) fn kill(&mut self) {
         self.process.kill().and_then(|()| self.process.wait()).expect("it is a child");
