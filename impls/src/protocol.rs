@@ -12,6 +12,8 @@
 //!
 //! 1. The driver first gives a node [`Event::Recover`] with its durable state (the default on the
 //!    first start), and does so again after every crash. Only the durable state survives a crash.
+//!    The clients of the lease lock, the lease queue and the replicated counter ignore `Recover`,
+//!    so after a crash the driver makes a new value of these.
 //! 2. Writes become durable in the order in which the node issued them. When a write is durable,
 //!    the driver [applies](Protocol::apply) its record to the durable state and delivers
 //!    [`Event::Durable`], no later than it performs the effects that waited for the write. If

@@ -18,9 +18,9 @@ use crate::session::{ClientId, Limits, SequenceNumber, Sessions};
 /// (Schneider, *Implementing Fault-Tolerant Services Using the State Machine Approach*, 1990).
 ///
 /// The state, the commands and the outputs must implement `Eq` and `Hash`, so that a checker can
-/// compare replicas. You cannot derive those for a type that holds a `HashMap` or an `f64`: use a
-/// `BTreeMap`, and an integer or [`f64::to_bits`]. The `StateMachine` of the crate `bisim-node`
-/// accepts both types.
+/// compare replicas. Commands and outputs need `Ord` too, and so does the state of an RPC server.
+/// You cannot derive those for a type that holds a `HashMap` or an `f64`: use a `BTreeMap`, and an
+/// integer or [`f64::to_bits`]. The `StateMachine` of the crate `bisim-node` accepts both types.
 pub trait StateMachine: Clone + Debug + Eq + Hash {
     /// A change of the state. Commands are stored in a log and copied into messages, so that
     /// cloning one should be cheap. Put a large command behind an `Arc`.

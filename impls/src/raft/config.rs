@@ -18,7 +18,8 @@ pub struct Config {
     /// The maximum number of entries in one message. A value of 0 counts as 1.
     pub max_entries: usize,
     /// The maximum total size of the commands in one message, in bytes. A larger command is sent in
-    /// a message of its own.
+    /// a message of its own. The answers that a `Replica` stores for its clients are not counted,
+    /// so a chunk of its snapshot can be much larger.
     pub max_bytes: usize,
     /// The maximum number of unacknowledged messages with entries for each follower.
     ///

@@ -22,6 +22,8 @@ use super::continuum::Continuum;
 /// the port from the name if it is 11211, and hash `10.0.1.1-0`; to match them, pass the name
 /// without that port. They also compute the number of digests with another floating-point
 /// precision: with 25 servers of equal weight, each has 39 digests there and 40 here.
+///
+/// A pool of twemproxy also needs `hash: md5`, because it hashes keys differently by default.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ketama<N> {
     servers: Vec<N>,
