@@ -60,9 +60,11 @@ impl Error {
                     "{why}; check the CA, the host name and the client certificate; {TLS_LIMITS}"
                 ))
             }
+            Self::Unanswered(why) if why.contains("fatal alert") => Self::Unanswered(format!(
+                "{why}; check whether etcd needs a client certificate; {TLS_LIMITS}"
+            )),
             Self::Unanswered(why) => Self::Unanswered(format!(
-                "{why}; check the address, and whether etcd needs TLS or a client certificate; \
-                 {TLS_LIMITS}"
+                "{why}; check the address, and whether etcd needs TLS or a client certificate"
             )),
             Self::Refused(why) if why.contains("user name is empty") => {
                 Self::Refused(format!("{why}; log in with Options::with_user"))
@@ -148,4 +150,22 @@ pub(crate) fn needs_login(status: &Status) -> bool {
         "revision in header is old",
     ];
     texts.iter().any(|text| status.message().contains(text))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_errors_of_tls_name_its_limits() {
+        for (why, is_of_tls) in [
+            ("invalid peer certificate: Other(OtherError(CaUsedAsEndEntity))", true),
+            ("received fatal alert: HandshakeFailure", true),
+            ("cannot connect: Connection refused (os error 111)", false),
+            ("no response within 5.0s", false),
+        ] {
+            let error = Error::Unanswered(why.into()).with_advice();
+            assert_eq!(error.to_string().contains(TLS_LIMITS), is_of_tls, "{error}");
+        }
+    }
 }
