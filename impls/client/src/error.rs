@@ -61,7 +61,8 @@ impl Error {
                 ))
             }
             Self::Unanswered(why) if why.contains("fatal alert") => Self::Unanswered(format!(
-                "{why}; check whether etcd needs a client certificate; {TLS_LIMITS}"
+                "{why}; check the address, and whether etcd needs a client certificate; \
+                 {TLS_LIMITS}"
             )),
             Self::Unanswered(why) => Self::Unanswered(format!(
                 "{why}; check the address, and whether etcd needs TLS or a client certificate"
@@ -167,5 +168,11 @@ mod tests {
             let error = Error::Unanswered(why.into()).with_advice();
             assert_eq!(error.to_string().contains(TLS_LIMITS), is_of_tls, "{error}");
         }
+    }
+
+    #[test]
+    fn an_alert_may_come_from_a_wrong_address() {
+        let error = Error::Unanswered("received fatal alert: NoApplicationProtocol".into());
+        assert!(error.with_advice().to_string().contains("check the address"));
     }
 }
