@@ -24,7 +24,7 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn releases() -> [Released; 13] {
+fn releases() -> [Released; 14] {
     let records = [
         include_str!("command.json"),
         include_str!("command-dadb819.json"),
@@ -39,6 +39,7 @@ fn releases() -> [Released; 13] {
         include_str!("command-f8bcb6cd.json"),
         include_str!("command-3f491c4b.json"),
         include_str!("command-a437391b.json"),
+        include_str!("command-d9b0b079.json"),
     ];
     records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
 }
