@@ -63,7 +63,7 @@ pub(crate) use waiting::{retry, spin_then_wait, spin_until};
 pub enum Kind {
     /// The standard library and the operating system: the production build.
     Std,
-    /// loom, which explores all interleavings of small cases under the C11 memory model.
+    /// loom, which explores the interleavings of small cases under a part of the C11 memory model.
     Loom,
     /// shuttle, which samples interleavings of larger cases under sequential consistency.
     Shuttle,

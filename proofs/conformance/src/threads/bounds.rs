@@ -8,9 +8,11 @@ use crate::report::counted;
 /// The limits of an exploration of thread interleavings with loom.
 #[derive(Clone, Debug)]
 pub struct Bounds {
-    /// The maximum number of executions (interleavings) to run.
+    /// The maximum number of executions (interleavings) to run, in both searches of
+    /// [`explore`](super::explore()) together.
     pub executions: u64,
     /// The maximum number of preemptions in an execution, or `None` for all interleavings.
+    /// Under such a bound, loom also skips some of the interleavings within it.
     pub preemptions: Option<usize>,
     /// A flag that another thread sets to stop the run early.
     pub interrupt: Arc<AtomicBool>,

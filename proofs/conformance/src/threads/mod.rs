@@ -10,7 +10,9 @@
 //!
 //! # Limits
 //!
-//! Loom treats a `SeqCst` access as `AcqRel`, and does not reorder a load with a later store.
+//! Loom treats a `SeqCst` access as `AcqRel`, and does not reorder a load with a later store. A
+//! failed compare-exchange never reads a stale value, and a `SeqCst` fence runs in one step with
+//! the access before it. See also [`Exploration::exhaustive`] and [`Bounds::preemptions`].
 //! Shuttle is sequentially consistent. Both check only a bounded number of threads and calls.
 //!
 //! A futex wait is emulated: comparing and sleeping are one step, and the longest sleeper wakes

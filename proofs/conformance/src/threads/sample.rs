@@ -13,7 +13,7 @@ use shuttle::{Config, FailurePersistence, MaxSteps, Runner};
 
 use super::failure::catch;
 use super::recorder::{Record, Shared};
-use super::run::run;
+use super::run::{run, spawn_and_join};
 use super::runtime::PANIC;
 use super::stalls::{Stalls, stalling};
 use super::{
@@ -92,7 +92,8 @@ pub fn sample<A: Algorithm, S: System<A, Runtime = Shuttle>>(
     let recorder = Shared::new(Box::new(observer));
     let _running = recorder.running(scenario);
     let (scenario, shared) = (scenario.clone(), recorder.clone());
-    let result = schedule(choices, Arc::new(move || run::<A, S>(&scenario, &shared)));
+    let body = move || run::<A, S>(&scenario, &shared, spawn_and_join::<Shuttle>);
+    let result = schedule(choices, Arc::new(body));
     let Record { executions, events, wrong, tally, taken } = recorder.finish();
     let failure = |what| Failure { what: wrong.unwrap_or(what), execution: executions, events };
     (result.map_err(failure), tally, taken)

@@ -13,7 +13,8 @@ const MAX_STEPS_PER_ROUND: usize = 500;
 /// The most events in all schedules of a program. The unedited files need far fewer.
 const MAX_EVENTS: u64 = 400_000;
 
-/// Runs `body` as thread 0, once for each schedule.
+/// Runs `body` as thread 0, once for each schedule that loom tries. It skips some of those within
+/// the bound on preemptions.
 ///
 /// If `spurious` is set, each thread's first weak compare-and-swap or wait on a condition variable
 /// returns without cause.
