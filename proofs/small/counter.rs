@@ -265,7 +265,8 @@ fn run(program: &Program) {
     make(&counter, Call::Get);
 }
 
-/// Runs each schedule with at most two preemptions. A panic is a counterexample.
+/// Runs schedules with at most two preemptions, of which loom skips some.
+/// A panic is a counterexample.
 fn explore(program: Program) -> Result<(), String> {
     let mut loom = loom::model::Builder::new();
     loom.preemption_bound = Some(2);

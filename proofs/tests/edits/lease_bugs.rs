@@ -135,6 +135,11 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("{ until: now };", "{ until: 0 };")]),
     case(QUEUE, "a rescue is one tick late", Fails("a rescue ends every expired lease"))
         .code(&[(".. } if until <= now", ".. } if until < now")]),
+    // These runs are too short for a fourth attempt, so only `drain` can find the bug.
+    case(QUEUE, "the fourth lease is too long", Fails("a rescue ends every expired lease"))
+        .code(&[("until: now.saturating_add(self.settings.ttl) }",
+            "until: now + self.settings.ttl * if task.attempts == 4 { 100 } else { 1 } }")])
+        .test(&[("0..120", "0..5")]),
 
     case(LOCK, "a larger margin", Passes)
         .code(&[(" - self.settings.margin;", " - 2 * self.settings.margin;")]),

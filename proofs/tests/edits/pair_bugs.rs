@@ -81,6 +81,10 @@ pub(crate) const CASES: &[Case] = &[
     case("paxos", "half is a quorum", Fails("both violate \"at most one value is chosen\""))
         .model(&[("count > self.acceptors / 2", "count * 2 >= self.acceptors")])
         .code(&[("count > nodes / 2", "count * 2 >= nodes")]),
+    // This is safe with up to four nodes.
+    case("paxos", "two votes choose", Fails("both violate \"at most one value is chosen\""))
+        .model(&[("self.is_majority(count(vote))", "count(vote) >= self.acceptors.min(2)")])
+        .code(&[("is_majority(voters.len(), self.nodes)", "voters.len() >= self.nodes.min(2)")]),
     case("paxos", "a panic", Fails("this step panics: no vote"))
         .code(&[("highest.map_or(&*wanted, |vote| &vote.value)",
             "highest.expect(\"no vote\").value")]),
@@ -106,6 +110,9 @@ pub(crate) const CASES: &[Case] = &[
         ]),
     case("hash_ring", "a hash of 32 bits", Fails("the owner of position"))
         .code(&[("(self.hash)(key)", "(self.hash)(key) as u32 as u64")]),
+    case("hash_ring", "a key of eight bytes is its position", Fails("the owner of position"))
+        .code(&[("(self.hash)(key)",
+            "key.try_into().map_or_else(|_| (self.hash)(key), u64::from_le_bytes)")]),
     case("hash_ring", "one label for all points", Fails("a hash of its own"))
         .code(&[("&index.to_le_bytes()", "&[]")]),
     case("hash_ring", "points of 32 bits", Fails("the owner of position"))
@@ -132,6 +139,8 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("PhantomData<&'a mut T>", "PhantomData<()>")]),
     case("mutex", "sends any guard", Harms(MUTEX_TEST, "`Guard<T>` is `Send`"))
         .code(&[("unsafe impl", "unsafe impl<T> Send for Guard<'_, T> {} unsafe impl")]),
+    case("mutex", "clones a guard", Harms(MUTEX_TEST, "`Guard<T>` is `Clone`"))
+        .code(&[("pub struct Guard", "#[derive(Clone)] pub struct Guard")]),
     case("mutex", "repeats a step", Fails("(2 times)"))
         .code(&[("atomic_wait::wait(&self.state, CONTENDED);",
             "for _ in 0..2 { self.state.swap(CONTENDED, Acquire); } break;")]),

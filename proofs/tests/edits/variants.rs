@@ -36,6 +36,10 @@ pub(crate) const CASES: &[Case] = &[
     case("mutex", "tries three times", Passes)
         .code(&[("= self.try_lock()", "= (0..3).find_map(|_| self.try_lock())")]),
     case("mutex", "a weak exchange", Passes).code(&[("compare_exchange", "compare_exchange_weak")]),
+    case("mutex", "`try_lock` reads first", Fails("reads the stale word")).code(&[(
+        "self.state.compare_exchange(",
+        "(self.state.load(Relaxed) == UNLOCKED).then_some(())?; self.state.compare_exchange(",
+    )]),
     case("mutex", "wakes all", Passes).code(&[("wake_one", "wake_all")]),
     case("mutex", "a flag", Passes).code(&[
         ("    state: AtomicU32,", "state: AtomicU32, has_waited: std::sync::atomic::AtomicBool,"),
