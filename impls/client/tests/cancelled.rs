@@ -2,19 +2,27 @@
 
 use std::net::TcpListener;
 use std::pin::pin;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use bisim::store::Range;
-use bisim_client::{Counter, Etcd, Lock};
+use bisim_client::{Counter, Etcd, Lock, Options, Queue, Status};
+use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use crate::server::{Server, filled, soon};
+use crate::relay::{distant_relay, slow_relay};
+use crate::server::{Server, filled, soon, until, write};
 
 tests! {
     [ETCD]:
         reads_under_a_timeout_leave_a_frozen_member,
         deep_cancelled_calls_keep_a_healthy_member,
-        deep_a_lock_is_kept_beside_cancelled_calls;
+        deep_a_lock_is_kept_beside_cancelled_calls,
+        deep_reads_under_a_timeout_leave_a_distant_member,
+        deep_the_first_response_ends_a_provisional_failover,
+        deep_jobs_are_kept_at_a_distant_member;
+    [ETCD, ETCDCTL]:
+        deep_reads_under_a_timeout_leave_a_member_that_needs_a_login;
 }
 
 const SHORT: Duration = Duration::from_millis(50);
@@ -91,4 +99,85 @@ async fn deep_a_lock_is_kept_beside_cancelled_calls() {
         }
         assert_eq!(guard.write(vec![filled("key", 1)]).await, Ok(()), "after {signal}");
     }
+}
+
+/// Runs `work` beside cancelled reads.
+async fn beside_cancelled_reads<T>(etcd: &Etcd, work: impl Future<Output = T>) -> T {
+    let mut work = pin!(work);
+    loop {
+        tokio::select! {
+            result = &mut work => return result,
+            () = cancel_read(etcd, SHORT) => {}
+        }
+    }
+}
+
+/// Freezes `first` for 8 seconds, and waits until a read succeeds within `limit` again.
+async fn reads_resume_after_a_silence(etcd: &Etcd, first: &Server, limit: Duration) {
+    first.signal("STOP");
+    let thaw = async {
+        sleep(Duration::from_secs(8)).await;
+        first.signal("CONT");
+    };
+    tokio::join!(thaw, soon(async { while timeout(limit, reads(etcd)).await != Ok(true) {} }));
+}
+
+async fn deep_reads_under_a_timeout_leave_a_distant_member() {
+    let (servers, _) = Server::cluster(3).await;
+    let distant = distant_relay(&servers[1], Duration::from_millis(300)).await;
+    let etcd = Etcd::connect([&servers[0].endpoint, &distant, &servers[2].endpoint]).await.unwrap();
+    reads_resume_after_a_silence(&etcd, &servers[0], Duration::from_millis(100)).await;
+}
+
+/// A token expires at each member that does not see it in use. The client must then log in there,
+/// and the hash of a password takes longer than the timeout.
+async fn deep_reads_under_a_timeout_leave_a_member_that_needs_a_login() {
+    let root = Options::new().with_user("root", "root");
+    let (servers, etcd) = Server::launch(3, &["--pre-vote", "--auth-token-ttl=30"], root).await;
+    servers[0].etcdctl("user add root:root").await;
+    servers[0].etcdctl("auth enable").await;
+    for _ in 0..33 {
+        until(async || reads(&etcd).await).await;
+        sleep(Duration::from_secs(1)).await;
+    }
+    reads_resume_after_a_silence(&etcd, &servers[0], SHORT).await;
+}
+
+/// The read takes 8 seconds. Meanwhile the cancelled ones move the client on to the frozen member.
+async fn deep_the_first_response_ends_a_provisional_failover() {
+    let (servers, direct) = Server::cluster(3).await;
+    write(&direct, filled("large", 400_000)).await;
+    let (slow, forwarded_bytes) = slow_relay(&servers[1]).await;
+    let etcd = Etcd::connect([&servers[0].endpoint, &slow]).await.unwrap();
+    servers[0].signal("STOP");
+
+    let has_moved = until(async || forwarded_bytes.load(Relaxed) > 0);
+    beside_cancelled_reads(&etcd, has_moved).await;
+    let large = Range::of(&"large".into()).into();
+    beside_cancelled_reads(&etcd, etcd.execute(&large)).await.unwrap().unwrap();
+    assert!(reads(&etcd).await, "the client is back at the member that has responded");
+}
+
+/// Each job begins at another time, so the freeze meets each phase of the renewals.
+async fn deep_jobs_are_kept_at_a_distant_member() {
+    let (servers, _) = Server::cluster(3).await;
+    let distant = distant_relay(&servers[1], Duration::from_secs(2)).await;
+    let mut jobs = JoinSet::new();
+    for number in 0..6 {
+        let etcd = Etcd::connect([&servers[0].endpoint, &distant]).await.unwrap();
+        let queue = Queue::new(&etcd, &format!("jobs-{number}"), 15, 1);
+        queue.submit("task", "").await.unwrap();
+        let mut worker = queue.worker();
+        let (claimed, has_claimed) = tokio::sync::oneshot::channel();
+        jobs.spawn(async move {
+            let job = worker.next().await.unwrap();
+            claimed.send(()).unwrap();
+            beside_cancelled_reads(&etcd, sleep(Duration::from_secs(45))).await;
+            job.complete("done", Vec::new()).await
+        });
+        has_claimed.await.unwrap();
+        sleep(Duration::from_millis(800)).await;
+    }
+    servers[0].signal("STOP");
+    assert_eq!(jobs.join_all().await, vec![Ok(Status::Done("done".into())); 6]);
 }

@@ -11,7 +11,8 @@ use prost::bytes::Bytes;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::time::sleep;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, sleep_until};
 use tonic::Status;
 use tonic::client::Grpc;
 use tonic::transport::{Channel, Uri};
@@ -219,9 +220,15 @@ async fn compact(endpoint: String) {
     grpc.unary(request, path.parse().unwrap(), ProstCodec::<_, ()>::default()).await.unwrap();
 }
 
-/// Connects through a relay that forwards at most 50,000 bytes a second in each direction of each
-/// TCP connection. Also returns a counter of all forwarded bytes.
+/// Connects through a [`slow_relay`], and also returns its counter.
 pub(crate) async fn slow_link(server: &Server) -> (Etcd, Arc<AtomicUsize>) {
+    let (address, sum) = slow_relay(server).await;
+    (Etcd::connect([address]).await.unwrap(), sum)
+}
+
+/// Starts a relay that forwards at most 50,000 bytes a second in each direction of each TCP
+/// connection. Returns its address, and a counter of all forwarded bytes.
+pub(crate) async fn slow_relay(server: &Server) -> (String, Arc<AtomicUsize>) {
     async fn trickle(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, sum: Arc<AtomicUsize>) {
         let mut buffer = [0; 2_500];
         while let Ok(length @ 1..) = from.read(&mut buffer).await
@@ -238,5 +245,26 @@ pub(crate) async fn slow_link(server: &Server) -> (Etcd, Arc<AtomicUsize>) {
         tokio::spawn(trickle(up, to_server, Arc::clone(&counted)));
         trickle(down, to_client, Arc::clone(&counted))
     };
-    (Etcd::connect([listen(server, serve).await]).await.unwrap(), sum)
+    (listen(server, serve).await, sum)
+}
+
+/// Starts a relay that delays each byte from `server` by `delay`, and returns its address.
+pub(crate) async fn distant_relay(server: &Server, delay: Duration) -> String {
+    let serve = move |client: TcpStream, server: TcpStream| async move {
+        let ((mut up, mut to_client), (mut down, mut to_server)) =
+            (client.into_split(), server.into_split());
+        let (sender, mut in_flight) = mpsc::unbounded_channel();
+        tokio::spawn(async move { tokio::io::copy(&mut up, &mut to_server).await });
+        tokio::spawn(async move {
+            let mut bytes = Vec::new();
+            while let Ok(1..) = down.read_buf(&mut bytes).await {
+                _ = sender.send((Instant::now() + delay, std::mem::take(&mut bytes)));
+            }
+        });
+        while let Some((due, bytes)) = in_flight.recv().await {
+            sleep_until(due).await;
+            _ = to_client.write_all(&bytes).await;
+        }
+    };
+    listen(server, serve).await
 }

@@ -58,7 +58,7 @@ impl Server {
         Self::launch(size, &["--pre-vote"], Options::new()).await
     }
 
-    async fn launch(size: usize, flags: &[&str], options: Options) -> (Vec<Self>, Etcd) {
+    pub(crate) async fn launch(size: usize, flags: &[&str], options: Options) -> (Vec<Self>, Etcd) {
         let began = Instant::now();
         loop {
             let mut servers = Self::spawn(size, flags);

@@ -37,6 +37,9 @@ impl Queue {
     /// becomes available again after that time. etcd raises values below 2 to 2. A task is
     /// dead-lettered after `max_attempts` attempts without a result. All processes should use the
     /// same `max_attempts`.
+    ///
+    /// Do not nest a name under another queue's keys: the queue `video` takes the tasks of a queue
+    /// `video/task/resize`.
     pub fn new(etcd: &Etcd, name: &str, ttl: u32, max_attempts: u64) -> Self {
         let (ttl, max_attempts) = (ttl.max(1), max_attempts.max(1));
         Self { etcd: etcd.clone(), layout: Layout::new(name), max_attempts, ttl }
