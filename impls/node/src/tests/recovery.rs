@@ -135,6 +135,14 @@ async fn a_backup_skips_damaged_folders_and_refuses_mixed_clusters() {
     fails(of(&[a, other.folders[1].path()]), Refused, "belong to different clusters");
     fails(of(&[a, &b.join("typo")]), Refused, "holds no member");
 
+    // A journal that is still open needs a repair, like that of a member which was killed.
+    let database = storage::store::builder().open(c.join("journal.redb")).unwrap();
+    let journal = fs::read(c.join("journal.redb")).unwrap();
+    drop(database);
+    for length in (0..journal.len()).step_by(4096) {
+        fs::write(c.join("journal.redb"), &journal[..length]).unwrap();
+        assert!(warnings(&[a, b, c]).contains("is damaged"), "{length} bytes");
+    }
     fs::write(c.join("journal.redb"), "garbage").unwrap();
     assert!(
         warnings(&[a, b, c]).contains("is damaged") && !warnings(&[a, b, c]).contains("voters")
