@@ -37,8 +37,8 @@ pub(crate) struct HistoryArgs {
     #[arg(long, default_value_t = 2_000, value_name = "N")]
     pub(crate) memory: usize,
     /// Write the histories to FILE as an interactive HTML page. An existing FILE is replaced,
-    /// unless it is one of the given files, or has the extension of one. An empty file, or a page
-    /// that bisim has written, is always replaced.
+    /// unless it reads as a history, is one of the given files, or has the extension of one. An
+    /// empty file, or a page that bisim has written, is always replaced.
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
     /// Print the results as one JSON object instead of text.

@@ -149,28 +149,73 @@ fn a_printed_trace_leaves_out_extensions_that_are_off() {
 fn a_page_replaces_no_file_that_looks_like_an_input() {
     let folder = folder("page-or-input");
     let history = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}\n";
-    for name in ["a.txt", "b.txt", "c.TXT", "a", "b", "other.html"] {
+    for name in ["a.txt", "b.txt", "a", "b", "h.1", "history.html"] {
         fs::write(folder.join(name), history).unwrap();
     }
+    for name in ["c.TXT", "hosts", "report", "other.html"] {
+        fs::write(folder.join(name), "other text\n").unwrap();
+    }
+    fs::write(folder.join("cut.edn"), format!("{history}{{:proc")).unwrap();
+    fs::write(folder.join("deletes.edn"), history.replace(":read", ":delete")).unwrap();
     fs::write(folder.join("empty.txt"), "").unwrap();
-    std::os::unix::fs::symlink("a.txt", folder.join("link.edn")).unwrap();
+    std::os::unix::fs::symlink("hosts", folder.join("link.edn")).unwrap();
 
     for (command, page) in [
         ("history b.txt", "a.txt"),
         ("history b.txt", "c.TXT"),
         ("history b", "a"),
         ("history a.txt", "./a.txt"),
-        ("history link.edn", "a.txt"),
+        ("history b.txt", "h.1"),
+        ("history b.txt", "history.html"),
+        ("history b.txt", "cut.edn"),
+        ("history b.txt", "deletes.edn"),
+        ("history link.edn", "hosts"),
+        ("history hosts", "link.edn"),
         ("conform raft --log a.txt", "a.txt"),
         ("check mutex --process 0 --hosts a.txt", "a.txt"),
     ] {
+        let before = fs::read(folder.join(page)).unwrap();
         is_refused(&folder, &format!("{command} --html {page}"), "as in --html page.html");
-        assert_eq!(fs::read_to_string(folder.join(page)).unwrap(), history, "{command}");
+        assert_eq!(fs::read(folder.join(page)).unwrap(), before, "{command}");
     }
     // The second `new.txt` is a page by then.
-    for page in ["new.txt", "new.txt", "empty.txt", "other.html", "a"] {
-        let output = bisim(&folder, &format!("history b.txt --html {page}"));
+    for page in ["new.txt", "new.txt", "empty.txt", "other.html", "report"] {
+        let output = bisim(&folder, &format!("history b.txt b --html {page}"));
         assert_eq!(exit(&output), 0, "{page}: {}", stderr(&output));
         assert!(fs::read_to_string(folder.join(page)).unwrap().starts_with("<!doctype"), "{page}");
     }
+}
+
+#[test]
+#[cfg(unix)]
+fn a_page_goes_into_a_link_or_a_pipe() {
+    let folder = folder("page-into");
+    let (link, pipe) = (folder.join("link"), folder.join("pipe"));
+    fs::write(folder.join("target"), "other text").unwrap();
+    std::os::unix::fs::symlink("target", &link).unwrap();
+    assert!(
+        bisim_test_support::output(std::process::Command::new("mkfifo").arg(&pipe))
+            .status
+            .success()
+    );
+    let reader = std::thread::spawn(|| fs::read_to_string(pipe).unwrap());
+
+    for page in ["link", "pipe"] {
+        assert_eq!(exit(&bisim(&folder, &format!("check mutex --preset quick --html {page}"))), 0);
+        assert!(!folder.join(page).symlink_metadata().unwrap().is_file(), "{page} was replaced");
+    }
+    for page in [fs::read_to_string(folder.join("target")).unwrap(), reader.join().unwrap()] {
+        assert!(page.starts_with("<!doctype"));
+    }
+}
+
+#[test]
+fn a_trace_whose_parameters_make_no_model_no_longer_applies() {
+    let folder = folder("files-parameters");
+    let mut trace: Value =
+        fs::read_to_string(fixture("traces/2-raft-model.json")).unwrap().parse().unwrap();
+    trace["params"]["servers"] = 4.into();
+    fs::write(folder.join("trace"), trace.to_string()).unwrap();
+    let output = bisim(&folder, "replay trace");
+    assert_eq!(exit(&output), 6, "{}", stderr(&output));
 }
