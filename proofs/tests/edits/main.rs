@@ -19,7 +19,7 @@ use std::{env, fs};
 
 use bisim_book::{NamedEdit, Program};
 use bisim_test_support::Process;
-use libtest_mimic::{Arguments, Failed, Trial};
+use libtest_mimic::{Failed, Trial};
 
 /// The processor time after which a test counts as hanging.
 const WORK: Duration = Duration::from_secs(240);
@@ -31,7 +31,7 @@ fn main() -> ExitCode {
     let here = env::current_dir().expect("there is a current folder");
     let root =
         here.ancestors().find(|it| it.join("proofs/site/book").is_dir()).expect("it is a clone");
-    let mut arguments = Arguments::from_args();
+    let mut arguments = bisim_test_support::arguments();
     let filter = arguments.filter.take().unwrap_or_default();
     let is_chosen = |name: &str| filter.split(',').any(|part| name.contains(part));
 

@@ -25,6 +25,6 @@ fn main() -> ExitCode {
         }
     }
     // One browser at a time.
-    let arguments = Arguments { test_threads: Some(1), ..Arguments::from_args() };
+    let arguments = Arguments { test_threads: Some(1), ..bisim_test_support::arguments() };
     libtest_mimic::run(&arguments, trials).exit_code()
 }

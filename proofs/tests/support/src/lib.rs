@@ -8,5 +8,5 @@ mod process;
 // Cargo would call this dependency unused, but it causes a new build in a copied clone.
 use bisim_clone as _;
 
-pub use needs::{CHROMIUM, ETCD, ETCDCTL, Program, Test, run};
+pub use needs::{CHROMIUM, ETCD, ETCDCTL, Program, Test, arguments, run};
 pub use process::{Process, output};

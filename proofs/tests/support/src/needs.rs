@@ -42,9 +42,16 @@ pub struct Test {
     pub run: fn(),
 }
 
+/// Parses the command line of a test program. libtest-mimic knows `--no-capture` only by its older
+/// spelling.
+pub fn arguments() -> Arguments {
+    let respell = |word| if word == "--no-capture" { "--nocapture".into() } else { word };
+    Arguments::from_iter(env::args_os().map(respell))
+}
+
 /// Runs the tests that the command line chooses.
 pub fn run(tests: impl IntoIterator<Item = Test>) -> ExitCode {
-    let arguments = Arguments::from_args();
+    let arguments = arguments();
     let is_ci = env::var("CI").is_ok_and(|value| !["", "0", "false"].contains(&&*value));
     let trial = |Test { name, needs, run }| {
         let missing = needs.iter().find(|program| program.is_missing());
