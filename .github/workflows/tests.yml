@@ -1,6 +1,6 @@
 # Runs each part of .ci/run on Linux, with the oldest Rust that builds the whole workspace. README's
-# three commands run on macOS and Windows with the oldest supported Rust, and on Linux with the
-# current stable Rust. Once a week it also runs each part of .ci/deep.
+# three commands run on macOS and Windows with the oldest supported Rust, and on Linux, on x86-64
+# and on ARM, with the current stable Rust. Once a week it also runs each part of .ci/deep.
 name: Tests
 on:
   push: { branches: [main] }
@@ -55,6 +55,7 @@ jobs:
           - { os: macos-latest, rust: "1.93" }
           - { os: windows-latest, rust: "1.93" }
           - { os: ubuntu-latest, rust: stable }
+          - { os: ubuntu-24.04-arm, rust: stable }
     runs-on: ${{ matrix.os }}
     timeout-minutes: 90
     steps:

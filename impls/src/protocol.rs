@@ -3,8 +3,9 @@
 //!
 //! A [`Protocol`] does no I/O, reads no clock and uses no randomness. Its state and the event
 //! decide the outcome, so the type that runs in production is also the type that is model-checked
-//! and simulated. It never panics. It ignores an event that does not apply, and reports the reason
-//! as an effect.
+//! and simulated. It never panics if the driver does its duties, whereas a number that the disk has
+//! altered can make it overflow or loop. It ignores an event that does not apply, and reports the
+//! reason as an effect.
 //!
 //! A *driver* is the code around a node. It delivers the events and performs the effects.
 //!
