@@ -1,18 +1,20 @@
 //! The second search with loom finds the races of a load and a write that the first overlooks.
 
+use std::array::from_fn;
 use std::collections::BTreeSet;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering::{Acquire, Relaxed, Release};
 use std::sync::{Arc, Mutex};
 
-use bisim_models::lock::mutex::Call::{Lock, TryLock};
+use bisim_models::lock::mutex::Call::{self, Lock, TryLock};
 use bisim_proofs::checker::Verdict;
 use bisim_proofs::counter::counter::CounterAlgorithm;
 use bisim_proofs::evidence::BugOptions;
 use bisim_proofs::lock::mutex::MutexAlgorithm;
 use bisim_proofs::lock::{Counted, RawLock};
 use bisim_proofs::threads::{
-    Algorithm, Bounds, EventOf, Loom, Observer, Runtime, Scenario, Unobserved, Word, explore,
-    interleaved,
+    Algorithm, Bounds, EventOf, Loom, Observer, Runtime, Scenario, System, Tell, Unobserved, Word,
+    explore, interleaved,
 };
 
 use super::alone;
@@ -75,7 +77,7 @@ fn a_limit_that_hides_a_failure_truncates_the_result() {
     }
 }
 
-/// A right lock that stops loom's exploration while it unlocks.
+/// A right lock that stops loom's exploration while it unlocks, and notices any panic there.
 #[derive(Default)]
 struct Stopping(Ticket<true>);
 
@@ -86,9 +88,36 @@ impl RawLock for Stopping {
 
     fn unlock(&self) {
         loom::stop_exploring();
-        self.0.unlock();
+        catch_unwind(AssertUnwindSafe(|| self.0.unlock())).expect("no panic reaches the code");
         loom::explore();
     }
+}
+
+/// Threads that each write words of their own, which are all read at the end.
+struct Unshared([[LoomWord; 4]; 2]);
+
+impl System<MutexAlgorithm> for Unshared {
+    type Runtime = Loom;
+
+    fn new(_: &Scenario<Call>, _: &Tell<MutexAlgorithm>) -> Self {
+        Self(from_fn(|_| from_fn(|_| Word::new(0))))
+    }
+
+    fn call(&self, thread: usize, _: Call) -> bool {
+        self.0[thread].iter().all(|word| word.swap(1, Relaxed) == 0)
+    }
+
+    fn end(self, _: &[(Call, bool)]) -> Result<(), String> {
+        assert!(self.0.iter().flatten().all(|word| word.load(Relaxed) == 1));
+        Ok(())
+    }
+}
+
+#[test]
+fn threads_without_a_race_add_one_execution() {
+    let scenario = Scenario::new([&[Lock], &[Lock]]);
+    // The first search takes three executions, because it tries each `join` in both orders.
+    assert_eq!(alone::<MutexAlgorithm, Unshared>(&scenario, None).executions, 3 + 1);
 }
 
 /// An observer that collects each execution's *behaviour*: the events of each of two threads.
@@ -112,7 +141,7 @@ impl<A: Algorithm> Observer<A> for Behaviours {
     }
 
     fn end(&mut self) -> Result<(), String> {
-        self.all.lock().unwrap().insert(std::mem::take(&mut self.current));
+        self.all.lock().expect("no holder panics").insert(std::mem::take(&mut self.current));
         Ok(())
     }
 }
