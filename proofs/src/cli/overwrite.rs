@@ -8,12 +8,17 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
+use bisim_history::ReadError;
+
 use super::args::Command;
 
 /// The title of each of our pages is within this many bytes of its start.
 const HEAD_BYTES: u64 = 512;
-/// The reader of histories refuses a longer text.
-const HISTORY_BYTES: u64 = (1 << 28) - 1;
+/// A history's first event is sought within this many bytes of its start.
+const HISTORY_HEAD_BYTES: u64 = 16 << 20;
+/// Parts of the errors of `bisim_history::read` that concern an event which it cannot use, or that
+/// follow an event in the same line.
+const ERRORS_OF_EVENTS: [&str; 4] = ["call `check`", " workload: ", "unknown function", "(event "];
 
 /// Fails with a one-line message if the page of `command` would replace what looks like an input.
 pub(super) fn check(command: &Command) -> Result<(), String> {
@@ -27,8 +32,12 @@ pub(super) fn check(command: &Command) -> Result<(), String> {
     if is_empty_or_page(page) {
         return Ok(());
     }
-    let reads_histories = matches!(command, Command::History(_));
-    if inputs.iter().any(|input| are_alike(page, input)) || (reads_histories && is_history(page)) {
+    let looks_like_input = match command {
+        Command::History(_) => is_history(page),
+        // These inputs are not recognized by their content, so a missing extension counts too.
+        _ => page.extension().is_none() && inputs.iter().any(|input| input.extension().is_none()),
+    };
+    if looks_like_input || inputs.iter().any(|input| are_alike(page, input)) {
         return Err(format!(
             "--html would replace {page:?}, which looks like an input: give the page a name of its \
              own, as in --html page.html"
@@ -44,17 +53,24 @@ fn are_alike(page: &Path, input: &Path) -> bool {
         || matches!((page.canonicalize(), input.canonicalize()), (Ok(a), Ok(b)) if a == b)
 }
 
-/// Returns whether the reader of histories gets an event from the file at `path`.
+/// Returns whether the reader of histories gets an event from the start of the file at `path`.
 fn is_history(path: &Path) -> bool {
-    let Ok(head) = head(path, HISTORY_BYTES) else { return false };
-    // `read` has no type for some valid events, and its error then refers to `check`.
-    let first_malformed_line = |text: &[u8]| {
-        let error = bisim_history::read(text).err()?;
-        (!error.why.contains("call `check`")).then_some(error.line)
-    };
-    let Some(line) = first_malformed_line(&head) else { return true };
-    let lines_before = head.split_inclusive(|&byte| byte == b'\n').take(line.saturating_sub(1));
-    first_malformed_line(&head[..lines_before.map(<[u8]>::len).sum()]).is_none()
+    let Ok(bytes) = head(path, HISTORY_HEAD_BYTES) else { return false };
+    // A log may have invalid UTF-8 outside its events.
+    let text = bisim_history::text(&*bytes).map_or(bytes, String::into_bytes);
+    let Some(line) = line_of_failure(&text) else { return true };
+
+    // The lines before a malformed or cut one may still have events.
+    let lines_before = text.split_inclusive(|&byte| byte == b'\n').take(line.saturating_sub(1));
+    line_of_failure(&text[..lines_before.map(<[u8]>::len).sum()]).is_none()
+}
+
+/// Returns the line at which the reader of histories fails, unless its error shows an event.
+fn line_of_failure(text: &[u8]) -> Option<usize> {
+    let ReadError { line, why } = bisim_history::read(text).err()?;
+    let is_open_list = why.starts_with("the closing") && text.contains(&b'{');
+    let has_event = is_open_list || ERRORS_OF_EVENTS.iter().any(|part| why.contains(part));
+    (!has_event).then_some(line)
 }
 
 fn is_empty_or_page(path: &Path) -> bool {

@@ -61,10 +61,11 @@ pub(super) fn run(args: &SimulateArgs, interrupt: &AtomicBool) -> Result<Exit, S
     if let Some(path) = &args.html {
         let seed = summary.failed.as_ref().map_or(first, |failed| failed.seed);
         // A seed that has finished once will finish again, so its replay can ignore interrupts.
-        let interrupt = if summary.runs > 0 { &AtomicBool::new(false) } else { interrupt };
+        let stop = if summary.runs > 0 { &AtomicBool::new(false) } else { interrupt };
         let (run, timeline) =
-            Timeline::record(simulate, &Simulation { first: seed, ..simulation }, interrupt);
-        pages::write(path, &pages::of_simulation(&args.protocol, seed, &run, &timeline))?;
+            Timeline::record(simulate, &Simulation { first: seed, ..simulation }, stop);
+        let page = pages::of_simulation(&args.protocol, seed, &run, &timeline);
+        pages::write(path, &page, interrupt)?;
     }
     if let Some(failed) = impossible {
         return Err(format!("with these settings, seed {} must fail: {}", failed.seed, failed.why));

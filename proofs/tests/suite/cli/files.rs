@@ -155,8 +155,6 @@ fn a_page_replaces_no_file_that_looks_like_an_input() {
     for name in ["c.TXT", "hosts", "report", "other.html"] {
         fs::write(folder.join(name), "other text\n").unwrap();
     }
-    fs::write(folder.join("cut.edn"), format!("{history}{{:proc")).unwrap();
-    fs::write(folder.join("deletes.edn"), history.replace(":read", ":delete")).unwrap();
     fs::write(folder.join("empty.txt"), "").unwrap();
     std::os::unix::fs::symlink("hosts", folder.join("link.edn")).unwrap();
 
@@ -167,16 +165,24 @@ fn a_page_replaces_no_file_that_looks_like_an_input() {
         ("history a.txt", "./a.txt"),
         ("history b.txt", "h.1"),
         ("history b.txt", "history.html"),
-        ("history b.txt", "cut.edn"),
-        ("history b.txt", "deletes.edn"),
         ("history link.edn", "hosts"),
         ("history hosts", "link.edn"),
         ("conform raft --log a.txt", "a.txt"),
+        ("conform raft --log b", "hosts"),
         ("check mutex --process 0 --hosts a.txt", "a.txt"),
     ] {
         let before = fs::read(folder.join(page)).unwrap();
         is_refused(&folder, &format!("{command} --html {page}"), "as in --html page.html");
         assert_eq!(fs::read(folder.join(page)).unwrap(), before, "{command}");
+    }
+    // These histories are cut, or have events that `read` or the checker does not support.
+    let cut = [history, &format!("[{history}"), &history.replace('\n', " ")]
+        .map(|it| it.to_owned() + "{:p");
+    let unsupported =
+        [":delete", ":transfer", ":unknown"].map(|name| history.replace(":read", name));
+    for text in cut.into_iter().chain(unsupported) {
+        fs::write(folder.join("h.2"), text).unwrap();
+        is_refused(&folder, "history b.txt --html h.2", "as in --html page.html");
     }
     // The second `new.txt` is a page by then.
     for page in ["new.txt", "new.txt", "empty.txt", "other.html", "report"] {
