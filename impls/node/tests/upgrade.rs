@@ -130,3 +130,9 @@ async fn deep_a_cluster_of_a437391b_is_upgraded_under_load() {
 async fn deep_a_cluster_of_d9b0b079_is_upgraded_under_load() {
     upgrade_from("d9b0b079").await;
 }
+
+#[tokio::test]
+#[ignore = "deep: .ci/deep runs it"]
+async fn deep_a_cluster_of_5035b96d_is_upgraded_under_load() {
+    upgrade_from("5035b96d").await;
+}

@@ -24,7 +24,7 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn releases() -> [Released; 14] {
+fn releases() -> [Released; 15] {
     let records = [
         include_str!("command.json"),
         include_str!("command-dadb819.json"),
@@ -40,6 +40,7 @@ fn releases() -> [Released; 14] {
         include_str!("command-3f491c4b.json"),
         include_str!("command-a437391b.json"),
         include_str!("command-d9b0b079.json"),
+        include_str!("command-5035b96d.json"),
     ];
     records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
 }
