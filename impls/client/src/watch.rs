@@ -31,6 +31,9 @@ pub struct Watch {
     keys: Keys,
     /// The revision of the next change; 0 until the first stream is open.
     from: Revision,
+    /// The least revision of a change that is still wanted: the caller's `from`, and later the
+    /// revision after that of the latest change. Unlike `from`, it ignores progress notifications.
+    wanted_from: Revision,
     /// The response stream, or `None` after a failure.
     stream: Option<Stream>,
     events: VecDeque<Event>,
@@ -50,8 +53,9 @@ impl Etcd {
 impl Watch {
     async fn open(etcd: &Etcd, lane: Lane, keys: Keys, from: Revision) -> Result<Self, Error> {
         let (etcd, turn) = (etcd.clone(), *etcd.shared.transport.turns.borrow());
+        let events = VecDeque::new();
         let mut watch =
-            Self { etcd, lane, turn, keys, from, stream: None, events: VecDeque::new() };
+            Self { etcd, lane, turn, keys, from, wanted_from: from, stream: None, events };
         if lane == Lane::Watches {
             watch.probe().await?;
         }
@@ -141,8 +145,8 @@ impl Watch {
         Ok(stream)
     }
 
-    /// Buffers the events of a watch response, and advances `from` past them. etcd sends all events
-    /// of one revision in the same response. Fails if etcd has cancelled the watch.
+    /// Buffers the new events of a watch response, and advances `from` past them. etcd sends all
+    /// events of one revision in the same response. Fails if etcd has cancelled the watch.
     fn hear(&mut self, answer: WatchResponse) -> Result<(), Error> {
         // From etcd 3.5 on, the gRPC proxy cancels a new watch if it cannot read the keys at that
         // moment. A retry may succeed.
@@ -164,13 +168,21 @@ impl Watch {
             let now = answer.header.map_or(0, |header| header.revision);
             self.from = self.from.max(Revision(now + 1));
         }
-        self.events.extend(answer.events.into_iter().map(Event::from));
-        if let Some(last) = self.events.back() {
-            let (Event::Put(KeyValue { mod_revision, .. }) | Event::Delete { mod_revision, .. }) =
-                last;
-            self.from = Revision(mod_revision.0 + 1);
-            self.etcd.shared.revision.fetch_max(mod_revision.0, Ordering::Relaxed);
+
+        // Before etcd 3.4.25 and 3.5.8, a member that has received a snapshot repeats old events.
+        // A comparison with `from` would also drop new ones that a progress notification overtakes.
+        let events = answer.events.into_iter().map(Event::from);
+        self.events.extend(events.filter(|event| revision_of(event) >= self.wanted_from));
+        if let Some(Revision(latest)) = self.events.back().map(revision_of) {
+            self.from = Revision(latest + 1);
+            self.wanted_from = self.from;
+            self.etcd.shared.revision.fetch_max(latest, Ordering::Relaxed);
         }
         Ok(())
     }
+}
+
+fn revision_of(event: &Event) -> Revision {
+    let (Event::Put(KeyValue { mod_revision, .. }) | Event::Delete { mod_revision, .. }) = event;
+    *mod_revision
 }

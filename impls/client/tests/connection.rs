@@ -79,7 +79,7 @@ async fn a_lock_outlives_the_loss_of_a_member() {
 }
 
 /// Returns the next `number` changes, and reconnects if the connection is lost.
-async fn changes(watch: &mut Watch, number: usize) -> Vec<Event> {
+pub(crate) async fn changes(watch: &mut Watch, number: usize) -> Vec<Event> {
     let mut changes = Vec::new();
     while changes.len() < number {
         match watch.next().await {

@@ -33,8 +33,10 @@ mod deployment;
 mod differential;
 mod examples;
 mod exit;
+mod fake;
 mod faults;
 mod lock;
+mod old_servers;
 #[allow(dead_code, reason = "the relay reads only some messages")]
 #[path = "../src/proto.rs"]
 mod proto;
@@ -68,6 +70,7 @@ fn main() -> std::process::ExitCode {
         exit::tests(),
         faults::tests(),
         lock::tests(),
+        old_servers::tests(),
         queue::tests(),
         refusals::tests(),
         relayed::tests(),

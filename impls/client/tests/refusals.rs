@@ -2,11 +2,11 @@
 
 use bisim::store::{Keys, Operation, Range};
 use bisim_client::{Counter, Error, Etcd, Lock, Options, Queue};
-use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 use tonic::Status;
 
-use crate::server::{Server, filled, free_address, read, soon, write};
+use crate::fake::fake_etcd;
+use crate::server::{Server, filled, read, soon, write};
 
 tests! {
     []:
@@ -22,25 +22,12 @@ tests! {
 /// Starts a fake etcd, and returns its address. It fails key-value requests with `errors` in order,
 /// and then repeats the last error. It denies all other requests.
 async fn scripted(errors: Vec<Status>) -> String {
-    let listener = TcpListener::bind(free_address()).await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
     let last = std::iter::repeat(errors.last().unwrap().clone());
     let mut script = errors.into_iter().chain(last);
-    tokio::spawn(async move {
-        while let Ok((socket, _)) = listener.accept().await {
-            let Ok(mut connection) = h2::server::handshake(socket).await else { continue };
-            // Keep the requests alive, because dropping a request would reset its HTTP/2 stream.
-            let mut requests = Vec::new();
-            while let Some(Ok((request, mut respond))) = connection.accept().await {
-                let error = match request.uri().path().contains("KV/") {
-                    true => script.next().unwrap(),
-                    false => denied(),
-                };
-                requests.push((request, respond.send_response(error.into_http(), true)));
-            }
-        }
-    });
-    address
+    fake_etcd(move |path, _| {
+        Err(if path.contains("KV/") { script.next().unwrap() } else { denied() })
+    })
+    .await
 }
 
 /// Returns etcd's error for a user who may connect, but may not access the key.

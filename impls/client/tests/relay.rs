@@ -22,7 +22,7 @@ use crate::proto::{self, LeaseGrantRequest, RangeRequest, RangeResponse, TxnRequ
 use crate::server::{Server, filled};
 
 /// The length of the header of a gRPC message.
-const HEADER: usize = 5;
+pub(crate) const HEADER: usize = 5;
 
 /// The behaviour that a relay imitates while it forwards gRPC calls to etcd.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -149,7 +149,7 @@ async fn lease_request(
     }
 }
 
-async fn next(stream: &mut RecvStream) -> Option<Option<Bytes>> {
+pub(crate) async fn next(stream: &mut RecvStream) -> Option<Option<Bytes>> {
     let data = stream.data().await.transpose().ok()?;
     stream.flow_control().release_capacity(data.as_ref().map_or(0, Bytes::len)).ok()?;
     Some(data)
@@ -205,7 +205,7 @@ fn without_leases(method: &str, asked: &[u8], answer: &[u8]) -> Bytes {
 }
 
 /// Puts the header of gRPC before a message.
-fn framed(message: &[u8]) -> Bytes {
+pub(crate) fn framed(message: &[u8]) -> Bytes {
     [&[0], &u32::try_from(message.len()).unwrap().to_be_bytes()[..], message].concat().into()
 }
 

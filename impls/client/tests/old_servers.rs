@@ -1,0 +1,96 @@
+//! Faults of old versions of etcd, which a fake server imitates.
+
+use bisim::store::{Event, Keys, Range, Revision};
+use bisim_client::{Error, Etcd, Options};
+use prost::Message;
+use tonic::Status;
+
+use crate::connection::changes;
+use crate::fake::fake_etcd;
+use crate::proto::{self, Header, KeyValue, RangeResponse, WatchRequest, WatchResponse};
+use crate::server::soon;
+
+tests! {
+    []:
+        a_watch_delivers_each_change_once,
+        the_client_leaves_only_a_member_that_rejects_every_token;
+}
+
+/// Encodes the response to a read from a member whose store is at `revision`.
+fn read_at(revision: u64) -> Vec<u8> {
+    let header = Some(Header { revision, raft_term: 1 });
+    RangeResponse { header, ..<_>::default() }.encode_to_vec()
+}
+
+/// Encodes a response with a put at each of `revisions`. Without any, it reports progress up to 9.
+fn puts(revisions: &[u64]) -> Vec<u8> {
+    let kv = |&mod_revision| Some(KeyValue { mod_revision, ..<_>::default() });
+    let events = revisions.iter().map(|it| proto::Event { kind: 0, kv: kv(it) }).collect();
+    let header = Some(Header { revision: 9, raft_term: 1 });
+    WatchResponse { header, events, ..<_>::default() }.encode_to_vec()
+}
+
+async fn a_watch_delivers_each_change_once() {
+    // Each case has the responses of a first stream from revision 2, and the store's changes since.
+    let cases: [(&str, &[&[u64]], &[u64]); 6] = [
+        ("progress overtakes a change", &[&[2], &[], &[3]], &[2, 3, 10]),
+        ("a transaction changes several keys", &[&[2, 2, 2], &[3, 3]], &[2, 2, 2, 3, 3]),
+        ("the watch reconnects", &[&[2], &[3]], &[2, 3, 4, 5]),
+        ("a snapshot repeats changes", &[&[2], &[3], &[4], &[2, 3, 4, 9]], &[2, 3, 4, 9]),
+        ("the stream ends amid the repetition", &[&[2], &[3], &[4], &[2]], &[2, 3, 4, 5]),
+        ("a snapshot moves the start back", &[&[1, 2]], &[2]),
+    ];
+    for (case, responses, history) in cases {
+        let mut first_stream = Some(responses);
+        let member = fake_etcd(move |path, asked| {
+            if path.ends_with("/Range") {
+                return Ok(vec![read_at(10)]);
+            }
+            let start = WatchRequest::decode(asked).unwrap().create.unwrap().start_revision;
+            let rest = &history[history.partition_point(|&revision| revision < start)..];
+            let mut stream =
+                vec![WatchResponse { created: true, ..<_>::default() }.encode_to_vec()];
+            stream.extend(first_stream.take().unwrap_or(&[rest]).iter().map(|it| puts(it)));
+            Ok(stream)
+        });
+        let etcd = Etcd::connect([member.await]).await.unwrap();
+        let mut watch = etcd.watch(Keys::From("a".into()), Revision(2)).await.unwrap();
+        let revisions = soon(changes(&mut watch, history.len())).await.into_iter().map(|event| {
+            let Event::Put(kv) = event else { panic!("{case}: {event:?}") };
+            kv.mod_revision.0
+        });
+        assert_eq!(Vec::from_iter(revisions), history, "{case}");
+    }
+}
+
+/// Starts a member at `revision` that rejects the tokens of `rejections` reads before each response.
+async fn rejecting(rejections: u64, revision: u64) -> String {
+    let mut turns = (0..=rejections).cycle();
+    fake_etcd(move |path, _| {
+        if path.ends_with("/Authenticate") {
+            Ok(vec![proto::AuthenticateResponse { token: "token".into() }.encode_to_vec()])
+        } else if turns.next() == Some(rejections) {
+            Ok(vec![read_at(revision)])
+        } else {
+            Err(Status::unauthenticated("etcdserver: invalid auth token"))
+        }
+    })
+    .await
+}
+
+async fn the_client_leaves_only_a_member_that_rejects_every_token() {
+    let connect = |members: Vec<String>| {
+        soon(Etcd::connect_with(members, Options::new().with_user("anna", "secret")))
+    };
+    // The revision in a response shows which member has sent it.
+    for (rejections, member) in [(5, 1), (u64::MAX, 2)] {
+        let members = vec![rejecting(rejections, 1).await, rejecting(0, 2).await];
+        let etcd = connect(members).await.unwrap();
+        for _ in 0..10 {
+            let read = etcd.execute(&Range::of(&"key".into()).into()).await;
+            assert_eq!(read.unwrap().unwrap().revision, Revision(member));
+        }
+    }
+    let error = connect(vec![rejecting(u64::MAX, 1).await]).await.unwrap_err();
+    assert!(matches!(&error, Error::Unanswered(why) if why.contains("token")), "{error}");
+}
