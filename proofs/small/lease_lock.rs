@@ -46,6 +46,10 @@ fn numbered(steps: impl IntoIterator<Item = String>) -> String {
 
 const CLIENTS: usize = 3;
 
+/// The rule that a client breaks if the model does not let it hold the lock.
+const HOLDING_RULE: &str = "A client holds one token, until it releases the lock or its lease \
+    ends. It counts each lease from its request, and subtracts the margin";
+
 /// An event. A sent message may arrive many times or never, and `age` skips that many newer ones.
 #[derive(Clone, Copy, Debug)]
 enum Event {
@@ -105,7 +109,7 @@ impl Mapping {
             }
             Event::Access(id) => self.access(id)?,
             Event::Restart { clock } => {
-                self.trace.push("the server restarts".to_owned());
+                self.trace.push(format!("the server restarts, and its clock shows {clock}"));
                 self.server = Server::new(clock, self.settings, self.server.durable);
                 self.server_clock = clock;
                 self.follow(Action::Restart)?;
@@ -126,7 +130,8 @@ impl Mapping {
         for id in 0..CLIENTS {
             let token = self.clients[id].token(self.client_clock);
             if token != self.state.held_token(id) {
-                self.follow(token.map_or(Action::Stop(id), |token| Action::Hold(id, token)))?;
+                let action = token.map_or(Action::Stop(id), |token| Action::Hold(id, token));
+                self.follow(action).map_err(|why| format!("{why}.\n{HOLDING_RULE}"))?;
             }
         }
         let violated = invariants(&self.model).find(|it| !(it.condition)(&self.model, &self.state));
@@ -179,7 +184,7 @@ impl Mapping {
 
     /// Ends a run with only the faults that a holder must survive, and checks for progress.
     fn recover(&mut self) -> Checked {
-        self.trace.push("all clients crash, and a new client polls".to_owned());
+        self.trace.push("all clients crash, and a new one has the server's clock".to_owned());
         self.trace.push("a late copy of its first grant follows each grant".to_owned());
         let mut client = Client::new(CLIENTS as code::Id, self.settings);
         let (start, ttl) = (self.server_clock, self.settings.ttl);
@@ -197,6 +202,11 @@ impl Mapping {
             if let Some(grant) = delivered.and_then(|it| self.server.receive(now, it)) {
                 client.receive(now, grant);
                 client.receive(now, *first_grant.get_or_insert(grant));
+            }
+            if first_grant.is_some() && client.token(now).is_none() {
+                let rule = "a holder renews early enough to survive one lost renewal, and that no \
+                            late grant shortens its lease";
+                expect(!client.has_ended(now), rule)?;
             }
             let is_in_time = client.token(now).is_some() || now < start + 2 * ttl;
             expect(is_in_time, "the new client gets the lock within two leases, and keeps it")?;
@@ -275,6 +285,9 @@ fn run(settings: Settings, events: &[Event]) -> Checked<bool> {
         grants: Vec::new(),
         trace: Vec::new(),
     };
+    let (server, clients) = (mapping.server_clock, mapping.client_clock);
+    let start =
+        format!("{settings:?}, the server's clock at {server} and the clients' at {clients}");
     let steps = || {
         events.iter().try_for_each(|&event| mapping.step(event))?;
         mapping.recover()
@@ -284,7 +297,7 @@ fn run(settings: Settings, events: &[Event]) -> Checked<bool> {
         Err(format!("a panic: {}", text.or(panic.downcast_ref().copied()).unwrap_or_default()))
     });
     let trace = mapping.trace;
-    result.map_err(|why| format!("counterexample with {settings:?}:\n{}{why}", numbered(trace)))?;
+    result.map_err(|why| format!("counterexample with {start}:\n{}{why}", numbered(trace)))?;
     Ok(mapping.state.counter > 1)
 }
 

@@ -123,7 +123,13 @@ pub(crate) const CASES: &[Case] = &[
         .code(&[("lease.id == id)?", "lease.id >= id)?")]),
     case(LOCK, "a late grant shortens the lease", Fails("a late copy of its first grant"))
         .code(&[(" && until > old", "")]),
-    case(LOCK, "one lost renewal loses the lock", Fails("every second renewal is lost"))
+    case(LOCK, "a renewal counts from its receipt", Fails("counts each lease from its request"))
+        .code(&[("token: lease.token, until }",
+            "token: lease.token, until: until + self.token(now).map_or(0, |_| now - sent_at) }")]),
+    case(LOCK, "the server uses the client's clock", Fails("clock at 0 and the clients' at 100"))
+        .code(&[("self.expires_at = now", "self.expires_at = sent_at")]),
+    case(LOCK, "one lost renewal loses the lock",
+        Fails("every second renewal is lost\nthis test expects that a holder renews early enough"))
         .code(&[(") / 3", ") / 2")]),
     case(LOCK, "the margin delays the renewals", Fails("every second renewal is lost"))
         .code(&[("ttl - self.settings.margin) / 3", "ttl + self.settings.margin) / 3")]),
