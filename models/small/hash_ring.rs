@@ -1,6 +1,6 @@
 //! A model of a consistent hash ring: which node owns a key, while nodes join and leave.
 //!
-//! The rule is from Karger et al., "Consistent Hashing and Random Trees" (1997). The model assumes
+//! The idea is from Karger et al., "Consistent Hashing and Random Trees" (1997). The model assumes
 //! nothing about the hash function. Each placement of the points is an initial state, so the search
 //! meets every collision.
 //!

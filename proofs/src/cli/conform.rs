@@ -115,7 +115,7 @@ fn applies(args: &ConformArgs, chosen: &[Target]) -> Result<(), String> {
         return Err(format!("{why}, and {words} has none: try paxos"));
     }
     if args.weaken && !with(Evidence::Interleaved) {
-        return Err(format!("--weaken needs code that uses atomics; {words} has none: try mutex"));
+        return Err(format!("--weaken needs a check under loom; {words} has none: try mutex"));
     }
     Ok(())
 }

@@ -11,9 +11,10 @@
 //! # Limits
 //!
 //! Loom treats a `SeqCst` access as `AcqRel`, and does not reorder a load with a later store. A
-//! failed compare-exchange never reads a stale value, and a `SeqCst` fence runs in one step with
-//! the access before it. See also [`Exploration::exhaustive`] and [`Bounds::preemptions`].
-//! Shuttle is sequentially consistent. Both check only a bounded number of threads and calls.
+//! read-modify-write, whether it succeeds or fails, seldom reads a stale value where C11 allows
+//! one. A `SeqCst` fence runs in one step with the access before it. See also
+//! [`Exploration::exhaustive`] and [`Bounds::preemptions`]. Shuttle is sequentially consistent.
+//! Both check only a bounded number of threads and calls.
 //!
 //! A futex wait is emulated: comparing and sleeping are one step, and the longest sleeper wakes
 //! first. Spurious wake-ups occur only if the system requests them through the `probe` module of

@@ -27,7 +27,7 @@ use crate::cases::Cases;
 /// shorter list with smaller numbers is a simpler schedule.
 ///
 /// A number `128 + n` also stalls the thread that ran last: it does not run for `n + 1` steps,
-/// unless all other threads are blocked or one of them yields.
+/// unless all other threads are blocked, or one of them yields or sleeps without a deadline.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Choices(pub Vec<u8>);
 
