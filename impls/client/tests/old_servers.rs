@@ -63,7 +63,7 @@ async fn a_watch_delivers_each_change_once() {
     }
 }
 
-/// Starts a member at `revision` that rejects the tokens of `rejections` reads before each response.
+/// Starts a member at `revision` that rejects `rejections` tokens before it serves each read.
 async fn rejecting(rejections: u64, revision: u64) -> String {
     let mut turns = (0..=rejections).cycle();
     fake_etcd(move |path, _| {

@@ -17,8 +17,8 @@ pub(crate) struct ConformArgs {
     /// random runs.
     #[arg(long)]
     pub(crate) exhaustive: bool,
-    /// Weaken each atomic memory ordering of a shared-memory implementation in turn, to check that
-    /// the implementation needs it.
+    /// Weaken the memory orderings of a shared-memory implementation in turn, as far as its
+    /// scenarios reach them, to check that it needs each.
     #[arg(long)]
     pub(crate) weaken: bool,
     /// The seed from which the random test cases are generated.
