@@ -9,6 +9,10 @@ use tonic::{Code, Status};
 pub(crate) const TLS_LIMITS: &str = "X.509 v1 certificates, server certificates with CA:TRUE, and \
     P-521 keys, as from --auto-tls, are not supported";
 
+/// The failure at a member that accepts no token. It avoids etcd's own text, which would count as a
+/// refusal and so cause no failover.
+pub(crate) const REJECTS_TOKENS: &str = "the member rejects each new token; restart or upgrade it";
+
 /// An error from a connection to etcd, or from a lock, counter or queue that uses one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Error {
@@ -64,7 +68,7 @@ impl Error {
                 "{why}; check the address, and whether etcd needs a client certificate; \
                  {TLS_LIMITS}"
             )),
-            Self::Unanswered(why) => Self::Unanswered(format!(
+            Self::Unanswered(why) if why != REJECTS_TOKENS => Self::Unanswered(format!(
                 "{why}; check the address, and whether etcd needs TLS or a client certificate"
             )),
             Self::Refused(why) if why.contains("user name is empty") => {
@@ -144,12 +148,13 @@ pub(crate) fn is_learner(status: &Status) -> bool {
 }
 
 pub(crate) fn needs_login(status: &Status) -> bool {
-    let texts = [
-        "invalid auth token",
-        "user name is empty",
-        "revision of auth store is old",
-        "revision in header is old",
-    ];
+    let texts = ["invalid auth token", "user name is empty"];
+    texts.iter().any(|text| status.message().contains(text)) || is_token_outdated(status)
+}
+
+/// Returns whether etcd has recognized the token, but users or roles have changed since the login.
+pub(crate) fn is_token_outdated(status: &Status) -> bool {
+    let texts = ["revision of auth store is old", "revision in header is old"];
     texts.iter().any(|text| status.message().contains(text))
 }
 

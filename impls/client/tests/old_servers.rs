@@ -63,8 +63,8 @@ async fn a_watch_delivers_each_change_once() {
     }
 }
 
-/// Starts a member at `revision` that rejects `rejections` tokens before it serves each read.
-async fn rejecting(rejections: u64, revision: u64) -> String {
+/// Starts a member at `revision` that rejects a read `rejections` times before it serves it.
+async fn rejecting(why: &'static str, rejections: u64, revision: u64) -> String {
     let mut turns = (0..=rejections).cycle();
     fake_etcd(move |path, _| {
         if path.ends_with("/Authenticate") {
@@ -72,25 +72,27 @@ async fn rejecting(rejections: u64, revision: u64) -> String {
         } else if turns.next() == Some(rejections) {
             Ok(vec![read_at(revision)])
         } else {
-            Err(Status::unauthenticated("etcdserver: invalid auth token"))
+            Err(Status::unauthenticated(why))
         }
     })
     .await
 }
 
 async fn the_client_leaves_only_a_member_that_rejects_every_token() {
+    const INVALID: &str = "etcdserver: invalid auth token";
+    const OUTDATED: &str = "etcdserver: revision of auth store is old";
     let connect = |members: Vec<String>| {
         soon(Etcd::connect_with(members, Options::new().with_user("anna", "secret")))
     };
     // The revision in a response shows which member has sent it.
-    for (rejections, member) in [(5, 1), (u64::MAX, 2)] {
-        let members = vec![rejecting(rejections, 1).await, rejecting(0, 2).await];
+    for (why, rejections, member) in [(INVALID, 5, 1), (OUTDATED, 50, 1), (INVALID, u64::MAX, 2)] {
+        let members = vec![rejecting(why, rejections, 1).await, rejecting(why, 0, 2).await];
         let etcd = connect(members).await.unwrap();
         for _ in 0..10 {
             let read = etcd.execute(&Range::of(&"key".into()).into()).await;
-            assert_eq!(read.unwrap().unwrap().revision, Revision(member));
+            assert_eq!(read.unwrap().unwrap().revision, Revision(member), "{why}");
         }
     }
-    let error = connect(vec![rejecting(u64::MAX, 1).await]).await.unwrap_err();
-    assert!(matches!(&error, Error::Unanswered(why) if why.contains("token")), "{error}");
+    let error = connect(vec![rejecting(INVALID, u64::MAX, 1).await]).await.unwrap_err();
+    assert!(matches!(&error, Error::Unanswered(why) if why.ends_with("upgrade it")), "{error}");
 }
