@@ -30,9 +30,11 @@ fn puts(revisions: &[u64]) -> Vec<u8> {
     WatchResponse { header, events, ..<_>::default() }.encode_to_vec()
 }
 
+/// A name, the responses of a first stream from revision 2, and the store's changes from there on.
+type Case = (&'static str, &'static [&'static [u64]], &'static [u64]);
+
 async fn a_watch_delivers_each_change_once() {
-    // Each case has the responses of a first stream from revision 2, and the store's changes since.
-    let cases: [(&str, &[&[u64]], &[u64]); 6] = [
+    let cases: [Case; 6] = [
         ("progress overtakes a change", &[&[2], &[], &[3]], &[2, 3, 10]),
         ("a transaction changes several keys", &[&[2, 2, 2], &[3, 3]], &[2, 2, 2, 3, 3]),
         ("the watch reconnects", &[&[2], &[3]], &[2, 3, 4, 5]),

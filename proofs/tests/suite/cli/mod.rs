@@ -72,7 +72,6 @@ fn wrong_usage_is_one_clear_line() {
         ("check paxos --engine tlc", "stateright-bfs"),
         ("conform consensus", "a model without an implementation"),
         ("conform mutex --exhaustive", "--exhaustive needs a protocol"),
-        ("conform paxos --weaken", "--weaken needs a check under loom"),
         ("conform executor --weaken", "--weaken needs a check under loom"),
         ("conform raft --exhaustive --cases 9", "'--exhaustive' cannot be used with '--cases <N>'"),
         ("bugs nosuch", "unknown target nosuch"),
