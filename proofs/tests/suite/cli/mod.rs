@@ -70,10 +70,6 @@ fn wrong_usage_is_one_clear_line() {
         ("check paxos --bug paxos/nosuch", "bugs of the model paxos: paxos/"),
         ("check paxos --preset huge", "quick, standard, deep"),
         ("check paxos --engine tlc", "stateright-bfs"),
-        ("conform consensus", "a model without an implementation"),
-        ("conform mutex --exhaustive", "--exhaustive needs a protocol"),
-        ("conform executor --weaken", "--weaken needs a check under loom"),
-        ("conform raft --exhaustive --cases 9", "'--exhaustive' cannot be used with '--cases <N>'"),
         ("bugs nosuch", "unknown target nosuch"),
         ("check lock/late-sleeper", "run `bisim check mutex --bug lock/late-sleeper`"),
         ("bugs raft lock/late-sleeper", "a bug of mutex: run `bisim bugs lock/late-sleeper`"),
@@ -108,6 +104,20 @@ fn wrong_usage_is_one_clear_line() {
         ("raft", "run `bisim check raft`"),
         ("check --bug lock/unfencd", "did you mean lock/unfenced?"),
         ("frobnicate", "unrecognized subcommand"),
+    ] {
+        is_refused(&folder, args, says);
+    }
+}
+
+#[test]
+fn wrong_usage_of_conform_is_one_clear_line() {
+    let folder = folder("conform-usage");
+    for (args, says) in [
+        ("conform consensus", "a model without an implementation"),
+        ("conform mutex --exhaustive", "--exhaustive needs a protocol"),
+        ("conform paxos --weaken", "--weaken needs a check under loom"),
+        ("conform executor --weaken", "--weaken needs a check under loom"),
+        ("conform raft --exhaustive --cases 9", "'--exhaustive' cannot be used with '--cases <N>'"),
     ] {
         is_refused(&folder, args, says);
     }
