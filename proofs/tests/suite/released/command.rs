@@ -24,7 +24,7 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn releases() -> [Released; 16] {
+fn releases() -> [Released; 17] {
     let records = [
         include_str!("command.json"),
         include_str!("command-dadb819.json"),
@@ -42,6 +42,7 @@ fn releases() -> [Released; 16] {
         include_str!("command-d9b0b079.json"),
         include_str!("command-5035b96d.json"),
         include_str!("command-35479efe.json"),
+        include_str!("command-8248b21b.json"),
     ];
     records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
 }
