@@ -70,7 +70,7 @@ fn failed_by_any_attempt() -> Bug {
             "a worker whose claim has expired reports a failure, which ends another worker's \
              attempt",
         )
-        .source("OptimalBits/bull 1416: a stale worker writes its failure into the job of another")
+        .source("compare OptimalBits/bull 1416, where a stale worker only records its error")
         .killed_by([
             explored(model, "a later attempt makes the earlier ones void"),
             Queues::explored(code, Failure::Disabled),
