@@ -28,6 +28,7 @@ mod rules_file;
 mod seeded;
 mod sources;
 mod specification;
+mod steps;
 
 use std::path::{Path, PathBuf};
 

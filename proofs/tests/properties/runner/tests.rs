@@ -106,6 +106,15 @@ const MUTANTS: [(&str, &str, Evidence, &[&str]); 11] = [
     ),
 ];
 
+/// The family and the name of a test, and a line that its failure takes from a chapter. The labels
+/// of those lines differ between targets with a pair and without one.
+const FUNCTIONS: [(&str, &str, &str); 4] = [
+    ("raft", "raft::sampled", "enter_later_term in impls/src/raft/core/"),
+    ("raft", "raft::explored", "receive, update_term in models/src/raft/"),
+    ("lock", "semaphore::sampled", " in impls/src/lock/semaphore.rs"),
+    ("lock", "semaphore::explored", " in models/src/lock/semaphore.rs"),
+];
+
 pub(super) fn add(suite: &mut Suite, targets: &'static [Target]) {
     let mut wheel = |name, check: fn() -> Checked, parts: &'static [&'static str]| {
         suite.expect_failure(name, ("scheduler", "timing-wheel"), check, parts);
@@ -168,6 +177,14 @@ fn add_for_targets(suite: &mut Suite, targets: &'static [Target]) {
         let test = suite.test(target.folder, "semaphore::explored", false);
         suite.trials.push(Trial::test("failures::baselines", move || {
             offers_only_own_counts_that_hold(target, &test);
+            Ok(())
+        }));
+    }
+    for (family, name, functions) in FUNCTIONS {
+        let test = suite.test(family, name, false);
+        let name = format!("failures::{}_names_functions", name.replace("::", "_"));
+        suite.trials.push(Trial::test(name, move || {
+            has_in_order(&text(Err("it fails".to_owned().into()), &test), &[functions]);
             Ok(())
         }));
     }
