@@ -104,6 +104,15 @@ fn the_classes_replace_derived_properties() {
 }
 
 #[test]
+fn a_pass_says_above_its_verdict_that_it_sought_no_deadlock() {
+    let says = |report: String| report.lines().nth_back(1).unwrap().contains("no deadlock was");
+    let lax = || Check::of(count(2, 9)).classes(Classes::stopping_anywhere);
+    assert!(says(lax().run().to_string()) && says(lax().walks(10, 0).to_string()));
+    let strict = || Check::of(count(1, 9));
+    assert!(!says(strict().run().to_string()) && !says(strict().walks(10, 0).to_string()));
+}
+
+#[test]
 fn a_users_model_keeps_exactly_its_own_properties() {
     let model = Count::<false> { end: 9, forbidden: 1 };
     assert_eq!(model.properties().len(), 1);

@@ -30,7 +30,7 @@ pub use input::{escaped, json_line, numbered_lines, read_text, shortened};
 pub use json::to_value;
 pub use page::{Bar, Drawn, Picture, label, page, timeline_page};
 pub use remark::PartialAudit;
-pub(crate) use remark::{Remark, unused_option_line};
+pub(crate) use remark::{DEADLOCKS_NOT_SOUGHT, Remark, unused_option_line};
 pub use text::{fold, line, render};
 pub use trace::{Taken, Trace, TraceStep, taken};
 pub use trace_file::{Replayed, TraceError, TraceFile, write_whole};

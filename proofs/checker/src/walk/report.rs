@@ -12,9 +12,10 @@ use super::rules::{Rules, Trail, state_at};
 use super::shorten::shorten;
 use super::walker::{Failure, Tally};
 use crate::report::{
-    PropertyInfo, Trace, TraceFile, count, counted, line, render, unused_option_line,
+    DEADLOCKS_NOT_SOUGHT, PropertyInfo, Trace, TraceFile, count, counted, line, render,
+    unused_option_line,
 };
-use crate::{ActionCount, Fault, PropertyOutcome, Verdict, fingerprint};
+use crate::{ActionCount, Fault, NO_DEADLOCK, PropertyOutcome, Verdict, fingerprint};
 
 /// The verdict of random walks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -264,6 +265,10 @@ impl WalkReport {
 impl fmt::Display for WalkReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}\n{}", self.target, self.findings())?;
+        let seeks_deadlocks = self.properties.iter().any(|it| it.info.name == NO_DEADLOCK);
+        if self.verdict == WalkVerdict::Sampled && !seeks_deadlocks {
+            writeln!(f, "{DEADLOCKS_NOT_SOUGHT}")?;
+        }
         if let Some(trace) = self.counterexample() {
             writeln!(f, "\n{trace}")?;
         }

@@ -127,6 +127,7 @@ fn nodes_that_never_elect_are_found() {
     let summary = run(0, 1, 3, Some(mute));
     let why = summary.failed.expect("nobody is served").why;
     assert!(why.contains("no progress"), "{why}");
+    assert!(why.ends_with("; still down or cut off: n0"), "{why}");
 }
 
 #[test]
