@@ -204,7 +204,8 @@ pub struct View<'v, P: Checked> {
     pub disk: &'v P::Durable,
     /// Whether the node waits for a write, so that a crash could still undo its latest changes.
     pub pending: bool,
-    /// The current virtual time, in microseconds.
+    /// The current virtual time, in microseconds. It may fall once in a run: when the faults stop,
+    /// one event can run ahead of earlier ones.
     pub now: Micros,
     /// The virtual time at which the node's latest pause ends. The node is paused until then.
     pub paused_until: Micros,
