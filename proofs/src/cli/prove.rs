@@ -1,5 +1,6 @@
 //! `bisim prove`: proves specifications with z3, and compares them with their models and code.
 
+use std::cell::OnceCell;
 use std::io::{IsTerminal as _, Write as _, stderr};
 use std::num::NonZeroUsize;
 use std::path::Path;
@@ -45,9 +46,11 @@ pub(super) fn run(args: &ProveArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
     let (mut exit, mut results) = (Exit::Holds, Vec::new());
     let interrupted = || interrupt.load(Ordering::Relaxed);
     let options = options(args, interrupt);
+    // One prover serves all files, because it limits their total time on warnings.
+    let prover = OnceCell::new();
     for subject in subjects(&args.subjects)? {
         let outcome = subject.read().map_err(|why| (Exit::Usage, why)).and_then(|spec| {
-            let outcome = prove(&subject, &spec, args, &options);
+            let outcome = prove(&subject, &spec, args, &options, &prover);
             outcome.map_err(|why| (Exit::Lost, format!("{why}; {INSTALL}")))
         });
         progress("");
@@ -139,8 +142,10 @@ fn prove<'a>(
     spec: &Specification,
     args: &ProveArgs,
     options: &Options,
+    prover: &OnceCell<Result<Prover, SolverError>>,
 ) -> Result<Outcome<'a>, SolverError> {
-    let prover = Prover::new(options.clone())?;
+    let prover =
+        prover.get_or_init(|| Prover::new(options.clone())).as_ref().map_err(Clone::clone)?;
     let proof = prover.prove(spec)?;
     let drops = args.drop_guards && proof.verdict == Verdict::Proved;
     let guards = drops.then(|| prover.drop_guards(spec)).transpose()?;
