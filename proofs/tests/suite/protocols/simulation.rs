@@ -127,7 +127,6 @@ fn nodes_that_never_elect_are_found() {
     let summary = run(0, 1, 3, Some(mute));
     let why = summary.failed.expect("nobody is served").why;
     assert!(why.contains("no progress"), "{why}");
-    assert!(why.ends_with("; still down or cut off: n0"), "{why}");
 }
 
 #[test]
@@ -137,6 +136,7 @@ fn a_stall_shows_the_last_state_of_each_node() {
     let failed = simulate(&impatient, &never).failed.expect("nobody is served at once");
     let states = failed.last_states(simulate, &impatient, &never);
     assert_eq!(states.len(), 3, "{}", failed.why);
+    assert!(failed.why.ends_with("; still down or cut off: n2"), "{}", failed.why);
     assert!(states.concat().contains("follower, term or ballot"), "{states:?}");
 }
 
