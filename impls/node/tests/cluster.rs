@@ -76,10 +76,16 @@ impl Process {
     }
 
     /// Asserts that the process exits with code 1, and that it prints one line besides its `INFO`
-    /// and `WARN` lines. That line must contain `words`.
+    /// and `WARN` lines. That line must contain `words`. A member that has logged its role must
+    /// also log the error, before that line.
     pub(crate) async fn fails(self, words: &str) {
         let output = self.exits(1).await;
-        let lines = output.lines().filter(|it| !it.contains(" INFO ") && !it.contains(" WARN "));
+        let mut lines =
+            output.lines().filter(|it| !it.contains(" INFO ") && !it.contains(" WARN "));
+        if output.lines().any(|it| it.contains(" INFO ") && it.contains(" configuration=")) {
+            let is_logged = |line: &str| line.contains(" ERROR ") && line.contains(words);
+            assert!(lines.next().is_some_and(is_logged), "{output}");
+        }
         assert!(matches!(Vec::from_iter(lines)[..], [line] if line.contains(words)), "{output}");
     }
 }
