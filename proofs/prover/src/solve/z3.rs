@@ -114,10 +114,16 @@ impl<'a> Z3<'a> {
         seed: u32,
         effort: u32,
     ) -> Result<Answer, SolverError> {
-        let commands = format!(
-            "(reset)\n(set-option :smt.random_seed {seed})\n{script}\
-             (set-option :rlimit {effort})\n(check-sat)\n(set-option :rlimit 0)"
-        );
+        self.check_after(
+            &format!("(reset)\n(set-option :smt.random_seed {seed})\n{script}"),
+            effort,
+        )
+    }
+
+    /// Runs a script in the solver's present state, and solves what is then asserted.
+    pub(super) fn check_after(&mut self, script: &str, effort: u32) -> Result<Answer, SolverError> {
+        let commands =
+            format!("{script}(set-option :rlimit {effort})\n(check-sat)\n(set-option :rlimit 0)");
         let Some(lines) = self.ask(&commands)? else { return Ok(Answer::Unknown) };
         let gave_up = |line: &String| {
             line == "unknown" || line.contains("resource limit") || line.contains("canceled")
