@@ -148,3 +148,9 @@ async fn deep_a_cluster_of_35479efe_is_upgraded_under_load() {
 async fn deep_a_cluster_of_8248b21b_is_upgraded_under_load() {
     upgrade_from("8248b21b").await;
 }
+
+#[tokio::test]
+#[ignore = "deep: .ci/deep runs it"]
+async fn deep_a_cluster_of_e7bb692a_is_upgraded_under_load() {
+    upgrade_from("e7bb692a").await;
+}

@@ -24,7 +24,7 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn releases() -> [Released; 17] {
+fn releases() -> [Released; 18] {
     let records = [
         include_str!("command.json"),
         include_str!("command-dadb819.json"),
@@ -43,6 +43,7 @@ fn releases() -> [Released; 17] {
         include_str!("command-5035b96d.json"),
         include_str!("command-35479efe.json"),
         include_str!("command-8248b21b.json"),
+        include_str!("command-e7bb692a.json"),
     ];
     records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
 }

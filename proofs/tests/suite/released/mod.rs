@@ -1,7 +1,7 @@
 //! Programs written against the releases 9da70af, dadb819, a4f660c, 06bfe1f9, 843faef2, dc5ead02,
 //! 97485cc0, 30c319b0, 40cfcade, e83092f9, f8bcb6cd, 3f491c4b, a437391b, d9b0b079, 5035b96d,
-//! 35479efe and 8248b21b. They must compile and pass unchanged: if one fails, mend the crate, not
-//! the program. Struct literals name every field, matches name every variant, and trait
+//! 35479efe, 8248b21b and e7bb692a. They must compile and pass unchanged: if one fails, mend the
+//! crate, not the program. Struct literals name every field, matches name every variant, and trait
 //! implementations have only the required items.
 
 mod accessors;
