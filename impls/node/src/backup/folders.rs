@@ -99,6 +99,7 @@ fn read<C: Undecided<Hard: DeserializeOwned>, M: StateMachine>(
         return Err(no_folder(unusable));
     };
     warnings.extend(member.machine().warning.clone());
+    warnings.extend(member.machine().panic_warning.clone());
     warnings.extend(unusable.iter().map(|why| format!("the backup skipped a data folder: {why}")));
     let (cluster, algorithm, index) = (Some(cluster), Some(algorithm), member.applied());
     let state = member.machine().encode_state();

@@ -3,10 +3,12 @@
 mod context;
 mod engine;
 mod options;
+mod replay;
 mod requests;
 mod start;
 mod watchdog;
 
 pub(crate) use engine::Control;
 pub use options::Options;
+pub(crate) use replay::in_replay_runtime;
 pub(crate) use start::{no_resources, run};

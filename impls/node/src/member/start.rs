@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use super::context::Context;
 use super::engine::{Control, Disk, Engine};
-use super::watchdog;
+use super::{in_replay_runtime, watchdog};
 use crate::driver::{Driver, Reason, Tuning};
 use crate::machine::{Encoded, NONCE};
 use crate::network::{Hub, listen};
@@ -46,7 +46,9 @@ where
     };
     let (tick, seed) = (options.tick, fastrand::u64(..));
     let tuning = Tuning { tick, seed, held_bytes: 8 << 20, backlog_bytes: 64 << 20 };
-    let driver = Driver::recover(member, store.load()?, tuning);
+    // `apply` may start a worker in the replay and use it later, so its runtime lasts to the end.
+    let (driver, _replay_runtime) =
+        in_replay_runtime(|| Ok(Driver::recover(member, store.load()?, tuning)))?;
     let listed = driver.member().configuration().members.address(identity.id);
     let listed = listed.unwrap_or(&identity.address).to_owned();
     let origin = Origin::load(&store.folder, driver.member().applied() > 0)?;

@@ -16,6 +16,7 @@ mod operation;
 mod power;
 mod probe;
 mod recovery;
+mod replay;
 mod requests;
 mod slow;
 mod undecided;
