@@ -10,5 +10,5 @@ mod watchdog;
 
 pub(crate) use engine::Control;
 pub use options::Options;
-pub(crate) use replay::in_replay_runtime;
+pub(crate) use replay::ReplayRuntime;
 pub(crate) use start::{no_resources, run};

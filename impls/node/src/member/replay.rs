@@ -1,34 +1,59 @@
 //! The runtime in which a member, or a backup from folders, replays a log.
 
-use std::thread;
+use std::sync::atomic::Ordering::Relaxed;
+use std::sync::mpsc::RecvTimeoutError;
+use std::sync::{Arc, mpsc};
+use std::{mem, thread};
 
 use tokio::sync::oneshot;
 
 use super::no_resources;
+use super::watchdog::PERIOD;
 use crate::Error;
-use crate::machine::STACK;
+use crate::machine::{APPLY_EVENTS, STACK};
 
-/// Runs `replay` in the context of a new Tokio runtime, because `apply` has one in the live run.
+/// A handle to the thread that drives the tasks and timers of a replay. Dropping it ends them.
 ///
-/// Another thread drives that runtime's tasks and timers until the returned sender is dropped, or
-/// until `replay` fails. Nothing waits for that thread, because a task may block until `open` or
-/// the backup has returned. For the same reason, the member's own runtime must not run these tasks.
-pub(crate) fn in_replay_runtime<T>(
-    replay: impl FnOnce() -> Result<T, Error>,
-) -> Result<(T, oneshot::Sender<()>), Error> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(no_resources)?;
-    let handle = runtime.handle().clone();
+/// Nothing waits for that thread, because a task may block until `open` or the backup has returned.
+/// For the same reason, the member's own runtime must not run these tasks.
+pub(crate) struct ReplayRuntime {
+    /// This field is dropped first, so that the drop of `hold` then starts no task.
+    _stop: oneshot::Sender<()>,
+    /// The tasks wait while this sender exists. As in the live run, they start anyway if a call of
+    /// `apply` outlasts the watchdog's `PERIOD`, because that call may be waiting for a timer.
+    hold: Option<mpsc::Sender<()>>,
+}
 
-    let (keep_running, stopped) = oneshot::channel();
-    let drive = move || {
-        _ = runtime.block_on(stopped);
-        runtime.shutdown_background();
-    };
-    // The tasks get as much stack as on the member's thread, which runs them in the live run.
-    let builder = thread::Builder::new().name("bisim-replay".into()).stack_size(STACK);
-    builder.spawn(drive).map_err(no_resources)?;
+impl ReplayRuntime {
+    /// Runs `replay` in the context of a new Tokio runtime, as `apply` has one in the live run.
+    pub(crate) fn run<T>(replay: impl FnOnce() -> T) -> Result<(T, Self), Error> {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+        let runtime = runtime.map_err(no_resources)?;
+        let (handle, events) = (runtime.handle().clone(), APPLY_EVENTS.with(Arc::clone));
 
-    let _entered = handle.enter();
-    Ok((replay()?, keep_running))
+        let ((stop, stopped), (hold, released)) = (oneshot::channel(), mpsc::channel());
+        let drive = move || {
+            let mut last_count = 0;
+            while released.recv_timeout(PERIOD) == Err(RecvTimeoutError::Timeout) {
+                let count = events.load(Relaxed);
+                if mem::replace(&mut last_count, count) == count && !count.is_multiple_of(2) {
+                    break;
+                }
+            }
+            _ = runtime.block_on(stopped);
+            runtime.shutdown_background();
+        };
+        // The tasks get as much stack as on the member's thread, which runs them in the live run.
+        let builder = thread::Builder::new().name("bisim-replay".into()).stack_size(STACK);
+        builder.spawn(drive).map_err(no_resources)?;
+
+        let (this, _entered) = (Self { _stop: stop, hold: Some(hold) }, handle.enter());
+        Ok((replay(), this))
+    }
+
+    /// Starts the tasks. Those of a whole log can use up the process's file descriptors, so call
+    /// this only when the member has its own.
+    pub(crate) fn start_tasks(&mut self) {
+        self.hold = None;
+    }
 }

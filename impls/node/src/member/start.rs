@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use super::context::Context;
 use super::engine::{Control, Disk, Engine};
-use super::{in_replay_runtime, watchdog};
+use super::{ReplayRuntime, watchdog};
 use crate::driver::{Driver, Reason, Tuning};
 use crate::machine::{Encoded, NONCE};
 use crate::network::{Hub, listen};
@@ -46,9 +46,9 @@ where
     };
     let (tick, seed) = (options.tick, fastrand::u64(..));
     let tuning = Tuning { tick, seed, held_bytes: 8 << 20, backlog_bytes: 64 << 20 };
+    let journal = store.load()?;
     // `apply` may start a worker in the replay and use it later, so its runtime lasts to the end.
-    let (driver, _replay_runtime) =
-        in_replay_runtime(|| Ok(Driver::recover(member, store.load()?, tuning)))?;
+    let (driver, mut replay) = ReplayRuntime::run(|| Driver::recover(member, journal, tuning))?;
     let listed = driver.member().configuration().members.address(identity.id);
     let listed = listed.unwrap_or(&identity.address).to_owned();
     let origin = Origin::load(&store.folder, driver.member().applied() > 0)?;
@@ -72,6 +72,7 @@ where
             let watchdog = thread::Builder::new().name("bisim-watchdog".into());
             let watch = move || watchdog::watch(runtime, hub, &stop);
             watchdog.spawn_scoped(scope, watch).map_err(no_resources)?;
+            replay.start_tasks();
             engine.run(runtime)
         })
     })

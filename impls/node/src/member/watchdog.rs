@@ -12,7 +12,7 @@ use crate::network::{Activity, Hub, Stall};
 
 /// The time between two checks for a stall, and the duration of an engine step from which the
 /// watchdog serves the sockets.
-const PERIOD: Duration = Duration::from_millis(100);
+pub(super) const PERIOD: Duration = Duration::from_millis(100);
 /// The time for which the watchdog serves the sockets, before it checks again.
 const TURN: Duration = Duration::from_millis(10);
 /// The duration from which a step or a disk write counts as a stall.

@@ -4,16 +4,16 @@ use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 
 use tokio::runtime::Handle;
 use tokio::sync::{Mutex, RwLock};
-use tokio::task::spawn_blocking;
 use tokio::time::{sleep, timeout};
 
 use super::probe::{capture_log, for_all, soon, times_logged};
 use super::*;
 
 static IS_CONFIGURED: AtomicBool = AtomicBool::new(true);
-/// The tasks of `Need::BlockedTasks` block their threads while this lock is held.
+/// The task of `Need::BlockedTask` blocks its thread while this lock is held.
 static GATE: Mutex<()> = Mutex::const_new(());
-/// One task of each such command holds a read lock until its runtime ends.
+static HAS_TASK_STARTED: AtomicBool = AtomicBool::new(false);
+/// Each such task holds a read lock until its runtime ends.
 static RUNNING: RwLock<()> = RwLock::const_new(());
 
 /// A counter that uses what its command names, and only then counts that command.
@@ -25,7 +25,7 @@ enum Need {
     Task,
     Timer,
     Global,
-    BlockedTasks,
+    BlockedTask,
 }
 
 impl StateMachine for Needy {
@@ -39,11 +39,11 @@ impl StateMachine for Needy {
             Need::Task => drop(tokio::spawn(async {})),
             Need::Timer => Handle::current().block_on(sleep(Duration::from_millis(1))),
             Need::Global => assert!(IS_CONFIGURED.load(SeqCst), "not\nconfigured"),
-            Need::BlockedTasks => {
+            Need::BlockedTask => {
                 let running = RUNNING.try_read().unwrap();
-                spawn_blocking(|| drop(GATE.blocking_lock()));
                 tokio::spawn(async move {
                     let _running = running;
+                    HAS_TASK_STARTED.store(true, SeqCst);
                     std::thread::spawn(|| drop(GATE.blocking_lock())).join().unwrap();
                     std::future::pending::<()>().await;
                 });
@@ -58,9 +58,9 @@ impl StateMachine for Needy {
 }
 
 async fn open_all(folders: &[TempDir]) -> Vec<Node> {
-    let (options, mut nodes) = (Options::default(), Vec::new());
+    let mut nodes = Vec::new();
     for folder in folders {
-        let opened = timeout(PATIENCE, Node::open::<Needy>(folder, options.clone())).await;
+        let opened = timeout(PATIENCE, Node::open::<Needy>(folder, Options::default())).await;
         nodes.push(opened.expect("`open` hangs").unwrap());
     }
     nodes
@@ -108,11 +108,16 @@ async fn the_log_and_a_backup_warn_of_the_first_panic_in_a_replay() {
 
 #[tokio::test]
 async fn nothing_waits_for_the_tasks_of_a_replay_and_they_end_with_it() {
-    let (folders, client) = stopped(Algorithm::Raft, 1, Need::BlockedTasks).await;
-    let (gate, path) = (GATE.lock().await, folders[0].path().to_owned());
-    let backup = timeout(PATIENCE, spawn_blocking(|| Node::backup::<Needy>(path))).await;
-    assert_eq!(state_of::<Needy>(&backup.expect("the backup hangs").unwrap().unwrap()).0, 3);
+    let (folders, client) = stopped(Algorithm::Raft, 1, Need::BlockedTask).await;
+    HAS_TASK_STARTED.store(false, SeqCst);
+    assert_eq!(state_of::<Needy>(&Node::backup::<Needy>(&folders[0]).unwrap()).0, 3);
+    assert!(Node::open::<Needy>(&folders[0], quick().with_listen("nonsense")).await.is_err());
+    soon(async || RUNNING.try_write().is_ok()).await;
+    assert!(!HAS_TASK_STARTED.load(SeqCst), "a task starts before its member has a port");
+
+    let gate = GATE.lock().await;
     let node = open_all(&folders).await.remove(0);
+    soon(async || HAS_TASK_STARTED.load(SeqCst)).await;
     assert_eq!(client.read(()).await, Ok(3));
     assert_eq!(timeout(PATIENCE, node.stop()).await, Ok(Ok(())));
     drop(gate);
