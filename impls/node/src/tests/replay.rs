@@ -60,8 +60,9 @@ impl StateMachine for Needy {
 async fn open_all(folders: &[TempDir]) -> Vec<Node> {
     let mut nodes = Vec::new();
     for folder in folders {
-        let opened = timeout(PATIENCE, Node::open::<Needy>(folder, Options::default())).await;
-        nodes.push(opened.expect("`open` hangs").unwrap());
+        // Dropping this future would wait for the member, so it runs as a task.
+        let open = tokio::spawn(Node::open::<Needy>(folder.path().to_owned(), Options::default()));
+        nodes.push(timeout(PATIENCE, open).await.expect("`open` hangs").unwrap().unwrap());
     }
     nodes
 }
