@@ -93,6 +93,7 @@ pub(crate) fn split(request: &mut Request) -> Result<(), ReadError> {
         (None, _) => {}
     }
     request.input = input;
+    request.is_mismatch |= request.is_mismatch_if_keyed;
     request.key = match std::mem::take(&mut request.key) {
         Datum::Nil => key,
         outer => Datum::List([outer, key].into()),
