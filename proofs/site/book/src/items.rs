@@ -30,6 +30,13 @@ pub(crate) struct Item {
 pub(crate) fn of(text: &str) -> Result<Vec<Item>, syn::Error> {
     let mut collector = Collector { items: Vec::new(), owner: FREE.to_owned(), is_shipped: true };
     collector.visit_file(&syn::parse_file(text)?);
+    // A property cannot have a doc comment, so it takes the plain comment above it.
+    let lines: Vec<_> = text.lines().collect();
+    for item in collector.items.iter_mut().filter(|item| item.kind == Kind::Property) {
+        let above = lines[..item.lines.start() - 1].iter().rev();
+        let comment_lines = above.take_while(|line| line.trim_start().starts_with("//")).count();
+        item.lines = item.lines.start() - comment_lines..=*item.lines.end();
+    }
     Ok(collector.items)
 }
 
@@ -140,6 +147,7 @@ mod tests {
                     /// Docs.\n\
                     fn open() {\n\
                     fn inner() {}\n\
+                    // Why.\n\
                     vec![always(\"safe\",\n|_| true)] } }\n\
                     // fn comment() {}\n\
                     #[cfg(test)] mod tests { fn open() {} #[test] fn opens() {} }";
@@ -147,9 +155,9 @@ mod tests {
         let found = items.iter().map(|it| (it.kind, &*it.owner, &*it.name, it.lines.clone()));
         let expected = [
             (Shipped, "self", "Lock", 1..=1),
-            (Shipped, "Lock", "open", 3..=7),
-            (Property, "Lock", "safe", 6..=7),
-            (Test, "self", "opens", 9..=9),
+            (Shipped, "Lock", "open", 3..=8),
+            (Property, "Lock", "safe", 6..=8),
+            (Test, "self", "opens", 10..=10),
         ];
         assert_eq!(found.collect::<Vec<_>>(), expected);
     }

@@ -20,6 +20,7 @@ mod edits;
 mod examples;
 mod items;
 mod markdown;
+mod marks;
 pub mod playground;
 mod puzzles;
 mod quote;

@@ -21,6 +21,9 @@ pub struct Excerpt {
     pub line: usize,
     /// Its lines, without their common indentation.
     pub text: String,
+    /// The lines of `text` that carry a rule, counted from 0.
+    #[serde(skip)]
+    pub marked_offsets: Vec<usize>,
 }
 
 impl Excerpt {
@@ -30,7 +33,8 @@ impl Excerpt {
         let indent = filled.map(|line| line.len() - line.trim_start_matches(' ').len()).min();
         let cut = cut.iter().map(|line| line.get(indent.unwrap_or(0)..).unwrap_or_default());
         let text = cut.collect::<Vec<_>>().join("\n");
-        Self { name: name.to_owned(), file: file.to_owned(), line: *lines.start(), text }
+        let (name, file) = (name.to_owned(), file.to_owned());
+        Self { name, file, line: *lines.start(), text, marked_offsets: Vec::new() }
     }
 }
 

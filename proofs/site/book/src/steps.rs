@@ -9,7 +9,7 @@ use crate::Excerpt;
 /// the steps that its pattern names, and includes the comment above it. The code around the arms
 /// and the wildcard arm stay, so that the excerpt shows what they match and what they yield.
 pub(crate) fn only(steps: &[String], function: Excerpt) -> Result<Excerpt, String> {
-    let Excerpt { name, file, line, text } = &function;
+    let Excerpt { name, file, text, .. } = &function;
     let mut outermost = OutermostMatch(None);
     let parsed = syn::parse_str(text).map_err(|why| format!("{file}: {why}"))?;
     outermost.visit_impl_item_fn(&parsed);
@@ -36,7 +36,7 @@ pub(crate) fn only(steps: &[String], function: Excerpt) -> Result<Excerpt, Strin
     }
     shown.extend(&lines[end..]);
     let name = format!("{name}: {}", steps.join(", "));
-    Ok(Excerpt { name, file: file.clone(), line: *line, text: shown.join("\n") })
+    Ok(Excerpt { name, text: shown.join("\n"), ..function })
 }
 
 const OTHER_ARMS: &str = "        // … other steps";

@@ -49,7 +49,8 @@ fn the_readme_quotes_a_model_and_its_code() {
 fn the_chapter_on_changes_of_members_quotes_its_model_and_its_code() {
     let mut files = quoted_files("docs/algorithms/raft-membership.md");
     files.dedup();
-    assert_eq!(files, ["models/small/raft_membership.rs", "impls/small/raft_membership.rs"]);
+    let pair = ["models/small/raft_membership.rs", "impls/small/raft_membership.rs"];
+    assert_eq!(files, pair.repeat(2));
 }
 
 #[test]
