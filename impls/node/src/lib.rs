@@ -3,7 +3,7 @@
 
 // The modules. Each imports only those above it in this list.
 //
-// - `random`: the source of ids and nonces.
+// - `activity`, `random`: a counter of work in progress; the source of ids and nonces.
 // - `cluster`, `encoding`, `machine`: identities and statuses; the user's values as bytes, and the
 //   search for fields that decoding would lose; the user's state machine.
 // - `storage`, `backup`: a member's folder; backups and restores.
@@ -11,6 +11,7 @@
 // - `driver`: the decisions of a member, without I/O. The simulator runs it too.
 // - `member`: the threads, the main loop, and the requests that wait.
 
+mod activity;
 mod backup;
 mod client;
 mod cluster;

@@ -1,16 +1,15 @@
 //! The runtime in which a member, or a backup from folders, replays a log.
 
-use std::sync::atomic::Ordering::Relaxed;
 use std::sync::mpsc::RecvTimeoutError;
 use std::sync::{Arc, mpsc};
-use std::{mem, thread};
+use std::thread;
 
 use tokio::sync::oneshot;
 
 use super::no_resources;
-use super::watchdog::PERIOD;
+use super::watchdog::{PERIOD, Sample};
 use crate::Error;
-use crate::machine::{APPLY_EVENTS, STACK};
+use crate::machine::{APPLYING, STACK};
 
 /// A handle to the thread that drives the tasks and timers of a replay. Dropping it ends them.
 ///
@@ -29,14 +28,13 @@ impl ReplayRuntime {
     pub(crate) fn run<T>(replay: impl FnOnce() -> T) -> Result<(T, Self), Error> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         let runtime = runtime.map_err(no_resources)?;
-        let (handle, events) = (runtime.handle().clone(), APPLY_EVENTS.with(Arc::clone));
+        let (handle, applying) = (runtime.handle().clone(), APPLYING.with(Arc::clone));
 
         let ((stop, stopped), (hold, released)) = (oneshot::channel(), mpsc::channel());
         let drive = move || {
-            let mut last_count = 0;
+            let mut sample = Sample::new();
             while released.recv_timeout(PERIOD) == Err(RecvTimeoutError::Timeout) {
-                let count = events.load(Relaxed);
-                if mem::replace(&mut last_count, count) == count && !count.is_multiple_of(2) {
+                if sample.age(&applying) >= PERIOD {
                     break;
                 }
             }

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant};
 
 use tokio::runtime::Runtime;
 
-use crate::network::{Activity, Hub, Stall};
+use crate::activity::Activity;
+use crate::network::{Hub, Stall};
 
 /// The time between two checks for a stall, and the duration of an engine step from which the
 /// watchdog serves the sockets.
@@ -23,11 +24,15 @@ const STUCK: u32 = 10;
 
 /// The last value read from an `Activity` counter. If the value is odd (work is running), the
 /// `Instant` is the time at which the watchdog first saw it.
-struct Sample(u64, Instant);
+pub(super) struct Sample(u64, Instant);
 
 impl Sample {
+    pub(super) fn new() -> Self {
+        Self(0, Instant::now())
+    }
+
     /// Returns a lower bound on how long `activity` has been running, or about zero if it is idle.
-    fn age(&mut self, activity: &Activity) -> Duration {
+    pub(super) fn age(&mut self, activity: &Activity) -> Duration {
         let count = activity.count();
         if count != self.0 || count.is_multiple_of(2) {
             *self = Self(count, Instant::now());
@@ -38,7 +43,7 @@ impl Sample {
 
 /// Watches a member until the sender of `stop` is dropped.
 pub(crate) fn watch(runtime: &Runtime, hub: &Hub, stop: &Receiver<()>) {
-    let [mut step, mut query, mut write] = [(); 3].map(|()| Sample(0, Instant::now()));
+    let [mut step, mut query, mut write] = [(); 3].map(|()| Sample::new());
     let (activities, mut pause) = (&hub.activities, PERIOD);
     while stop.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
         let step = step.age(&activities.step);

@@ -1,10 +1,11 @@
 //! The work that occupies a member, which its connections report in answer to a ping.
 
 use std::fmt;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
+
+use crate::activity::Activity;
 
 /// The reason why a running member is not responding to requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,23 +24,6 @@ impl fmt::Display for Stall {
             Self::Step => "is blocked in a slow state machine call: see that member's log",
             Self::Disk => "is blocked on a slow disk write: check the disk, or stop that member",
         })
-    }
-}
-
-/// A counter that increments when some work starts and when it ends, so it is odd during the work.
-#[derive(Default)]
-pub(crate) struct Activity(AtomicU64);
-
-impl Activity {
-    pub(crate) fn during<T>(&self, work: impl FnOnce() -> T) -> T {
-        self.0.fetch_add(1, Ordering::Relaxed);
-        let result = work();
-        self.0.fetch_add(1, Ordering::Relaxed);
-        result
-    }
-
-    pub(crate) fn count(&self) -> u64 {
-        self.0.load(Ordering::Relaxed)
     }
 }
 

@@ -25,7 +25,7 @@ use hyper::http::uri::PathAndQuery;
 use tonic::transport::Channel;
 use tonic::{Code, Status};
 
-pub(crate) use activity::{Activity, Stall};
+pub(crate) use activity::Stall;
 pub(crate) use addresses::first;
 pub(crate) use hub::{Hub, Input};
 pub(crate) use listener::listen;
