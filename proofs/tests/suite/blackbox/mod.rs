@@ -3,6 +3,7 @@
 mod command;
 mod library;
 mod model;
+mod protocol;
 mod service;
 mod variants;
 

@@ -1,4 +1,4 @@
-//! A server's view of `bisim-blackbox`: the flags, lines and exit codes of 843faef2 and later.
+//! The protocol between `bisim-blackbox` and a server: its flags, lines and exit codes.
 //!
 //! Each record has sessions, with a comment, the options and their exit code, and each form of
 //! request with the server's reply. A seed repeats a run only within one release, so the order of
@@ -41,13 +41,13 @@ fn has_form(request: &Value, recorded: &Value) -> bool {
 
 #[test]
 fn requests_keep_their_forms_and_replies_their_meanings() {
-    let log = Path::new(env!("CARGO_TARGET_TMPDIR")).join("released-requests.jsonl");
+    let log = Path::new(env!("CARGO_TARGET_TMPDIR")).join("protocol-requests.jsonl");
     let parse = |line: &str| serde_json::from_str::<Value>(line).unwrap();
     let (mut recorded, mut received) = (Vec::new(), Vec::new());
     let records = [
-        include_str!("blackbox-843faef2.txt"),
-        include_str!("blackbox-dc5ead02.txt"),
-        include_str!("blackbox-97485cc0.txt"),
+        include_str!("protocol/843faef2.txt"),
+        include_str!("protocol/dc5ead02.txt"),
+        include_str!("protocol/97485cc0.txt"),
     ];
     for session in records.iter().flat_map(|record| record.split("\n\n")) {
         let mut pairs = session.lines().skip(1).map(|line| line.split_once(" => ").unwrap());
