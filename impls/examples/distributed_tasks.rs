@@ -3,7 +3,7 @@
 
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol};
 use bisim::scheduler::lease_queue::{Client, Queue, Reply, Request, Status};
-use bisim::store::{LeaseId, Server};
+use bisim::store::{CallId, LeaseId, Server};
 
 const STORE: NodeId = NodeId(0);
 
@@ -36,7 +36,7 @@ fn ask(client: &mut Client, store: &mut Server, request: Request) -> Vec<Reply> 
 fn main() {
     let (mut store, queue) = (Server::default(), Queue::new("squares", 3));
     let [mut submitter, mut first, mut second] =
-        [10; 3].map(|ttl| Client::new(STORE, queue.clone(), ttl));
+        [10; 3].map(|ttl| Client::new(STORE, queue.clone(), ttl, CallId(0)));
     let submit = |number: &str| Request::Submit { id: number.into(), payload: number.into() };
     for number in ["1", "2", "3"] {
         ask(&mut submitter, &mut store, submit(number));

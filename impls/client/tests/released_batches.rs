@@ -4,7 +4,7 @@
 use bisim::lock::lease_lock;
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol};
 use bisim::scheduler::lease_queue::{Call, Client, Queue, Reply, Request};
-use bisim::store::{LeaseId, Message};
+use bisim::store::{CallId, LeaseId, Message};
 use bisim_client::{Etcd, Lock};
 
 use crate::server::{Server, filled, read, write};
@@ -46,7 +46,8 @@ async fn a_worker_with_batches_takes_an_unseen_claim_back() {
     for id in ["a", "b", "c"] {
         queue.submit(id, "").await.unwrap();
     }
-    let mut client = Client::new(STORE, Queue::new("jobs", 1), 600).with_batches(1).taking_back();
+    let mut client =
+        Client::new(STORE, Queue::new("jobs", 1), 600, CallId(0)).with_batches(1).taking_back();
     let (reply, calls) = drive(&etcd, &mut client, Request::Work { lease: LeaseId(7) }).await;
     assert!(matches!(&reply, Some(Reply::Claimed(task)) if *task.id == *b"a"), "{reply:?}");
     assert!(calls.contains(&Call::List), "{calls:?}");
@@ -56,7 +57,7 @@ async fn a_worker_with_batches_takes_an_unseen_claim_back() {
     drive(&etcd, &mut client, Request::Stop).await;
 
     // The claim was no attempt, so the task still has its only one.
-    let mut client = Client::new(STORE, Queue::new("jobs", 1), 600);
+    let mut client = Client::new(STORE, Queue::new("jobs", 1), 600, CallId(0));
     for id in ["b", "c", "a"] {
         let (reply, _) = drive(&etcd, &mut client, Request::Work { lease: LeaseId(8) }).await;
         let Some(Reply::Claimed(task)) = reply else { panic!("{id}: {reply:?}") };
@@ -71,7 +72,7 @@ async fn a_contender_is_told_from_other_keys() {
     let (_server, etcd) = Server::start().await;
     let _guard = Lock::new(&etcd, "lock", 600).acquire().await.unwrap();
     write(&etcd, filled("lock/other", 1)).await;
-    let client = lease_lock::Client::new(STORE, "lock", 600);
+    let client = lease_lock::Client::new(STORE, "lock", 600, CallId(0));
     let keys = read(&etcd, client.queue()).await;
     assert_eq!(Vec::from_iter(keys.iter().map(|kv| client.is_contender(kv))), [true, false]);
 }

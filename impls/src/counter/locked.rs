@@ -5,8 +5,9 @@ use crate::sync;
 
 /// A linearizable counter that a mutex protects.
 ///
-/// Use this pattern when other data must stay consistent with the count, under the same lock.
-/// Otherwise [`AtomicCounter`](super::AtomicCounter) is cheaper.
+/// The mutex protects only the count. If the count must agree with other data, keep both in one
+/// [`Mutex`] of your own. [`AtomicCounter`](super::AtomicCounter) is cheaper, but its reads
+/// guarantee less.
 ///
 /// ```
 /// let counter = bisim::counter::LockedCounter::new();

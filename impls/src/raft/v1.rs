@@ -6,8 +6,14 @@
 //! choose the type by the version that wrote the file, never by trying to decode it. Store the
 //! migrated data under a new name.
 //!
-//! `C` is the command type of the state machine. A [`Replica`](crate::replica::Replica) of that
-//! machine can use the migrated values.
+//! Stop all servers before you migrate, because old servers cannot read the current messages. A
+//! serialized `Node` has no migration, so recover it from its durable state. The first serde forms
+//! of Paxos and of the hash rings need no migration.
+//!
+//! `C` is the command type of the state machine. Recover the migrated state in a
+//! [`Replica`](crate::replica::Replica) of that machine, whose `Default` must be the old initial
+//! state. If the log has over 2²⁰ clients, raise the limit with
+//! [`with_sessions`](crate::replica::Replica::with_sessions) before the recovery.
 //!
 //! ```
 //! use bisim::raft::{Durable, v1};

@@ -5,7 +5,7 @@ mod binding;
 use std::time::Duration;
 
 use bisim::lock::lease_lock::{self, Reply, Request, Token};
-use bisim::store::{Bytes, LeaseId, Operation};
+use bisim::store::{Bytes, CallId, LeaseId, Operation};
 use tokio::sync::{Mutex, watch};
 
 use self::binding::Contender;
@@ -52,7 +52,7 @@ impl Lock {
     }
 
     pub(crate) fn place(&self) -> Place {
-        let client = lease_lock::Client::new(ETCD, &*self.name, self.ttl);
+        let client = lease_lock::Client::new(ETCD, &*self.name, self.ttl, CallId(0));
         let (lease, ttl) = (LeaseId(new_name()), Duration::from_secs(self.ttl.into()));
         let contender = Contender::new(client.clone(), &self.name, lease);
         Place { user: User::start(client, contender, &self.etcd, ttl), lease }

@@ -12,8 +12,8 @@ use bisim::lock::lease_lock::{
 };
 use bisim::protocol::NodeId;
 use bisim::store::{
-    Answer, Error, Executed, KeyValue, LeaseId, Message, Operation, Request, Response, Revision,
-    Server, Store, Txn,
+    Answer, CallId, Error, Executed, KeyValue, LeaseId, Message, Operation, Request, Response,
+    Revision, Server, Store, Txn,
 };
 use bisim_models::lock::lease_lock::{self as model, Action, Key, LeaseLock, State};
 
@@ -61,7 +61,7 @@ impl NodeMapping for LeaseLockNodes {
     const SERVER: Option<&'static str> = Some("store");
 
     fn cluster(scope: &Bounds) -> NodesOf<Self> {
-        let client = Client::new(NodeId(scope.nodes), NAME, 10);
+        let client = Client::new(NodeId(scope.nodes), NAME, 10, CallId(0));
         let requests = |client| {
             let acquire = Asked::Acquire { lease: LeaseId(u64::from(client) + 1) };
             let write = Asked::Write { fence: FENCE.into(), operations: Vec::new() };

@@ -2,7 +2,7 @@
 
 use bisim::lock::lease_lock::{Client, Phase, Reply, Request, Timer};
 use bisim::protocol::{Effect, NodeId};
-use bisim::store::Server;
+use bisim::store::{CallId, Server};
 use bisim_conformance::recovery::{Calm, Recoveries, Recovers, Recovery};
 use stateright::Property;
 
@@ -50,7 +50,7 @@ impl Recovers for Lock {
                     .count()
                     > 1
             });
-        let client = Client::new(NodeId(scope.clients), NAME, 10);
+        let client = Client::new(NodeId(scope.clients), NAME, 10, CallId(0));
         let requests = |lease| vec![Request::Acquire { lease }, write(), Request::Release];
         scope.recovery(&client, requests, waits, Self::ROUNDS, all_write)
     }

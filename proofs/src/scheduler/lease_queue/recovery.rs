@@ -2,7 +2,7 @@
 
 use bisim::protocol::{Effect, NodeId};
 use bisim::scheduler::lease_queue::{Client, Phase, Queue, Request, Timer};
-use bisim::store::Store;
+use bisim::store::{CallId, Store};
 use bisim_conformance::recovery::{Calm, Recoveries, Recovers, Recovery};
 use stateright::Property;
 
@@ -46,7 +46,8 @@ impl Recovers for Workers {
             Property::<NodesOf<LeaseQueueNodes>>::sometimes("a task is claimed", |_, it| {
                 has(&it.server().disk.1, "claim/")
             });
-        let client = Client::new(NodeId(scope.clients), Queue::new(NAME, ATTEMPTS.into()), 10);
+        let client =
+            Client::new(NodeId(scope.clients), Queue::new(NAME, ATTEMPTS.into()), 10, CallId(0));
         let client = client.with_batches(1).taking_back();
         let requests = |lease| {
             let (work, fail) = (Request::Work { lease }, Request::Fail { reason: "".into() });

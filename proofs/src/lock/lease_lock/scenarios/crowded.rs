@@ -5,7 +5,7 @@
 
 use bisim::lock::lease_lock::{Client, Outcome, Reply, Request, Timer, Token, fenced, outcome};
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol as _};
-use bisim::store::{self, Error, KeyValue, LeaseId, Message, Put, Response, Store};
+use bisim::store::{self, CallId, Error, KeyValue, LeaseId, Message, Put, Response, Store};
 use bisim_models::common::Spec as _;
 use bisim_models::lock::lease_lock::{Action, LeaseLock, State};
 use proptest::prelude::{Just, Strategy, any, prop_oneof};
@@ -251,7 +251,7 @@ impl Sequential for Crowded {
         let [crowd, tokens_only] = values(bounds, [("crowd", 0..=CROWD), ("tokens_only", 0..=1)])?;
         let model = LeaseLock { clients: CLIENTS, max_revision: u8::MAX };
         let mut crowded = Self {
-            clients: vec![Client::new(STORE, NAME, 10); CLIENTS.into()],
+            clients: vec![Client::new(STORE, NAME, 10, CallId(0)); CLIENTS.into()],
             leases: Default::default(),
             tokens: Default::default(),
             store: Store::default(),

@@ -79,7 +79,7 @@ impl Local for SimulatedLock {
 
     fn node(&self, id: NodeId, life: u64) -> Self::Node {
         client_or_store(id, self.clients, |store| {
-            Client::new(store, NAME, 1).after(self.last_call(id, life))
+            Client::new(store, NAME, 1, self.last_call(id, life))
         })
     }
 

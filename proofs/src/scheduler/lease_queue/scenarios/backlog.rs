@@ -10,7 +10,8 @@ use std::sync::atomic::Ordering::Relaxed;
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol as _};
 use bisim::scheduler::lease_queue::{Call, Client, Queue, Reply, Request, Status, Timer};
 use bisim::store::{
-    Answer, Bytes, Error, LeaseId, Message, Operation, Put, Request as Ask, Response, Store, Txn,
+    Answer, Bytes, CallId, Error, LeaseId, Message, Operation, Put, Request as Ask, Response,
+    Store, Txn,
 };
 
 use super::NAME;
@@ -125,7 +126,7 @@ impl Backlog {
         expected.iter().try_for_each(|id| server.change(queue.submit(id, id.clone())))?;
         server.limit = self.most_operations;
 
-        let client = Client::new(NodeId(0), queue.clone(), 10);
+        let client = Client::new(NodeId(0), queue.clone(), 10, CallId(0));
         let client = if self.has_batches { client.with_batches(1) } else { client };
         let mut workers = [client.clone(), client.clone(), client];
         let work = |worker| Event::Request(Request::Work { lease: LeaseId(worker as u64 + 1) });

@@ -65,7 +65,7 @@ pub(super) fn cluster<N: Network<Message> + Sync + 'static>(
         requests
     };
     // Enable batching only if there are at least two tasks to put into a batch.
-    let client = Client::new(store, queue, 10);
+    let client = Client::new(store, queue, 10, CallId(0));
     let client = if scope.max > 1 { client.with_batches(1) } else { client };
     let cluster = scope.with_leases(&client, requests, network, u64::MAX);
     // Without faults, prune the states in which a client asks for a second lease.
@@ -170,7 +170,7 @@ impl Local for SimulatedQueue {
     fn node(&self, id: NodeId, life: u64) -> QueueNode {
         let queue = Queue::new(NAME, self.max_attempts);
         client_or_store(id, self.clients, |store| {
-            let client = Client::new(store, queue, 1).after(CallId(life << 32));
+            let client = Client::new(store, queue, 1, CallId(life << 32));
             if self.has_batches { client.with_batches(1).taking_back() } else { client }
         })
     }
