@@ -40,4 +40,7 @@ pub struct Refusal {
     /// Whether the log is undecided instead of invalid, because the search ended before it had
     /// tried everything or the log exceeds a limit of the model.
     pub cut: bool,
+    /// The invariant that the model violates in its initial state, if that is the reason. The
+    /// parameters then make the algorithm unsafe, and `line` is that of the first step.
+    pub invariant: Option<&'static str>,
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::report::{brief, escaped, json_line, numbered_lines};
+use crate::report::{brief, escaped, json_line, numbered_lines, shortened};
 
 /// A parsed log of the steps that another program took, written as actions of a model.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -112,8 +112,34 @@ impl<'t> Reader<'t> {
                 ));
             }
             let line = Line::deserialize(fields).map_err(|why| format!("line {number}: {why}"))?;
+            if let Some((first, second)) = repeated_index(&line.state) {
+                let (first, second) = (shortened(first), shortened(second));
+                return Err(format!(
+                    "line {number}: \"{first}\" and \"{second}\" in `state` are the same index: \
+                     write it once"
+                ));
+            }
             Ok(Line { number, ..line })
         })
+    }
+}
+
+/// Returns two keys of one object in `state` that spell the same index, such as "0" and "00".
+/// Validation would copy the model's item once for each spelling.
+fn repeated_index(state: &Value) -> Option<(&str, &str)> {
+    match state {
+        Value::Array(items) => items.iter().find_map(repeated_index),
+        Value::Object(fields) => {
+            let mut spellings = BTreeMap::new();
+            for key in fields.keys() {
+                let Ok(index) = key.parse::<usize>() else { continue };
+                if let Some(first) = spellings.insert(index, key) {
+                    return Some((first, key));
+                }
+            }
+            fields.values().find_map(repeated_index)
+        }
+        _ => None,
     }
 }
 

@@ -10,31 +10,33 @@ use serde::Deserialize;
 /// The maximum size of an input file, in bytes.
 const LARGEST: u64 = 1 << 28;
 
+/// The maximum length of a line of JSON, in bytes. A parsed line can take over 100 times as much
+/// memory. The limit admits a Raft server's longest log, which has about 2 MiB.
+const LONGEST_LINE: usize = 4 << 20;
+
+/// The number of levels of arrays and objects that `serde_json` parses.
+const DEEPEST: usize = 127;
+
 /// The number of characters that [`shortened`] keeps at each end.
 const ENDS: usize = 300;
 
 const BOM: char = '\u{feff}';
 
-/// Reads a text file of up to 256 MiB in UTF-8, or in UTF-16 with a byte order mark.
+/// Reads a text file of up to 256 MiB in UTF-8, or in UTF-16 with a byte order mark. An invalid
+/// sequence becomes U+FFFD, so a comment in another encoding does no harm.
 ///
 /// # Errors
-/// If the file is unreadable, too large or in another encoding. The one-line message does not name
-/// the file.
+/// If the file is unreadable, too large or not text. The one-line message does not name the file.
 pub fn read_text(path: &Path) -> Result<String, String> {
     let bytes = read_bytes(path).map_err(|why| why.to_string())?;
-    let text = match &bytes[..] {
-        [0xff, 0xfe, rest @ ..] => from_utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => from_utf16(rest, u16::from_be_bytes),
-        [0x1f, 0x8b, ..] => Err("the file is compressed: unpack it with gunzip".to_owned()),
-        [0, _, ..] | [_, 0, ..] => Err("the file contains NUL bytes: save it as UTF-8".to_owned()),
-        _ => String::from_utf8(bytes).map_err(|why| {
-            let line = why.as_bytes()[..why.utf8_error().valid_up_to()].split(|b| *b == b'\n');
-            format!("line {}: invalid UTF-8: save the file as UTF-8", line.count())
-        }),
-    };
-    let mut text = text?;
-    text.drain(..text.len() - text.trim_start_matches(BOM).len());
-    Ok(text)
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
+    if let Some((before, _)) = text.split_once('\0') {
+        let line = before.split('\n').count();
+        return Err(format!(
+            "line {line} has a NUL byte: save the file as UTF-8, or unpack it if it is compressed"
+        ));
+    }
+    Ok(text.into_owned())
 }
 
 fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
@@ -49,13 +51,6 @@ fn read_bytes(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-fn from_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
-    let (pairs, odd) = bytes.as_chunks();
-    let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-    let text = text.ok().filter(|_| odd.is_empty());
-    text.ok_or_else(|| "invalid UTF-16: save the file as UTF-8".to_owned())
-}
-
 /// Returns the lines that are not blank, trimmed and numbered from 1. Lines end in LF, CRLF or CR.
 /// Any line may have a byte order mark, as it does when files were joined.
 pub fn numbered_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
@@ -67,16 +62,27 @@ pub fn numbered_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
 /// Parses `line` as one JSON object. `number` is its line number, for the error message.
 ///
 /// # Errors
-/// If the line is not such an object. The one-line message has the line number and the cause.
+/// If the line is not such an object, exceeds 4 MiB, or nests more than 127 levels deep. The
+/// one-line message has the line number and the cause.
 pub fn json_line<'l, T: Deserialize<'l>>(number: usize, line: &'l str) -> Result<T, String> {
     if !line.starts_with('{') || line == "{" {
         return Err(format!("line {number} is not a JSON object: write one object on each line"));
+    }
+    if line.len() > LONGEST_LINE {
+        let most = LONGEST_LINE >> 20;
+        return Err(format!("line {number} exceeds {most} MiB: leave out its largest fields"));
     }
     serde_json::from_str(line).map_err(|why| {
         if why.is_eof() {
             return format!("line {number} is cut off: remove it to check the others");
         }
         let why = why.to_string().replace(" at line 1 column ", " at column ");
+        if why.starts_with("recursion limit exceeded") {
+            return format!(
+                "line {number} nests arrays and objects more than {DEEPEST} levels deep: leave \
+                 out that field"
+            );
+        }
         format!("line {number}: {}", shortened(&escaped(&why)))
     })
 }

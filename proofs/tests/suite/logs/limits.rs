@@ -64,3 +64,33 @@ fn a_step_is_inserted_far_back() {
     });
     assert_eq!(json!(last.collect::<Vec<_>>()), json!([[2010, 4001], [2010, 4002], [2011, 4003]]));
 }
+
+#[test]
+fn a_line_is_read_up_to_its_limits_and_refused_beyond_them() {
+    let line = |extra: &str| format!(r#"{{"action":{{"Timeout":{{"i":0}}}},"extra":{extra}}}"#);
+    let long = |bytes: usize| line(&format!("\"{}\"", "x".repeat(bytes - line("\"\"").len())));
+    let deep = |levels: usize| line(&("[".repeat(levels - 1) + &"]".repeat(levels - 1)));
+    for (within, beyond, says) in [
+        (long(4 << 20), long((4 << 20) + 1), "line 1 exceeds 4 MiB"),
+        (deep(127), deep(128), "line 1 nests arrays and objects more than 127 levels deep"),
+    ] {
+        assert!(follow("raft", &within).refusal.is_none(), "{says}");
+        let why = Log::parse(&beyond).map(drop).unwrap_err();
+        assert!(why.starts_with(says), "{why}");
+    }
+}
+
+#[test]
+fn an_index_has_one_spelling_in_an_object() {
+    let line = |state| json!({ "action": { "Timeout": { "i": 0 } }, "state": state }).to_string();
+    let padded =
+        line(json!({ "servers": { "00": { "durable": { "current_term": 2 } }, "1": {} } }));
+    assert!(follow("raft", &padded).refusal.is_none());
+    for state in [
+        json!({ "servers": { "0": {}, "00": {} } }),
+        json!({ "servers": [{ "volatile": { "match_index": { "1": 0, "+1": 0 } } }, {}] }),
+    ] {
+        let why = Log::parse(&line(state)).unwrap_err();
+        assert!(why.contains("are the same index"), "{why}");
+    }
+}
