@@ -6,6 +6,8 @@
 //! file.
 
 use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::{fmt, io};
 
@@ -89,7 +91,8 @@ impl TraceFile {
     }
 
     /// Writes the trace to a file in `folder`, and returns the file's path. The name contains a
-    /// hash of the content, so different traces get different files and equal traces share one.
+    /// hash of the content, so different traces get different files and equal traces share one. If
+    /// that name is taken by anything else, such as an edited copy, the name also gets a number.
     ///
     /// # Errors
     /// If the folder cannot be created or the file cannot be written.
@@ -101,7 +104,16 @@ impl TraceFile {
         };
         let keep = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
         let name: String = name.chars().map(keep).collect();
-        let path = folder.join(format!("{name}-{:08x}.json", fingerprint(&text) as u32));
+        let stem = format!("{name}-{:08x}", fingerprint(&text) as u32);
+
+        let (mut path, mut number) = (folder.join(format!("{stem}.json")), 1);
+        while let Ok(metadata) = path.symlink_metadata() {
+            if metadata.is_file() && fs::read(&path).is_ok_and(|old| old == text.as_bytes()) {
+                return Ok(path);
+            }
+            number += 1;
+            path = folder.join(format!("{stem}-{number}.json"));
+        }
         write_whole(&path, &text)?;
         Ok(path)
     }
@@ -113,14 +125,28 @@ impl TraceFile {
 /// If a folder cannot be created or the file cannot be written.
 pub fn write_whole(path: &Path, text: &str) -> io::Result<()> {
     if let Some(folder) = path.parent() {
-        std::fs::create_dir_all(folder)?;
+        fs::create_dir_all(folder)?;
     }
-    // The temporary name includes the process id, since another process may write the same path.
-    let begun = path.with_extension(format!("{}.tmp", std::process::id()));
-    std::fs::write(&begun, text).and_then(|()| std::fs::rename(&begun, path)).inspect_err(|_| {
-        // Ignore a failed cleanup: the file may not exist, and the original error matters more.
-        let _ = std::fs::remove_file(&begun);
+    let (temporary, mut file) = create_temporary(path)?;
+    let written = file.write_all(text.as_bytes());
+    drop(file);
+    written.and_then(|()| fs::rename(&temporary, path)).inspect_err(|_| {
+        // Ignore a failed cleanup, because the original error matters more.
+        let _ = fs::remove_file(&temporary);
     })
+}
+
+/// Creates a file beside `path`, under a name that no other file has.
+fn create_temporary(path: &Path) -> io::Result<(PathBuf, File)> {
+    let mut number = 0_u64;
+    loop {
+        let mut temporary = path.as_os_str().to_owned();
+        temporary.push(format!(".{number}.tmp"));
+        match File::create_new(&temporary) {
+            Err(why) if why.kind() == ErrorKind::AlreadyExists => number += 1,
+            created => return Ok((temporary.into(), created?)),
+        }
+    }
 }
 
 /// The reason why a trace file was not replayed to its end.

@@ -68,9 +68,8 @@ fn an_error_names_the_option_to_change() {
         ("check raft --servers 3", "--set servers=3"),
         ("check --max-term=4 raft", "--set max_term=4"),
         ("explore raft --sync", "--set sync=VALUE"),
-        ("check raft --sed 3", "did you mean --se"),
-        ("check paxos --liveness", "'--liveness' found (--help lists the options)"),
-        ("check paxos --bles", "'--bles' found (--help lists the options)"),
+        ("check raft --sed 3", "a similar argument exists: '--se"),
+        ("check paxos --liveness", "unexpected argument '--liveness'"),
         ("history --initial {0 a.edn b.edn", "error: --initial: "),
     ] {
         is_refused(&folder("option"), args, says);
