@@ -1,14 +1,20 @@
 //! Protocols: each way to diverge from a plain model is found, by sampling and exhaustively.
 
+use std::panic::catch_unwind;
+
 use bisim::protocol::{Event, NodeId, Out, Protocol};
 use bisim_conformance::Verdict::{Holds, Truncated, Vacuous, Violated};
 use bisim_conformance::cluster::{Cluster, ClusterAction, ClusterState, SentSet};
+use bisim_conformance::recovery::{Calm, Recovery};
 use bisim_conformance::simulation::{Local, Rng, Turn};
 use bisim_conformance::{Refines, Report, Test};
 use serde::{Deserialize, Serialize};
 use stateright::{Model, Property};
 
 use super::ends;
+
+/// The request on which an [`Adder`] panics, catches that panic, and adds 1.
+const CAUGHT: u8 = 255;
 
 /// A node that sums its requests in memory, and panics on overflow.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -28,6 +34,8 @@ impl Protocol for Adder {
 
     fn handle<O: Out<Self>>(&mut self, event: Event<Self>, out: &mut O) {
         if let Event::Request(amount) = event {
+            let task = || if amount == CAUGHT { panic!("the task has failed") } else { amount };
+            let amount = catch_unwind(task).unwrap_or(1);
             self.0 = self.0.checked_add(amount).expect("the sum fits");
             out.step(None, || amount);
             out.reply(None, ());
@@ -96,6 +104,30 @@ fn a_panic_of_a_node_is_a_failure() {
     assert_eq!(ends(&sampled, Violated, "the sum fits").len(), 3);
     assert_eq!(ends(&refined, Violated, "the sum fits").len(), 3);
     ends(&refined, Violated, "panicked at proofs/conformance/tests/protocols.rs:");
+}
+
+#[test]
+fn a_panic_that_a_node_catches_fails_each_check() {
+    let claim = claim(&[CAUGHT], 0, 9);
+    let recovery = Recovery::new(adders(), 1, |calm: &mut Calm<'_, Adder>| {
+        calm.request(NodeId(0), CAUGHT);
+        true
+    });
+    let test = Test::new().cases(2);
+    for report in [
+        test.sample(&claim),
+        test.refine(&claim),
+        test.recovers(&recovery),
+        test.simulate::<Adding<CAUGHT>>(1),
+    ] {
+        ends(&report, Violated, "the task has failed the code has caught this panic");
+    }
+
+    let test = test.allow_caught_panics();
+    for report in [test.sample(&claim), test.refine(&claim), test.recovers(&recovery)] {
+        assert_ne!(report.verdict(), Violated, "{report}");
+    }
+    assert!(!test.simulate::<Adding<CAUGHT>>(1).to_string().contains("the task has failed"));
 }
 
 #[test]

@@ -22,6 +22,7 @@ where
     N: Network<P::Message>,
     M: PlainModel,
 {
+    let _rule = test.caught_rule();
     let mut report = Report::new("refined", "model steps");
     let observed = Observed { claim: Arc::clone(claim), goals: Mutex::default() };
     let options = Options { max_states: Some(test.max_states), ..Options::default() };

@@ -16,6 +16,7 @@ impl Test {
     /// The exploration ends at [`max_states`](Self::max_states) or at the claim's own limit,
     /// whichever is lower, and that does not make the check truncated.
     pub fn recovers<P: Checked, N: Network<P::Message>>(&self, claim: &Recovery<P, N>) -> Report {
+        let _rule = self.caught_rule();
         let (runs, mut counts) = (Runs(claim), Counts::default());
         let mut report = Report::new("recovery", "recoveries under this schedule");
         let most = claim.explored_states.min(self.max_states);
