@@ -10,15 +10,14 @@ use serde_json::Value;
 use crate::checker::Verdict;
 use crate::report::{Replayed, Trace, TraceError, TraceFile, fold, render};
 
-// This type is released and cannot grow, so the checks of single steps and of recovery report as
-// sampled.
 /// A kind of check that supports the correctness of a model or an implementation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Evidence {
     /// The model checker explores every state of the model within its bounds.
     Explored,
-    /// The implementation and the model take each step together on random schedules.
+    /// The implementation and the model take each step together on random schedules. The checks of
+    /// single steps and of recovery draw their cases too, and report as this kind.
     Sampled,
     /// Every transition of the implementation within the bounds is one that the model allows.
     Refined,

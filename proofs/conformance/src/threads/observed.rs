@@ -30,9 +30,8 @@ pub fn same<T: PartialEq + Debug>(what: &str, code: T, model: T) -> Result<(), S
     Err(format!("{what} {code:?}, in the model {model:?}"))
 }
 
-// This type is released and cannot grow, so it has nothing for the timers' critical sections. The
-// explorers' virtual clock reports them.
-/// A step of a thread, as recorded under loom or shuttle.
+/// A step of a thread, as recorded under loom or shuttle. The critical sections of timers are not
+/// among these, because the explorers' virtual clock reports them.
 #[derive(Clone, Debug)]
 pub enum Observed {
     /// An atomic operation.
