@@ -8,7 +8,7 @@ use std::{env, fmt, thread};
 /// The environment variable that overrides the seed.
 pub(super) const SEED: &str = "BISIM_SEED";
 /// The environment variable that makes a test print each seed and each step before it runs.
-const VERBOSE: &str = "BISIM_VERBOSE";
+pub(super) const VERBOSE: &str = "BISIM_VERBOSE";
 
 thread_local! {
     /// The seed of the latest test case that started on this thread.
@@ -29,11 +29,16 @@ pub(super) fn say_seed() {
     }
 }
 
-/// Writes `line` to stderr with the current seed, if `BISIM_VERBOSE` is on.
-pub(super) fn log(line: fmt::Arguments<'_>) {
+/// Returns whether `BISIM_VERBOSE` is on.
+pub(super) fn is_verbose() -> bool {
     static IS_ON: LazyLock<bool> =
         LazyLock::new(|| env::var_os(VERBOSE).is_some_and(|on| !on.is_empty() && on != "0"));
-    if let Some(seed) = CURRENT.get().filter(|_| *IS_ON) {
+    *IS_ON
+}
+
+/// Writes `line` to stderr with the current seed, if `BISIM_VERBOSE` is on.
+pub(super) fn log(line: fmt::Arguments<'_>) {
+    if let Some(seed) = CURRENT.get().filter(|_| is_verbose()) {
         say(format_args!("{SEED}={seed} {line}"));
     }
 }

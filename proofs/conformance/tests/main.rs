@@ -3,6 +3,7 @@
 mod calls;
 mod choices;
 mod healing;
+mod leases;
 mod one_step;
 mod operations;
 mod panics;

@@ -4,7 +4,7 @@ use std::panic::catch_unwind;
 
 use bisim::protocol::{Event, NodeId, Out, Protocol};
 use bisim_conformance::Verdict::{Holds, Truncated, Vacuous, Violated};
-use bisim_conformance::cluster::{Cluster, ClusterAction, ClusterState, SentSet};
+use bisim_conformance::cluster::{Bag, Cluster, ClusterAction, ClusterState, SentSet};
 use bisim_conformance::recovery::{Calm, Recovery};
 use bisim_conformance::simulation::{Local, Rng, Turn};
 use bisim_conformance::{Refines, Report, Test};
@@ -136,6 +136,21 @@ fn an_idle_cluster_or_a_cut_search_does_not_pass() {
         ends(&report, Vacuous, "0 model steps");
     }
     ends(&Test::new().max_states(3).refine(&claim(&[1], 0, 9)), Truncated, "more than 3 states");
+}
+
+#[test]
+fn a_cut_search_advises_only_what_the_cluster_lacks() {
+    let test = Test::new().max_states(3);
+    let bounded = test.refine(&claim(&[1], 0, 9));
+    ends(&bounded, Truncated, "lower its bounds");
+    for followed in ["SentSet", "with `bounded_by`", "crashes"] {
+        assert!(!bounded.to_string().contains(followed), "{bounded}");
+    }
+
+    let cluster = Cluster::new(vec![Adder(0)], Bag::default()).with_requests(vec![(NodeId(0), 1)]);
+    let sum = |state: &ClusterState<Adder, _>| state.sites[0].node.as_ref().map_or(0, |n| n.0);
+    let unbounded = test.refine(&Refines::new(cluster, Sum(9), sum, |_, amount| [Some(*amount)]));
+    ends(&unbounded, Truncated, "use a `SentSet` as its network - bound the values that grow");
 }
 
 #[test]
@@ -282,11 +297,11 @@ fn a_failed_simulation_names_its_seed() {
     super::with_own_seeds(|| {
         let test = Test::new().seed(7);
         let panicked = test.simulate::<Adding<100>>(3);
-        ends(&panicked, Violated, "the sum fits the last events:");
+        ends(&panicked, Violated, "the sum fits to print the whole run");
         // The transcript ends with the request on which the node panicked, with no steps after it.
         ends(&panicked, Violated, "Request(100) replay: BISIM_SEED=7");
         let disagreed = test.simulate::<Adding<0>>(3);
-        ends(&disagreed, Violated, "the last events:");
+        ends(&disagreed, Violated, "node 2 at the end: ");
         assert_eq!(disagreed.seed(), Some(7));
         ends(&test.cases(0).simulate::<Adding<0>>(3), Vacuous, "0 operations");
     });

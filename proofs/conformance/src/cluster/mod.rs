@@ -85,6 +85,9 @@ pub struct Cluster<P: Checked, N: Network<P::Message>> {
     crashes: u32,
     within: Box<dyn Fn(&P) -> bool + Send + Sync>,
     explored: Box<Explored<P, N>>,
+    /// Whether `bounded_by` or `exploring` was called.
+    is_bounded: bool,
+    may_fire: MayFire<P, N>,
     counted: fn(&ClusterAction<P>) -> bool,
     lost: fn(&P::Message) -> bool,
     remembers_writes: bool,
@@ -103,6 +106,9 @@ pub struct Cluster<P: Checked, N: Network<P::Message>> {
 /// A predicate that returns whether the search continues from a state.
 type Explored<P, N> = dyn Fn(&ClusterState<P, N>) -> bool + Send + Sync;
 
+/// A predicate that returns whether an armed timer may fire in a state.
+type MayFire<P, N> = fn(&ClusterState<P, N>, &<P as Protocol>::Timer) -> bool;
+
 impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
     /// Creates a cluster without client requests or crashes. The id of a node is its index in
     /// `nodes`. Pass new nodes: the cluster sends each its `Event::Recover`.
@@ -114,6 +120,8 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
             crashes: 0,
             within: Box::new(|_| true),
             explored: Box::new(|_| true),
+            is_bounded: false,
+            may_fire: |_, _| true,
             counted: |_| false,
             lost: |_| false,
             remembers_writes: true,
@@ -149,6 +157,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
     #[must_use]
     pub fn bounded_by(mut self, within: impl Fn(&P) -> bool + Send + Sync + 'static) -> Self {
         self.within = Box::new(within);
+        self.is_bounded = true;
         self
     }
 
@@ -160,6 +169,16 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
         explored: impl Fn(&ClusterState<P, N>) -> bool + Send + Sync + 'static,
     ) -> Self {
         self.explored = Box::new(explored);
+        self.is_bounded = true;
+        self
+    }
+
+    /// Lets an armed timer fire only in the states for which `may_fire` returns `true`. By default
+    /// timers fire in any order. Use it to state the assumption on time that a
+    /// [lease](crate#leases) needs.
+    #[must_use]
+    pub fn firing_if(mut self, may_fire: fn(&ClusterState<P, N>, &P::Timer) -> bool) -> Self {
+        self.may_fire = may_fire;
         self
     }
 
@@ -266,6 +285,27 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
     /// Returns the nodes as they were passed to [`new`](Self::new), before any event.
     pub fn nodes(&self) -> &[P] {
         &self.nodes
+    }
+
+    /// Lists the ways to make a search smaller that this cluster does not use yet.
+    pub(crate) fn reductions(&self) -> Vec<&'static str> {
+        let counts_messages = !N::IS_SET && !N::ARE_LINKS && !self.keeps_messages;
+        let reductions = [
+            (counts_messages, "use a `SentSet` as its network"),
+            (!self.is_bounded, "bound the values that grow, with `bounded_by`"),
+            (
+                self.is_bounded,
+                "lower its bounds, and check that they cover every value that grows: `bounded_by` \
+                 sees only a node's memory, and `exploring` also its disk, writes and messages",
+            ),
+            (self.crashes > 0, "allow fewer crashes"),
+            (self.requests.len() > 1, "use fewer clients or requests"),
+            (
+                !self.writes_at_once,
+                "call `writing_at_once`, if the timing of writes does not matter",
+            ),
+        ];
+        reductions.into_iter().filter_map(|(applies, advice)| applies.then_some(advice)).collect()
     }
 
     pub(crate) fn network(&self) -> &N {

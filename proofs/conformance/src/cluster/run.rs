@@ -94,7 +94,8 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
                 actions.push(ClusterAction::Durable { node });
             }
             let fire = |timer: &P::Timer| ClusterAction::Fire { node, timer: timer.clone() };
-            actions.extend(site.armed.iter().map(fire));
+            let due = site.armed.iter().filter(|timer| (self.may_fire)(state, timer));
+            actions.extend(due.map(fire));
             if state.crashes_left > 0 {
                 actions.push(ClusterAction::Crash { node });
             }

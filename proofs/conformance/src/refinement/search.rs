@@ -15,16 +15,21 @@ use super::{
 };
 use crate::checker::{Cut, Options, fingerprint};
 use crate::explorer::{Explorer, Id, Visit};
+use crate::progress;
+use crate::report::count;
 
 /// The maximum number of states that [`refine`] explores, even if `max_states` is higher.
 pub const MOST_STATES: u64 = 10_000_000;
+
+/// The number of states between two lines of progress. They take a few seconds in a debug build.
+const STATES_PER_LINE: usize = 50_000;
 
 /// Explores the concrete system breadth first. Checks that the model allows each of its transitions
 /// (refinement), and that it can take each action that the model enables (coverage).
 ///
 /// It reads these options: `max_states` (capped at [`MOST_STATES`]), `workers` (which affects only
-/// the speed), `interrupt` and `keep_going`. Without `keep_going`, the search stops at the depth of
-/// the first divergence. Coverage is checked only if the search is complete.
+/// the speed), `progress`, `interrupt` and `keep_going`. Without `keep_going`, the search stops at
+/// the depth of the first divergence. Coverage is checked only if the search is complete.
 pub fn refine<R: Refinement>(refinement: &R, options: &Options) -> RefinedOf<R> {
     let started = Instant::now();
     let mut search = Search::new(refinement, options);
@@ -41,6 +46,10 @@ pub fn refine<R: Refinement>(refinement: &R, options: &Options) -> RefinedOf<R> 
     search.answer.image = search.images.len() as u64;
     search.answer.elapsed = started.elapsed();
     search.answer
+}
+
+fn state_limit(options: &Options) -> u64 {
+    options.max_states.unwrap_or(MOST_STATES).min(MOST_STATES)
 }
 
 pub(super) struct Search<'r, R: Refinement> {
@@ -71,7 +80,7 @@ impl<'r, R: Refinement> Search<'r, R> {
         Self {
             refinement,
             options,
-            states: Explorer::new(options.max_states.unwrap_or(MOST_STATES).min(MOST_STATES)),
+            states: Explorer::new(state_limit(options)),
             mapped: Vec::new(),
             images: Images::new(),
             pairs: Pairs::new(refinement.exceptions()),
@@ -188,6 +197,13 @@ impl<'r, R: Refinement> Search<'r, R> {
         match self.states.visit(place, state, parent) {
             Visit::New(id) => {
                 self.mapped.push(image);
+                if self.options.progress && self.mapped.len().is_multiple_of(STATES_PER_LINE) {
+                    let (states, depth) = (count(self.mapped.len() as u64), self.answer.depth);
+                    let limit = count(state_limit(self.options));
+                    progress::say(format_args!(
+                        "refining: {states} of at most {limit} states, depth {depth}"
+                    ));
+                }
                 Some(id)
             }
             Visit::Known(id) => Some(id),

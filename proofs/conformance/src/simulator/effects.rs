@@ -9,6 +9,7 @@ use super::{Clock, Invariants, Micros, Moment, Simulated, Sketch, View, Workload
 use crate::checker::fingerprint;
 use crate::cluster::Checked;
 use crate::panics::guarded;
+use crate::progress;
 use crate::report::to_value;
 
 impl<S: Simulated> World<S> {
@@ -20,6 +21,7 @@ impl<S: Simulated> World<S> {
         let id = NodeId(node as u32);
         let told = self.hashes.then(|| fingerprint(&(self.hash, self.now, id, &event)));
         let line = (self.lines > 0).then(|| (to_value(&event), received(id, &event)));
+        self.log(node, || short(&event));
         self.note(node, Some(&event));
         let observed = self.observer.is_some().then(|| event.clone());
         let before = self.observer.as_mut().zip(scene(&self.hosts, node, Some(&event)));
@@ -30,6 +32,9 @@ impl<S: Simulated> World<S> {
         let panic = reaction.as_ref().err().cloned();
         let (effects, steps) = reaction.unwrap_or_default();
         self.hash = told.map_or(0, |told| fingerprint(&(told, &steps, effects.len())));
+        for taken in &steps {
+            self.log(node, || format!("takes the step {}", short(&taken.step)));
+        }
         if let Some((event, received)) = line {
             let steps = steps.iter().map(|taken| short(&taken.step)).collect();
             let sent = effects.iter().filter_map(|effect| match effect {
@@ -180,16 +185,28 @@ impl<S: Simulated> World<S> {
         }
     }
 
-    /// Adds the current state of `node` and of the network to the timeline, if one is recorded.
-    fn sketch(&mut self, node: usize) {
-        let Some(timeline) = &mut self.timeline else { return };
-        let host = &self.hosts[node];
-        let mut sketch = host.node.as_ref().map_or(Sketch::new("down"), |node| {
+    /// Writes a line about `node` to stderr with the current time, if the run is verbose.
+    pub(super) fn log(&self, node: usize, line: impl FnOnce() -> String) {
+        if self.is_verbose {
+            progress::log(format_args!("{:>9.3} ms  n{node}  {}", self.now as f64 / 1e3, line()));
+        }
+    }
+
+    /// Summarizes the current state of `node`.
+    pub(super) fn sketch_of(&self, node: usize) -> Sketch {
+        let mut sketch = self.hosts[node].node.as_ref().map_or(Sketch::new("down"), |node| {
             self.observer.as_ref().and_then(|it| it.sketch(node)).unwrap_or(Sketch::new("up"))
         });
-        if host.paused_until > self.now {
+        if self.defers(node) {
             sketch.role = "paused";
         }
+        sketch
+    }
+
+    /// Adds the current state of `node` and of the network to the timeline, if one is recorded.
+    fn sketch(&mut self, node: usize) {
+        let sketch = self.timeline.is_some().then(|| self.sketch_of(node));
+        let Some((timeline, sketch)) = self.timeline.as_mut().zip(sketch) else { return };
         timeline.end = self.now;
         let answers = self.users.iter().map(|user| user.served).sum();
         timeline.note_progress(sketch.decided.unwrap_or_default(), answers);

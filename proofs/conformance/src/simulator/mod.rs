@@ -31,9 +31,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use bisim::protocol::{Event, NodeId, Out, Protocol};
 
 use crate::cluster::{Checked, NodeMutation, Situation};
-use crate::heartbeat;
 use crate::panics::guarded;
 use crate::rng::Rng;
+use crate::{heartbeat, progress};
 
 pub use agreement::{Agreement, Store};
 pub use clients::Clients;
@@ -46,7 +46,7 @@ pub use local::{Answers, FROM_SLEEPERS, Follows, Local, Turn, lease_timer};
 pub use mutant::simulated;
 pub use observer::Observer;
 pub use script::{Replies, Script};
-pub use summary::{Failed, Summary};
+pub use summary::{Cause, Failed, Summary};
 pub(crate) use summary::{Run, count_of};
 pub use timeline::{Sketch, Timeline};
 use world::World;
@@ -204,8 +204,7 @@ pub struct View<'v, P: Checked> {
     pub disk: &'v P::Durable,
     /// Whether the node waits for a write, so that a crash could still undo its latest changes.
     pub pending: bool,
-    /// The current virtual time, in microseconds. It may fall once in a run: when the faults stop,
-    /// one event can run ahead of earlier ones.
+    /// The current virtual time, in microseconds.
     pub now: Micros,
     /// The virtual time at which the node's latest pause ends. The node is paused until then.
     pub paused_until: Micros,
@@ -253,7 +252,7 @@ pub struct Simulation {
     pub patience: Micros,
     /// The number of final events of a failed run that its transcript keeps.
     pub lines: usize,
-    /// Whether to keep the final events of the first run in the summary, even if the run passes.
+    /// Whether the summary keeps the timeline and the final events of the first run.
     pub shown: bool,
     /// The nodes and links that work once faults stop. Only [`Healed::Majority`] also checks the
     /// final agreement of the nodes and the users' history. The others only require replies.
@@ -300,9 +299,12 @@ fn simulate_for<S: Simulated>(
     mutation: Option<NodeMutation<S::Node>>,
     interrupt: &AtomicBool,
 ) -> Summary {
-    let run = |seed, lines| {
-        let mut world = World::<S>::new(seed, simulation, mutation, lines);
+    let new_world = |seed| {
+        let mut world = World::<S>::new(seed, simulation, mutation);
         world.wanted = wanted;
+        world
+    };
+    let run = |mut world: World<S>| {
         heartbeat::beat();
         let ended = guarded(|| world.run(interrupt)).flatten();
         world.end(ended)
@@ -314,9 +316,16 @@ fn simulate_for<S: Simulated>(
             summary.interrupted = true;
             break;
         }
-        let shown = simulation.shown && seed == simulation.first;
-        let lines = if shown { simulation.lines } else { 0 };
-        let ran = run(seed, lines);
+        let mut world = new_world(seed);
+        world.is_verbose = progress::is_verbose();
+        if simulation.shown && seed == simulation.first {
+            world.lines = simulation.lines;
+            world.timeline = Some(Timeline::of(world.hosts.len()));
+        }
+        let ran = run(world);
+        if let Some(timeline) = ran.timeline {
+            summary.timeline = timeline;
+        }
         if ran.interrupted {
             summary.interrupted = true;
             break;
@@ -331,8 +340,9 @@ fn simulate_for<S: Simulated>(
         }
         if ran.failed.is_some() {
             // Repeat the failed run with the same seed, this time with a transcript.
-            let again = run(seed, simulation.lines);
-            summary.failed = again.failed.or(ran.failed);
+            let mut again = new_world(seed);
+            again.lines = simulation.lines;
+            summary.failed = run(again).failed.or(ran.failed);
             break;
         }
     }

@@ -3,13 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use super::{Micros, Moment};
+use super::{Micros, Moment, Timeline};
 use crate::cluster::SITUATION;
 
-// This type is released and cannot grow, so the events that `--html` draws are passed in a
-// thread-local variable. `Simulate` cannot change either.
 /// The combined result of all runs of a simulation.
 #[derive(Clone, Debug, Default)]
+#[non_exhaustive]
 pub struct Summary {
     /// The number of runs that finished, including a failed one.
     pub runs: u64,
@@ -25,6 +24,8 @@ pub struct Summary {
     pub counts: BTreeMap<&'static str, u64>,
     /// The final events of the first run if `Simulation::shown` is set, and empty otherwise.
     pub transcript: Vec<Moment>,
+    /// The timeline of the first run if `Simulation::shown` is set, and empty otherwise.
+    pub timeline: Timeline,
     /// The first run that failed, or `None` if none did.
     pub failed: Option<Failed>,
 }
@@ -43,35 +44,41 @@ pub(crate) fn count_of(situation: &'static str) -> &'static str {
     keys.entry(situation).or_insert_with(|| format!("{SITUATION}{situation}").leak())
 }
 
-// This type is released and cannot grow, so a failure that the settings cause is known by the end
-// of its text.
+/// The kind of failure that ended a simulation run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Cause {
+    /// A check failed or a node panicked at the last event of the run.
+    Violation,
+    /// The cluster did not serve its users, or did not settle, in time after the faults stopped.
+    Stall,
+    /// The workload rejected the users' replies at the end of the run. Any of them may be wrong.
+    History,
+    /// No protocol could pass with the simulation's settings, as in a cluster without a client.
+    Settings,
+}
+
 /// A simulation run that violated a check.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Failed {
     /// The seed that reproduces the run.
     pub seed: u64,
     /// The virtual time of the failure, in microseconds.
     pub at: Micros,
+    /// The kind of the failure.
+    pub cause: Cause,
     /// A description of the violation.
     pub why: String,
     /// A description of the settings that the seed chose for the cluster.
     pub subject: String,
     /// The last events before the failure, oldest first.
     pub transcript: Vec<Moment>,
+    /// One line on the last state of each node after a [stall](Cause::Stall), and otherwise empty.
+    pub last_states: Vec<String>,
 }
 
-pub(super) const NO_CLIENT: &str = "the cluster has no client node; simulate more nodes";
-pub(super) const NO_SERVER: &str = "its node has no link to a server; heal a majority instead";
-pub(super) const NO_MAJORITY: &str =
-    "no node has links to a majority; simulate a chain of at most 5 nodes";
-
 impl Failed {
-    /// Returns whether the settings of the simulation caused the failure, and not the protocol.
-    #[doc(hidden)]
-    pub fn is_due_to_settings(&self) -> bool {
-        [NO_CLIENT, NO_SERVER, NO_MAJORITY].iter().any(|cause| self.why.ends_with(cause))
-    }
-
     /// Formats the last events and the cluster's settings as lines for a terminal.
     pub fn counterexample(&self) -> String {
         let events: String = self.transcript.iter().map(|event| format!("  {event}\n")).collect();
@@ -87,5 +94,6 @@ pub(crate) struct Run {
     pub(super) counts: BTreeMap<&'static str, u64>,
     pub(super) interrupted: bool,
     pub(super) transcript: Vec<Moment>,
+    pub(super) timeline: Option<Timeline>,
     pub(super) failed: Option<Failed>,
 }

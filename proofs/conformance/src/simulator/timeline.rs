@@ -1,18 +1,11 @@
 //! The outline of a whole run: roles, crashes, partitions, changes of members and commits.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::atomic::AtomicBool;
 
 use bisim::consensus::{Log, Term};
 use serde::Serialize;
 
-use super::{FAULTY, Failed, Micros, Simulate, Simulation, Summary};
-
-thread_local! {
-    /// The timeline being recorded. It is thread-local because a [`Simulate`] cannot pass it.
-    pub(super) static RECORDING: RefCell<Option<Timeline>> = const { RefCell::new(None) };
-}
+use super::{FAULTY, Micros};
 
 /// A summary of a node's state for the HTML timeline of a run: its role, term and last log entries.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -59,39 +52,13 @@ impl Sketch {
     pub(crate) fn shift_log(&mut self, base: u64) {
         self.log.iter_mut().for_each(|log| log.discarded += base);
     }
-}
 
-impl Failed {
-    /// Returns whether the cluster has made no progress, for which no single event may be at fault.
-    #[doc(hidden)]
-    pub fn is_stall(&self) -> bool {
-        self.why.starts_with("no progress")
-    }
-
-    /// Describes the last state of each node after a stall, for which it runs the seed of the
-    /// simulation `of` again. Returns nothing for any other failure, or after an interrupt.
-    #[doc(hidden)]
-    pub fn last_states(
-        &self,
-        simulate: Simulate,
-        of: &Simulation,
-        interrupt: &AtomicBool,
-    ) -> Vec<String> {
-        if !self.is_stall() {
-            return Vec::new();
-        }
-        let again = Simulation { first: self.seed, lines: 1, ..*of };
-        let (summary, timeline) = Timeline::record(simulate, &again, interrupt);
-        if summary.interrupted {
-            return Vec::new();
-        }
-        let describe = |(id, Sketch { role, term, decided, .. }): (usize, &Sketch)| {
-            let mut text = format!("node {id} at the end: {role}");
-            text.extend(term.map(|term| format!(", term or ballot {}", term.0)));
-            text.extend(decided.map(|index| format!(", decided up to index {index}")));
-            text
-        };
-        timeline.nodes.iter().enumerate().map(describe).collect()
+    /// Describes the role, the term and the last decided index in one line.
+    pub(super) fn describe(&self) -> String {
+        let mut text = self.role.to_owned();
+        text.extend(self.term.map(|term| format!(", term or ballot {}", term.0)));
+        text.extend(self.decided.map(|index| format!(", decided up to index {index}")));
+        text
     }
 }
 
@@ -121,13 +88,6 @@ impl Timeline {
     const INTERVAL: Micros = 100_000;
     /// The time within which consecutive network changes are merged into one entry of `cuts`.
     const BRIEF: Micros = 10_000;
-
-    /// Runs only the first seed of the simulation `of`, and returns its summary and its timeline.
-    pub fn record(simulate: Simulate, of: &Simulation, interrupt: &AtomicBool) -> (Summary, Self) {
-        RECORDING.set(Some(Self::default()));
-        let summary = simulate(&Simulation { seeds: 1, shown: true, ..*of }, interrupt);
-        (summary, RECORDING.take().unwrap_or_default())
-    }
 
     /// Returns the number of nodes, including spare nodes.
     pub fn nodes(&self) -> usize {

@@ -2,7 +2,7 @@
 
 use bisim::protocol::{Event, NodeId, Protocol};
 
-use super::event::What;
+use super::event::{What, short};
 use super::world::World;
 use super::{Micros, Simulated, Workload};
 
@@ -82,6 +82,7 @@ impl<S: Simulated> World<S> {
         from: usize,
         reply: <S::Node as Protocol>::Reply,
     ) -> Result<(), String> {
+        self.log(from, || format!("replies {}", short(&reply)));
         if let Some((user, Some(leader))) = self.workload.refusal(&reply) {
             self.users[user].target = leader.0 as usize;
             return self.sends(user, true);

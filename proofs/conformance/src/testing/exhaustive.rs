@@ -25,7 +25,8 @@ where
     let _rule = test.caught_rule();
     let mut report = Report::new("refined", "model steps");
     let observed = Observed { claim: Arc::clone(claim), goals: Mutex::default() };
-    let options = Options { max_states: Some(test.max_states), ..Options::default() };
+    let options =
+        Options { max_states: Some(test.max_states), progress: true, ..Options::default() };
     let searched = caught(|| {
         let initial = claim.cluster.init_states();
         let violated = initial.iter().find_map(|state| observed.evaluate(state));
@@ -53,11 +54,13 @@ where
         return report.ended(Verdict::Violated, why);
     }
     if outcome.cut.is_some() {
-        let raise = if test.max_states < MOST_STATES { ", or raise `max_states`" } else { "" };
+        let mut advice = claim.cluster.reductions();
+        advice.extend((test.max_states < MOST_STATES).then_some("raise `max_states`"));
+        advice.push("check this size with `sample`, and a smaller one with `refine`");
+        let states = count(outcome.states);
         let why = format!(
-            "the cluster has more than {} states: use a `SentSet` as its network, or bound it \
-             with `bounded_by`{raise}",
-            count(outcome.states)
+            "the cluster has more than {states} states; you can\n- {}",
+            advice.join("\n- ")
         );
         return report.ended(Verdict::Truncated, why);
     }

@@ -129,13 +129,10 @@ pub(crate) fn simulated(simulate: Simulate, sampling: Sampling) -> Checked {
     let seeds = u64::from(seeds - 1).min(u64::MAX - first) + 1;
     let simulation =
         Simulation { lines: usize::MAX, ..Simulation::of(first, seeds, Simulation::NODES) };
-    let never = AtomicBool::new(false);
-    let summary = simulate(&simulation, &never);
+    let summary = simulate(&simulation, &AtomicBool::new(false));
     match summary.failed {
         Some(failed) => {
-            let failure =
-                Failure::of_simulation(&failed, failed.last_states(simulate, &simulation, &never));
-            Err(failure.with_variables(variables(failed.seed, 1)))
+            Err(Failure::of_simulation(&failed).with_variables(variables(failed.seed, 1)))
         }
         None if summary.runs < seeds => {
             Err(format!("the simulation ran only {} of {seeds} seeds", summary.runs).into())

@@ -2,7 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use bisim_proofs::simulation::{Simulation, Timeline, services};
+use bisim_proofs::simulation::{Simulation, services};
 
 #[test]
 fn clusters_of_each_size_change_their_members_and_recover() {
@@ -22,7 +22,8 @@ fn clusters_of_each_size_change_their_members_and_recover() {
 fn long_a_time_line_repeats_its_seed_and_shows_all_of_it() {
     let (simulation, interrupt) = (Simulation::of(1, 1, 5), AtomicBool::new(false));
     for (name, simulate) in services::all() {
-        let (summary, timeline) = Timeline::record(simulate, &simulation, &interrupt);
+        let summary = simulate(&Simulation { shown: true, ..simulation }, &interrupt);
+        let timeline = summary.timeline;
         assert_eq!(summary.hash, simulate(&simulation, &interrupt).hash, "{name}");
         assert_eq!(timeline.states().count(), summary.transcript.len());
         let (shown, counts) = (serde_json::to_value(timeline).unwrap(), summary.counts);

@@ -23,7 +23,8 @@ use bisim_proofs::raft::raft::SimulatedRaft;
 use bisim_proofs::rpc::rpc::SimulatedRpc;
 use bisim_proofs::scheduler::lease_queue::{QueueNode, SimulatedQueue};
 use bisim_proofs::simulation::{
-    FROM_SLEEPERS, Invariants, Rng, Simulated, Simulation, Summary, View, shipped, simulate,
+    Cause, FAULTY, FROM_SLEEPERS, Invariants, Rng, Simulated, Simulation, Summary, View, shipped,
+    simulate,
 };
 
 type Store = KeyValue<u32, u64>;
@@ -38,6 +39,16 @@ fn a_seed_is_a_run() {
     let (one, again, other) = (run(3, 1, 3, None), run(3, 1, 3, None), run(4, 1, 3, None));
     assert_eq!((one.hash, &one.counts), (again.hash, &again.counts));
     assert_ne!(one.hash, other.hash);
+}
+
+#[test]
+fn virtual_time_never_falls() {
+    for seed in 0..4 {
+        let whole = Simulation { lines: usize::MAX, shown: true, ..Simulation::of(seed, 1, 3) };
+        let events = shipped::<SimulatedRpc>(&whole, &AtomicBool::new(false)).transcript;
+        assert!(events.last().is_some_and(|last| last.at > FAULTY), "seed {seed}");
+        assert!(events.is_sorted_by_key(|event| event.at), "seed {seed}");
+    }
 }
 
 #[test]
@@ -131,11 +142,11 @@ fn nodes_that_never_elect_are_found() {
 
 #[test]
 fn a_stall_shows_the_last_state_of_each_node() {
-    let (simulate, never) = (shipped::<SimulatedRaft>, AtomicBool::new(false));
     let impatient = Simulation { patience: 0, ..Simulation::of(0, 1, 3) };
-    let failed = simulate(&impatient, &never).failed.expect("nobody is served at once");
-    let states = failed.last_states(simulate, &impatient, &never);
-    assert_eq!(states.len(), 3, "{}", failed.why);
+    let summary = shipped::<SimulatedRaft>(&impatient, &AtomicBool::new(false));
+    let failed = summary.failed.expect("nobody is served at once");
+    let states = failed.last_states;
+    assert_eq!((failed.cause, states.len()), (Cause::Stall, 3), "{}", failed.why);
     assert!(failed.why.ends_with("; still down or cut off: n2"), "{}", failed.why);
     assert!(states.concat().contains("follower, term or ballot"), "{states:?}");
 }

@@ -7,7 +7,7 @@ use bisim_conformance::annotations;
 use bisim_proofs::checker::walk::WalkReport;
 use bisim_proofs::evidence::{CheckReport, ConformReport};
 use bisim_proofs::report::{Trace, brief, counted, fold, render};
-use bisim_proofs::simulation::Failed;
+use bisim_proofs::simulation::{Cause, Failed};
 use bisim_proofs::targets::Explanation;
 use bisim_proofs::theorems::TieReport;
 use serde::{Deserialize, Serialize};
@@ -137,15 +137,16 @@ impl Failure {
         Self { property: property.to_owned(), ..failure }
     }
 
-    /// Describes a simulation that went wrong, with the `last_states` of its nodes.
-    pub(super) fn of_simulation(failed: &Failed, last_states: Vec<String>) -> Self {
+    /// Describes a simulation that went wrong.
+    pub(super) fn of_simulation(failed: &Failed) -> Self {
         let mut failure = Self::from(failed.why.clone());
-        failure.details.extend(last_states);
+        failure.details.extend_from_slice(&failed.last_states);
         failure.details.push(format!("simulated: seed {}, {}", failed.seed, failed.subject));
-        let last = failed.transcript.last().filter(|_| !failed.is_stall());
+        let is_at_last_event = failed.cause == Cause::Violation;
+        let last = failed.transcript.last().filter(|_| is_at_last_event);
         let last = last.map(|last| format!("{} {}", brief(&last.event), last.steps.join(" ")));
         failure.last_step = last.unwrap_or_default();
-        let mark = if failed.is_stall() { "" } else { "✗" };
+        let mark = if is_at_last_event { "✗" } else { "" };
         failure.with_list(failed.transcript.iter().map(ToString::to_string).collect(), mark)
     }
 
