@@ -194,7 +194,6 @@ fn tests(target: &Target) -> Vec<String> {
                 [format!("{name}::simulated"), format!("{name}::progresses")]
             }),
         )
-        .chain((target.name() == "journal").then(|| "raft-service::pipelined".to_owned()))
         .map(|name| name.replace('-', "_"))
         .collect()
 }

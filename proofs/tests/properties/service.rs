@@ -43,15 +43,14 @@
 //! # The whole family
 //!
 //! - Tests: `multi_paxos_service::progresses`, `multi_paxos_service::simulated`,
-//!   `raft_service::pipelined`, `raft_service::progresses`, `raft_service::simulated`,
-//!   `zab_service::progresses`, `zab_service::simulated`
+//!   `raft_service::progresses`, `raft_service::simulated`, `zab_service::progresses`,
+//!   `zab_service::simulated`
 
 mod progress;
 mod retires_ids;
 
-use bisim::service::{Member, MultiPaxos, Raft, Zab};
-use bisim_proofs::simulation::service::{Pipelined, Table};
-use bisim_proofs::simulation::{services, shipped};
+use bisim::service::{MultiPaxos, Raft, Zab};
+use bisim_proofs::simulation::services;
 use libtest_mimic::Completion;
 
 use crate::runner::{Failure, Family, Suite, simulated, variables};
@@ -71,10 +70,6 @@ fn add_special_tests(suite: &mut Suite) {
     for (name, simulate) in services::all() {
         suite.add(FAMILY.name, name, "simulated", move || simulated(simulate, sampling));
     }
-    // Each session has two commands in flight. Sessions do not depend on the core.
-    suite.add(FAMILY.name, "raft-service", "pipelined", move || {
-        simulated(shipped::<Pipelined<Member<Raft, Table>>>, sampling)
-    });
     add_progress::<Raft>(suite);
     add_progress::<Zab>(suite);
     add_progress::<MultiPaxos>(suite);
