@@ -1,6 +1,7 @@
 //! Type-erased results of checks: reports, traces, trace files, and their text and HTML forms.
 
 mod actors;
+mod annotations;
 mod browse;
 mod change;
 mod check;
@@ -20,6 +21,8 @@ mod text;
 mod trace;
 mod trace_file;
 
+#[doc(hidden)]
+pub use annotations::{Annotation, Annotations, RunKind};
 pub use change::{Change, brief, changes};
 pub use check::{CheckReport, PropertyInfo, PropertyReport};
 pub(crate) use check::{NO_CAUSE, Note, OUTSIDE};

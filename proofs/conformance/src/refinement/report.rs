@@ -10,11 +10,11 @@ use super::{
     BoundedRefinement, ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, RefinedOf,
     RefinedPath, Refinement, refine,
 };
-use crate::annotations::{self, Annotation, Kind, model_step};
+use crate::annotations::{self, model_step};
 use crate::checker::{Cut, Options, Verdict};
 use crate::evidence::{ConformReport, Evidence, Fate};
 use crate::panics::guarded;
-use crate::report::{Trace, TraceFile, count, taken, to_value};
+use crate::report::{Annotation, RunKind, Trace, TraceFile, count, taken, to_value};
 
 /// A refinement at fixed bounds, with the names needed to write its reports and trace files.
 pub struct Claim<'a, R> {
@@ -160,8 +160,8 @@ impl<R: Refinement> Claim<'_, R> {
 /// Converts `path` to a trace, and annotates each step with the model's actions that it maps to.
 pub(super) fn annotated_trace<R: Refinement>(refinement: &R, path: &RefinedPath<R>) -> Trace {
     let steps = taken(&path.steps, |action| refinement.lane_of(action));
-    let trace = Trace::new(refinement.lanes(), to_value(&path.initial), steps);
-    annotations::attach(&trace, &|| {
+    let mut trace = Trace::new(refinement.lanes(), to_value(&path.initial), steps);
+    annotations::attach(&mut trace, &|| {
         let (mut before, mut steps) = (&path.initial, Vec::new());
         for (action, after) in &path.steps {
             // The last step may panic, or map to an action that is disabled.
@@ -175,7 +175,7 @@ pub(super) fn annotated_trace<R: Refinement>(refinement: &R, path: &RefinedPath<
             steps.push(Annotation { model, ..Annotation::default() });
             before = after;
         }
-        (Kind::Nodes, steps)
+        (RunKind::Nodes, steps)
     });
     trace
 }

@@ -12,14 +12,14 @@ use std::ops::RangeInclusive;
 use bisim_models::common::{Model, Spec, Value};
 use proptest::strategy::Strategy;
 
-use crate::annotations::{self, Kind};
+use crate::annotations;
 use crate::checker::Verdict;
 use crate::evidence::{
     BugOptions, ConformOptions, ConformReport, Conformance, Evidence, Fate, Mutant, Seeded,
     from_value, stale,
 };
 use crate::panics;
-use crate::report::{Replayed, Trace, TraceError, TraceFile, taken, to_value};
+use crate::report::{Replayed, RunKind, Trace, TraceError, TraceFile, taken, to_value};
 
 use run::{Path, run};
 pub use run::{Sampled, sample};
@@ -216,8 +216,8 @@ impl<S: Sequential> Seeded for Sequences<S> {
 }
 
 fn trace<S: Sequential>(path: &Path<S>) -> Trace {
-    let trace = Trace::new(Vec::new(), to_value(&path.initial), taken(&path.steps, |_| None));
-    annotations::attach(&trace, &|| (Kind::Operations, Vec::new()));
+    let mut trace = Trace::new(Vec::new(), to_value(&path.initial), taken(&path.steps, |_| None));
+    annotations::attach(&mut trace, &|| (RunKind::Operations, Vec::new()));
     trace
 }
 

@@ -1,10 +1,9 @@
 //! The events of a protocol's nodes, each above the model's sentences for it.
 
-use bisim_conformance::annotations::Annotation;
 use serde_json::Value;
 
 use super::{below, sentences};
-use crate::report::{Change, Trace, TraceStep, brief, changes_to_show, fold};
+use crate::report::{Annotation, Change, Trace, TraceStep, brief, changes_to_show, fold};
 
 /// The options that a read of the store has by default. They would fill half of each transaction.
 const DEFAULTS: [&str; 3] = [" order=[Key,Ascending]", " limit=0", " max_create_revision=0"];

@@ -6,7 +6,7 @@ use std::fmt::{self, Debug};
 use serde::Serialize;
 
 use crate::checker::Verdict;
-use crate::report::count;
+use crate::report::{Trace, count};
 
 /// A run of a model or an implementation that the first-order specification cannot simulate.
 #[derive(Clone, Debug, Serialize)]
@@ -17,16 +17,19 @@ pub struct Divergence {
     /// The cause of the failure, such as a guard of the specification that is false, or a variable
     /// whose value differs from the model's.
     pub reason: String,
+    /// The whole counterexample, if threads of the implementation have failed a check.
+    #[serde(skip)]
+    pub trace: Option<Box<Trace>>,
 }
 
 impl Divergence {
     pub(super) fn new(steps: &[impl Debug], reason: String) -> Self {
-        Self { steps: steps.iter().map(|step| format!("{step:?}")).collect(), reason }
+        Self { steps: steps.iter().map(|step| format!("{step:?}")).collect(), reason, trace: None }
     }
 
     /// Creates a divergence that has a reason but no trace.
     pub(crate) fn of(reason: String) -> Self {
-        Self { steps: Vec::new(), reason }
+        Self { steps: Vec::new(), reason, trace: None }
     }
 }
 

@@ -88,7 +88,7 @@ where
         let (reason, trace) = threads::counterexample::<A>(&scenario, &failure, true);
         let lane = |step: &TraceStep| step.lane.map_or("", |lane| &trace.lanes[lane]);
         let steps = trace.stem.iter().map(|step| format!("{}: {}", lane(step), step.title()));
-        Divergence { steps: steps.collect(), reason }
+        Divergence { steps: steps.collect(), reason, trace: Some(Box::new(trace)) }
     })?;
 
     // `edges` is an unordered set of the run's model steps, so traverse it from the initial state.

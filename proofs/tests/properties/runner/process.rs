@@ -9,7 +9,6 @@ use std::process::{self, Command, Stdio};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::{env, thread};
 
-use bisim_conformance::annotations;
 use bisim_proofs::checker::heartbeat;
 use bisim_proofs::threads::TOO_LARGE;
 use libtest_mimic::Completion;
@@ -108,7 +107,6 @@ pub(super) fn serve(wanted: &str, mut checks: Vec<Check>) {
     };
     let checks: Vec<_> = wanted.split(',').map(find).collect();
     heartbeat::watch();
-    annotations::enable();
     watch(checks[0].limits);
     // Mutants panic on purpose, and a panic of the code is part of its counterexample.
     panic::set_hook(Box::new(|info| {

@@ -3,7 +3,6 @@
 mod rules;
 mod text;
 
-use bisim_conformance::annotations;
 use bisim_proofs::checker::walk::WalkReport;
 use bisim_proofs::evidence::{CheckReport, ConformReport};
 use bisim_proofs::report::{Trace, brief, counted, fold, render};
@@ -155,9 +154,8 @@ impl Failure {
         let Some(divergence) = &report.divergence else {
             return format!("the check is {}: {report}", report.verdict).into();
         };
-        // The tie ends at its first failure, so an annotated run of threads is that failure.
-        if let Some(run) = annotations::find(|trace| trace.len() == divergence.steps.len()) {
-            return Self::of_run(target, &divergence.reason, Some(&run.trace));
+        if let Some(trace) = &divergence.trace {
+            return Self::of_run(target, &divergence.reason, Some(trace));
         }
         let mut failure = Self::from(divergence.reason.clone());
         failure
