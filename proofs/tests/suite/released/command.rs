@@ -1,5 +1,6 @@
-//! A script's view of `bisim`: flags, exit codes and JSON keys. Each `command*.json` records the
-//! answers of a release.
+//! A script's view of `bisim`: flags, exit codes and JSON keys. `command.json` records them.
+//!
+//! A run lists only the keys that no earlier run of its subcommand has.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -11,7 +12,7 @@ use serde::Deserialize;
 use serde_json::Value;
 
 #[derive(Deserialize)]
-struct Released {
+struct Interface {
     flags: BTreeMap<String, Vec<String>>,
     files: BTreeMap<String, String>,
     runs: Vec<Run>,
@@ -24,28 +25,8 @@ struct Run {
     keys: BTreeSet<String>,
 }
 
-fn releases() -> [Released; 18] {
-    let records = [
-        include_str!("command.json"),
-        include_str!("command-dadb819.json"),
-        include_str!("command-a4f660c.json"),
-        include_str!("command-06bfe1f9.json"),
-        include_str!("command-843faef2.json"),
-        include_str!("command-dc5ead02.json"),
-        include_str!("command-97485cc0.json"),
-        include_str!("command-30c319b0.json"),
-        include_str!("command-40cfcade.json"),
-        include_str!("command-e83092f9.json"),
-        include_str!("command-f8bcb6cd.json"),
-        include_str!("command-3f491c4b.json"),
-        include_str!("command-a437391b.json"),
-        include_str!("command-d9b0b079.json"),
-        include_str!("command-5035b96d.json"),
-        include_str!("command-35479efe.json"),
-        include_str!("command-8248b21b.json"),
-        include_str!("command-e7bb692a.json"),
-    ];
-    records.map(|record| serde_json::from_str(record).expect("the record is JSON"))
+fn interface() -> Interface {
+    serde_json::from_str(include_str!("command.json")).expect("the record is JSON")
 }
 
 fn bisim(args: &str) -> Command {
@@ -74,7 +55,7 @@ fn collect(value: &Value, path: &str, keys: &mut BTreeSet<String>) {
 
 #[test]
 fn every_flag_remains() {
-    for (command, flags) in releases().into_iter().flat_map(|release| release.flags) {
+    for (command, flags) in interface().flags {
         let help = String::from_utf8(output(bisim(&command).arg("--help")).stdout).unwrap();
         for flag in flags {
             let declares = |line: &str| line.split_whitespace().take(2).any(|word| word == flag);
@@ -86,24 +67,26 @@ fn every_flag_remains() {
 
 #[test]
 fn exit_codes_and_json_keys_remain() {
-    for Released { files, runs, .. } in releases() {
-        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("released");
-        let _absent = fs::remove_dir_all(&folder);
-        fs::create_dir_all(&folder).unwrap();
-        for (name, text) in files {
-            fs::write(folder.join(name), text).unwrap();
+    let Interface { files, runs, .. } = interface();
+    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("interface");
+    let _absent = fs::remove_dir_all(&folder);
+    fs::create_dir_all(&folder).unwrap();
+    for (name, text) in files {
+        fs::write(folder.join(name), text).unwrap();
+    }
+    for Run { mut args, exit, keys } in runs {
+        // `TRACE` stands for the file that the run before has written.
+        if args.contains("TRACE") {
+            let trace = fs::read_dir(folder.join("out")).unwrap().next().unwrap().unwrap();
+            args = args.replace("TRACE", &format!("out/{}", trace.file_name().display()));
+        } else {
+            let _absent = fs::remove_dir_all(folder.join("out"));
         }
-        for Run { mut args, exit, keys } in runs {
-            if args.contains("TRACE") {
-                let trace = fs::read_dir(folder.join("out")).unwrap().next().unwrap().unwrap();
-                args = args.replace("TRACE", &format!("out/{}", trace.file_name().display()));
-            }
-            let output = output(bisim(&args).arg("--json").current_dir(&folder));
-            assert_eq!(output.status.code(), Some(exit), "bisim {args}");
-            let mut found = BTreeSet::new();
-            collect(&serde_json::from_slice(&output.stdout).unwrap(), "", &mut found);
-            let lost: Vec<_> = keys.difference(&found).collect();
-            assert!(lost.is_empty(), "bisim {args} --json has lost {lost:?}");
-        }
+        let output = output(bisim(&args).arg("--json").current_dir(&folder));
+        assert_eq!(output.status.code(), Some(exit), "bisim {args}");
+        let mut found = BTreeSet::new();
+        collect(&serde_json::from_slice(&output.stdout).unwrap(), "", &mut found);
+        let lost: Vec<_> = keys.difference(&found).collect();
+        assert!(lost.is_empty(), "bisim {args} --json has lost {lost:?}");
     }
 }
