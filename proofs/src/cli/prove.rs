@@ -46,7 +46,7 @@ pub(super) fn run(args: &ProveArgs, interrupt: &Arc<AtomicBool>) -> Result<Exit,
     let (mut exit, mut results) = (Exit::Holds, Vec::new());
     let interrupted = || interrupt.load(Ordering::Relaxed);
     let options = options(args, interrupt);
-    // One prover serves all files, because it limits their total time on warnings.
+    // One prover serves all files, because it limits their total time on vacuity.
     let prover = OnceCell::new();
     for subject in subjects(&args.subjects)? {
         let outcome = subject.read().map_err(|why| (Exit::Usage, why)).and_then(|spec| {
@@ -188,6 +188,7 @@ impl Outcome<'_> {
         let doubt = match (proof.vacuity_undecided, proof.warnings.len()) {
             (true, _) => ", vacuity undecided",
             (_, 0) => "",
+            _ if *verdict == Verdict::Vacuous => "",
             (_, 1) => ", with a warning",
             _ => ", with warnings",
         };

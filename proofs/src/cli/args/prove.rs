@@ -11,7 +11,7 @@ Exit codes:
     1  invalid arguments, or an error in a file
     2  an invariant is not inductive, the specification diverges from its model or code,
        or --drop-guards found a guard that is marked wrongly
-    3  vacuous: the proof says nothing, for example because a transition is never enabled
+    3  vacuous: for example, no run takes a transition, or no state can violate the properties
     4  the solver could not decide, or the time ran out
    69  z3 is missing or has failed
   130  interrupted by a signal")]

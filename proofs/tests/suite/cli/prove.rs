@@ -79,7 +79,7 @@ fn long_proved_is_no_accident() {
             ":4:18: `C` is not an argument of the derived relation `busy`",
         ),
         ("trace-hides-transition", 1, ":13:1: `transition` is not allowed inside the trace"),
-        ("one-element-axiom", 0, "No model of the axioms has two elements"),
+        ("one-element-axiom", 3, "No model of the axioms has two elements"),
         ("monitor-never-fires", 0, "detect is never enabled"),
         ("successor", 0, "proved, vacuity undecided"),
         ("assumes-hides-axiom", 0, "!faulty(N)"),
