@@ -133,15 +133,3 @@ impl From<&str> for Datum {
         Self::Text(text.into())
     }
 }
-
-impl From<&Value> for Datum {
-    fn from(value: &Value) -> Self {
-        match value {
-            Value::Nil => Self::Nil,
-            Value::Bool(flag) => Self::Bool(*flag),
-            Value::Int(number) => Self::Int(*number),
-            Value::Text(text) => Self::Text(Arc::clone(text)),
-            Value::List(list) => Self::List(list.iter().map(Self::from).collect()),
-        }
-    }
-}

@@ -1,3 +1,4 @@
+//! [formats]: formats
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 
@@ -23,19 +24,17 @@ mod interpreting;
 mod searching;
 mod reporting;
 
+#[doc = include_str!("formats.md")]
+pub mod formats {}
+
 pub use error::ReadError;
-pub use interpreting::request::operations;
 pub use object::{Call, Function, Object, Output};
 pub use options::Options;
-pub use reading::events::{Event, Format, History, Kind};
-pub use reading::read::read;
-pub use reading::source::text;
 pub use record::Recorder;
 pub use reporting::check::{check, check_file};
-pub use reporting::judge::{Judgement, Verdict, judge};
 pub use reporting::report::{KeyReport, Outcome, Report, Span};
+pub use reporting::searched::{SearchReport, search};
 pub use searching::observed::Observed;
-pub use searching::part::smallest_part;
-pub use searching::search::{Answer, Limits, search};
+pub use searching::search::Limits;
 pub use specification::{Operation, Specification};
 pub use value::Value;

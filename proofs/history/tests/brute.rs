@@ -7,8 +7,8 @@ use bisim_history::Function::{
 };
 use bisim_history::Output::{Failed, Unknown, Value as Says};
 use bisim_history::{
-    Answer, Call, Function, Limits, Object, Observed, Operation, Output, Specification, Value,
-    search, smallest_part,
+    Call, Function, Limits, Object, Observed, Operation, Outcome, Output, Specification, Value,
+    search,
 };
 
 const OPERATIONS: usize = 4;
@@ -176,17 +176,17 @@ fn all(calls: &[Call], mut each: impl FnMut(&History)) {
 }
 
 fn linearizable(object: Object, history: &History) -> bool {
-    match search(&Observed::new(object, None, history), history, Limits::default()) {
-        Answer::Yes(order) => {
-            let mut state = object.initial();
-            for id in order {
-                state = object.step(&state, &history[id].call).expect("the order is a witness");
-            }
-            true
-        }
-        Answer::No(_) => false,
-        Answer::Unknown(_) => panic!("small histories meet no limit"),
+    let observed = Observed::new(object, None, history);
+    let found = search(&observed, history, Limits::default());
+    assert_ne!(found.outcome(), Outcome::Unknown, "small histories meet no limit");
+    if found.outcome() == Outcome::NotLinearizable {
+        return false;
     }
+    let mut state = object.initial();
+    for id in found.witness() {
+        state = object.step(&state, &history[id].call).expect("the order is a witness");
+    }
+    true
 }
 
 #[test]
@@ -202,10 +202,10 @@ fn brute_force_agrees_on_all_small_histories() {
     }
 }
 
-/// `smallest_part` returns operations that have no linearization even if the outcomes of all others
+/// The witness has operations that have no linearization even if the outcomes of all others
 /// are unknown. Making the outcome of any one of them unknown too allows a linearization.
 #[test]
-fn smallest_part_returns_a_minimal_violation() {
+fn the_witness_of_a_violation_is_minimal() {
     let open = |history: &History, known: &[usize]| -> History {
         let keep = |(id, operation): (usize, &Operation<Call>)| match known.contains(&id) {
             true => operation.clone(),
@@ -225,8 +225,11 @@ fn smallest_part_returns_a_minimal_violation() {
                 return;
             }
             let observed = Observed::new(object, None, history);
-            let Answer::No(end) = search(&observed, history, Limits::default()) else { return };
-            let part = smallest_part(&observed, history, end, Limits::default());
+            let found = search(&observed, history, Limits::default());
+            if found.outcome() != Outcome::NotLinearizable {
+                return;
+            }
+            let part = found.witness();
             assert!(
                 !brute_force(object, &open(history, &part)),
                 "{object:?} {part:?}: {history:?}"

@@ -4,11 +4,10 @@ use std::io::repeat;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use bisim_history::{Limits, Object, Options, Outcome, Verdict, check, judge, read};
-use serde_json::Value;
-
-use crate::generate::{Run, events, history, lines};
-use crate::synthetic::Random;
+use bisim_history::{
+    Call, Function, Limits, Object, Observed, Operation, Options, Outcome, Output, Value, check,
+    search,
+};
 
 #[test]
 fn time_and_memory_limits_apply_while_reading() {
@@ -29,21 +28,26 @@ fn time_and_memory_limits_apply_while_reading() {
 
 #[test]
 fn a_stop_is_prompt_and_never_turns_a_violation_into_a_pass() {
-    let run = Run { length: 300, values: 1_000, timeouts: 100, faulty_from: 280 };
-    let events = events(&history(Object::Register, &run, &mut Random(7)));
-    let history = read(lines(&events, Value::to_string).as_bytes()).unwrap();
+    let operation = |at: usize, function, input, output| Operation {
+        call: Call { function, input, output },
+        begin: 2 * at,
+        end: Some(2 * at + 1),
+    };
+    let write = |at: usize| operation(at, Function::Write, (at as i64).into(), Output::Unknown);
+    let mut history: Vec<_> = (0..3_000).map(write).collect();
+    history.push(operation(3_000, Function::Read, Value::Nil, Output::Value(2_980.into())));
+    let register = Observed::new(Object::Register, None, &history);
     let length = |patience: usize| {
         let calls = AtomicUsize::new(0);
         let stop = || calls.fetch_add(1, Ordering::Relaxed) >= patience;
-        let judged = judge(&history, None, Limits { stop: &stop, ..Limits::default() }).unwrap();
+        let limits = Limits { stop: &stop, ..Limits::default() };
+        let found = search(&register, &history, limits);
+        assert_ne!(found.outcome(), Outcome::Linearizable, "a stop after {patience} calls");
+        let length = found.witness().len();
         assert!(calls.into_inner() < patience + 8);
-        match &judged[0].verdict {
-            Verdict::NotLinearizable(part) => part.len(),
-            Verdict::Unknown(_) => 0,
-            Verdict::Linearizable(_) => panic!("a stop after {patience} calls hides the violation"),
-        }
+        length
     };
     let lengths: Vec<_> = (0..40).map(length).collect();
     assert!(lengths[0] == 0 && lengths.iter().any(|length| *length > 100), "{lengths:?}");
-    assert!((1..=3).contains(&length(10_000)));
+    assert!(length(usize::MAX / 2) < lengths[39], "{lengths:?}");
 }

@@ -3,7 +3,7 @@
 use std::fs::{File, read_to_string};
 use std::path::PathBuf;
 
-use bisim_history::{Limits, Verdict, judge, read};
+use bisim_history::{Options, Outcome, check};
 
 #[test]
 fn third_party_histories_get_their_known_verdicts() {
@@ -11,10 +11,9 @@ fn third_party_histories_get_their_known_verdicts() {
     let table = read_to_string(folder.join("VERDICTS.tsv")).unwrap();
     for line in table.lines().skip(1) {
         let fields: Vec<_> = line.split('\t').collect();
-        let history = read(File::open(folder.join(fields[0])).unwrap()).unwrap();
-        let judgements = judge(&history, None, Limits::default()).unwrap();
-        let refuted = |verdict: &Verdict| matches!(verdict, Verdict::NotLinearizable(_));
-        let refuted = judgements.iter().any(|judged| refuted(&judged.verdict));
-        assert_eq!(refuted, fields[3] == "no", "{line}");
+        let report = check(File::open(folder.join(fields[0])).unwrap(), &Options::default());
+        let outcome =
+            if fields[3] == "no" { Outcome::NotLinearizable } else { Outcome::Linearizable };
+        assert_eq!(report.unwrap().outcome(), outcome, "{line}");
     }
 }

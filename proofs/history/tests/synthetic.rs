@@ -2,7 +2,7 @@
 //! impossible value must then cause a violation.
 
 use bisim_history::{
-    Answer, Call, Function, Limits, Object, Operation, Output, Specification, Value, search,
+    Call, Function, Limits, Object, Operation, Outcome, Output, Specification, Value, search,
 };
 
 const HISTORIES: u64 = 10_000;
@@ -79,15 +79,15 @@ fn generated_histories_pass_until_a_read_is_corrupted() {
     for _ in 0..HISTORIES {
         for object in [Object::Register, Object::Counter] {
             let mut history = history(object, &mut random);
-            let answer = search(&object, &history, Limits::default());
-            assert!(matches!(answer, Answer::Yes(_)), "{answer:?}: {history:?}");
+            let outcome = search(&object, &history, Limits::default()).outcome();
+            assert_eq!(outcome, Outcome::Linearizable, "{history:?}");
             let read = history.iter_mut().find(|operation| {
                 operation.call.function == Function::Read && operation.end.is_some()
             });
             if let Some(read) = read {
                 read.call.output = Output::Value((-1).into());
-                let answer = search(&object, &history, Limits::default());
-                assert!(matches!(answer, Answer::No(_)), "{history:?}");
+                let outcome = search(&object, &history, Limits::default()).outcome();
+                assert_eq!(outcome, Outcome::NotLinearizable, "{history:?}");
             }
         }
     }
@@ -110,7 +110,14 @@ fn an_exponential_search_stops_at_its_limits() {
         Call { function: Function::Read, input: Value::Nil, output: Output::Value(1.into()) };
     history.push(Operation { call, begin: 50, end: Some(99) });
     let limits = Limits { memory: 100_000, ..Limits::default() };
-    assert!(matches!(search(&Object::Counter, &history, limits), Answer::Unknown(_)));
+    assert_eq!(search(&Object::Counter, &history, limits).outcome(), Outcome::Unknown);
     let limits = Limits { stop: &|| true, ..Limits::default() };
-    assert!(matches!(search(&Object::Counter, &history, limits), Answer::Unknown(_)));
+    assert_eq!(search(&Object::Counter, &history, limits).outcome(), Outcome::Unknown);
+}
+
+#[test]
+fn a_search_without_a_response_is_vacuous() {
+    let call = Call { function: Function::Add, input: 1.into(), output: Output::Unknown };
+    let history = [Operation { call, begin: 0, end: None }];
+    assert_eq!(search(&Object::Counter, &history, Limits::default()).outcome(), Outcome::Vacuous);
 }

@@ -1,7 +1,5 @@
 //! Jepsen's workloads: each gets its verdict, or the name of the tool that checks it.
 
-use bisim_history::read;
-
 use crate::meaning::{NO, YES, assert_says, table};
 
 #[test]
@@ -27,7 +25,6 @@ fn a_drain_dequeues_until_the_queue_is_empty() {
     assert_says(&filled, |options| options.initial = Some("[1]".into()), YES);
     let timeout = table("enqueue 1; enqueue 2") + "1 :invoke :drain nil\n" + &table("dequeue");
     assert_says(&timeout, |_| {}, "may have removed any number of elements");
-    assert!(read(filled.as_bytes()).unwrap_err().why.contains("drain: call `check`"));
 }
 
 #[test]

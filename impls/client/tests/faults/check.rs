@@ -3,10 +3,11 @@
 
 use std::fs::File;
 use std::path::Path;
+use std::time::Duration;
 
 use bisim::store::{Bytes, Event, Keys, Revision};
 use bisim_client::{Counter, Etcd};
-use bisim_history::{Limits, Verdict, judge};
+use bisim_history::{Options, Outcome, check};
 use serde_json::{Value, json};
 
 use super::history::{self, History};
@@ -32,11 +33,10 @@ pub(super) async fn all(etcd: &Etcd, path: &Path, tasks: usize) -> String {
 
 /// Asserts that the history is linearizable, including the final read of the counter.
 fn linearizable(path: &Path) {
-    let history = bisim_history::read(File::open(path).unwrap()).unwrap();
-    for judged in judge(&history, None, Limits::default()).unwrap() {
-        let right = matches!(judged.verdict, Verdict::Linearizable(_));
-        assert!(right, "{}: {:?}: {:?}", judged.key, judged.object, judged.verdict);
-    }
+    let mut options = Options::default();
+    options.time = Duration::MAX;
+    let report = check(File::open(path).unwrap(), &options).unwrap();
+    assert_eq!(report.outcome(), Outcome::Linearizable, "{report}");
 }
 
 /// Asserts that the accepted fencing tokens never decrease, and returns the number of writes.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bisim::state_machine::{KeyValue, KeyValueCommand, StateMachine};
-use bisim_history::{Answer, Limits, Specification, search, smallest_part};
+use bisim_history::{Limits, Outcome as Verdict, Specification, search};
 
 /// An operation on the simulated key-value store. No two operations write the same value.
 pub type Operation = KeyValueCommand<u32, u64>;
@@ -54,17 +54,18 @@ impl History {
     /// Describes the first key whose operations are not linearizable, or exceed the search limit.
     pub(crate) fn judge(&self) -> Result<(), String> {
         for (key, records) in &self.keys {
-            match search(&Machine, records, Limits::default()) {
-                Answer::Yes(_) => {}
-                Answer::Unknown(_) => {
+            let found = search(&Machine, records, Limits::default());
+            match found.outcome() {
+                Verdict::Linearizable | Verdict::Vacuous => {}
+                Verdict::NotLinearizable => {
+                    let part: Vec<_> =
+                        found.witness().iter().map(|&id| text(&records[id])).collect();
+                    return Err(format!("not linearizable: key {key}: {}", part.join("; ")));
+                }
+                _ => {
                     return Err(format!(
                         "the linearizability check of key {key} gave up at its search limit"
                     ));
-                }
-                Answer::No(end) => {
-                    let part = smallest_part(&Machine, records, end, Limits::default());
-                    let part: Vec<_> = part.into_iter().map(|id| text(&records[id])).collect();
-                    return Err(format!("not linearizable: key {key}: {}", part.join("; ")));
                 }
             }
         }

@@ -44,7 +44,7 @@ pub(crate) fn objects(
 /// Infers the object of one key from all its operations. If no object supports them all, tries
 /// again without those that the search does not need, such as failed writes.
 fn object(requests: &[Request], conventions: Conventions) -> Result<Object, ReadError> {
-    let calls: Vec<_> = requests.iter().map(|request| request.plain(conventions).call).collect();
+    let calls: Vec<_> = requests.iter().map(|request| request.plain(conventions)).collect();
     let of_first = |length: usize| {
         let counted = calls[..length].iter().zip(requests).filter(|(_, of)| of.counts(conventions));
         Object::of(counted.map(|(call, _)| call))

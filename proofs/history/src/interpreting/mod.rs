@@ -2,6 +2,7 @@
 //! infers the object of each key.
 
 mod infer;
+pub(crate) mod order;
 pub(crate) mod plan;
 pub(crate) mod request;
 mod shapes;

@@ -124,12 +124,19 @@ impl Context {
 
     /// Returns whether the numeric results of updates look like HTTP status codes, rather than like
     /// revisions or the values that the updates replaced.
-    fn results_are_codes(&self) -> bool {
+    pub(crate) fn results_are_codes(&self) -> bool {
         let is_replaced = |(code, count): (&i64, &usize)| {
             let spellings = [Datum::Int(*code), Datum::from(&*code.to_string())];
             *code == 0 || (*count == 1 && spellings.iter().any(|it| self.stored.contains(it)))
         };
         !self.has_numeric_results && !self.result_codes.iter().all(is_replaced)
+    }
+
+    /// Returns whether `result` may describe the response to a read, as `"found"` or 200 does,
+    /// and is no value that the object may hold.
+    pub(crate) fn is_label(&self, result: &Datum) -> bool {
+        let is_word = matches!(result, Datum::Text(_) | Datum::Bool(_));
+        (is_word || code(result).is_some_and(is_http_code)) && !self.may_hold(result)
     }
 
     fn has_successful_code(&self) -> bool {

@@ -113,7 +113,10 @@ impl<'t> Edn<'t> {
 
     fn nested(&mut self, depth: usize) -> Result<Datum, String> {
         if depth > DEPTH {
-            return Err(format!("the value is nested more than {DEPTH} levels deep"));
+            return Err(format!(
+                "the value is nested more than {DEPTH} levels deep, which is the limit: flatten \
+                 it, or record it as a string"
+            ));
         }
         self.spent += 4 * size_of::<Datum>();
         self.budget.spend(4 * size_of::<Datum>())?;

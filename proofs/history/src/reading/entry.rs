@@ -2,17 +2,23 @@
 
 use crate::datum::Datum;
 use crate::object::Function;
-use crate::reading::events::{Event, Kind};
-use crate::reading::fields::{Field, Fields};
-use crate::reading::status::{FOUND, Status, claims, is_no_error};
+use crate::reading::fields::Fields;
+use crate::reading::status::{Status, claims, is_duration};
 use crate::reading::workloads;
 
-/// The field names that other tools use for a result, in place of `value`.
-const ANSWERS: [&str; 9] =
-    ["result", "output", "response", "return", "ret", "answer", "val", "v", "Value"];
-
 /// The fields of an event.
-pub(crate) const NAMES: [&str; 7] = ["process", "type", "f", "key", "value", "error", "time"];
+pub(crate) const NAMES: [&str; 6] = ["process", "type", "f", "key", "value", "error"];
+
+/// The type of an event: an invocation, or one of three kinds of completion.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Kind {
+    Invoke,
+    Ok,
+    /// The operation failed, and did not take effect.
+    Fail,
+    /// The outcome is unknown: the operation may have taken effect, or may still do so.
+    Info,
+}
 
 /// A function of a history: one of [`Function`], delete, or drain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,7 +67,7 @@ impl std::fmt::Display for Verb {
     }
 }
 
-/// The internal form of an [`Event`], with the details that the public type cannot represent.
+/// An event: the invocation or the completion of an operation.
 #[derive(Clone, Debug)]
 pub(crate) struct Entry {
     pub(crate) line: usize,
@@ -73,7 +79,6 @@ pub(crate) struct Entry {
     pub(crate) has_error: bool,
     /// True if the operation succeeded and should return a value, but the file omits the value.
     pub(crate) omits_answer: bool,
-    pub(crate) time: Option<i64>,
     /// The index of the event's record, in a file of records with times. Events pair up by this
     /// index, because the records of one process may overlap.
     pub(crate) record: Option<usize>,
@@ -92,13 +97,22 @@ pub(crate) fn kind(name: &str) -> Option<Kind> {
 /// Parses an event type that is not spelled as in Jepsen, such as `OK`, `failed` or `timeout`. If
 /// the event has an error, a synonym such as `failed` or `success` gives `Info`. Only Jepsen's own
 /// `fail` guarantees that such an operation took no effect.
-fn other_kind(name: &str, has_error: bool) -> Option<Kind> {
+fn other_kind(name: &str, fields: &[Datum]) -> Option<Kind> {
     kind(&name.to_ascii_lowercase()).or_else(|| match Status::of_word(name)? {
-        Status::Ok | Status::Fail if has_error => Some(Kind::Info),
+        Status::Ok | Status::Fail if reports_error(fields) => Some(Kind::Info),
         Status::Ok => Some(Kind::Ok),
         Status::Fail => Some(Kind::Fail),
         Status::Unknown => Some(Kind::Info),
         _ => None,
+    })
+}
+
+/// Returns whether a field of an event, such as `error` or `err`, leaves its outcome unknown. A
+/// duration in `timeout` is a time limit.
+fn reports_error(fields: &[Datum]) -> bool {
+    claims(&mut Fields::new(fields), true).iter().any(|claim| {
+        let is_limit = claim.field.is(&["timeout"]) && is_duration(&claim.field.value);
+        claim.status == Status::Unknown && !is_limit
     })
 }
 
@@ -118,27 +132,26 @@ pub(crate) fn is_nemesis(process: &Datum, kind_of: &Datum, function: &Datum) -> 
 impl Entry {
     /// Creates an event without a key and a value.
     pub(crate) fn bare(line: usize, process: Datum, kind: Kind, verb: Verb) -> Self {
-        let (key, value, time, record) = (Datum::Nil, Datum::Nil, None, None);
+        let (key, value, record) = (Datum::Nil, Datum::Nil, None);
         let (has_error, omits_answer) = (false, false);
-        Self { line, process, kind, verb, key, value, has_error, omits_answer, time, record }
+        Self { line, process, kind, verb, key, value, has_error, omits_answer, record }
     }
 
     /// Builds an event from alternating field names and values. Returns `None` for a nemesis event.
     pub(crate) fn new(line: usize, fields: &[Datum]) -> Result<Option<Self>, String> {
-        let (mut found, mut answer) = ([None; NAMES.len()], None);
+        use Function::{Add, Cas, Enqueue, Put, Write};
+        let mut found = [None; NAMES.len()];
         for [name, value] in fields.as_chunks().0 {
             let name = name.text().unwrap_or_default();
-            match NAMES.iter().position(|known| *known == name) {
-                Some(at) if found[at].replace(value).is_some_and(|first| first != value) => {
-                    return Err(format!(
-                        "the field `{name}` appears twice with different values: remove one"
-                    ));
-                }
-                None if ANSWERS.contains(&name) && !value.is_nil() => answer = Some(name),
-                _ => {}
+            if let Some(at) = NAMES.iter().position(|known| *known == name)
+                && found[at].replace(value).is_some_and(|first| first != value)
+            {
+                return Err(format!(
+                    "the field `{name}` appears twice with different values: remove one"
+                ));
             }
         }
-        let [process, kind_of, f, key, value, error, time] =
+        let [process, kind_of, f, key, value, error] =
             found.map(|field| field.unwrap_or(&Datum::Nil));
         if is_nemesis(process, kind_of, f) {
             return Ok(None);
@@ -156,61 +169,20 @@ impl Entry {
                 NAMES[at]
             ));
         }
-        let named = |name| kind(name).or_else(|| other_kind(name, !is_no_error(error)));
+        let named = |name| kind(name).or_else(|| other_kind(name, fields));
         let kind = kind_of.text().and_then(named).ok_or_else(|| {
             format!("unknown event type {kind_of}: expected invoke, ok, fail or info")
         })?;
         let verb = Verb::named(f)?;
-        if found[4].is_none() {
-            may_omit_value(kind, verb, answer)?;
+        let needs_argument = matches!(verb, Verb::Call(Write | Put | Add | Enqueue));
+        if kind == Kind::Invoke && needs_argument && found[4].is_none() {
+            return Err(format!("{verb} has no field `value`: add one with the argument"));
         }
         let [process, key, value] = [process, key, value].map(Datum::clone);
-        let time = if let Datum::Int(time) = time { Some(*time) } else { None };
-        let has_error = !error.is_nil();
-        let omits_answer = (kind, found[4]) == (Kind::Ok, None)
-            && verb.function().answers()
-            && Fields::new(fields).take(FOUND) != Ok(Some(Datum::Bool(false)));
+        let is_failed_cas = (kind, verb) == (Kind::Fail, Verb::Call(Cas));
+        let has_error = !error.is_nil() || (is_failed_cas && reports_error(fields));
+        let omits_answer = (kind, found[4]) == (Kind::Ok, None) && verb.function().answers();
         let bare = Self::bare(line, process, kind, verb);
-        Ok(Some(Self { key, value, has_error, omits_answer, time, ..bare }))
-    }
-
-    /// Returns a note for the report if this event has the type `ok`, but another of its fields
-    /// reports a failure. The type takes precedence.
-    pub(crate) fn contradiction(&self, fields: &[Datum]) -> Option<String> {
-        let is_extra = |[name, _]: &&[Datum; 2]| {
-            name.text().is_some_and(|name| name == "error" || !NAMES.contains(&name))
-        };
-        let extras = fields.as_chunks().0.iter().filter(|_| self.kind == Kind::Ok).filter(is_extra);
-        let mut extras = Fields(extras.map(Field::new).collect());
-        let claims = claims(&mut extras, !self.verb.function().answers());
-        let (line, field) = (self.line, &claims.iter().find(|it| it.status.is_trouble())?.field);
-        Some(format!(
-            "an event of type ok counts as a success, although line {line} also has the field \
-             {field}"
-        ))
-    }
-}
-
-/// Checks that an event may omit its `value` field, which then means `nil`. Fails if it invokes a
-/// write, put, add or enqueue, or if its result seems to be in the field that `answer` names.
-fn may_omit_value(kind: Kind, verb: Verb, answer: Option<&str>) -> Result<(), String> {
-    use Function::{Add, Cas, Dequeue, Enqueue, Get, Put, Read, Write};
-    match (kind, verb, answer) {
-        (Kind::Invoke, Verb::Call(Write | Put | Add | Enqueue), _) => {
-            Err(format!("{verb} has no field `value`: add one with the argument"))
-        }
-        (Kind::Ok, Verb::Call(Read | Get | Dequeue | Cas) | Verb::Drain, Some(name)) => {
-            Err(format!(
-                "{verb} has no field `value`: if `{name}` holds the result, rename it to `value`"
-            ))
-        }
-        _ => Ok(()),
-    }
-}
-
-impl From<&Event> for Entry {
-    fn from(Event { line, process, kind, function, key, value }: &Event) -> Self {
-        let [process, key, value] = [process, key, value].map(Datum::from);
-        Self { key, value, ..Self::bare(*line, process, *kind, Verb::Call(*function)) }
+        Ok(Some(Self { key, value, has_error, omits_answer, ..bare }))
     }
 }

@@ -6,6 +6,10 @@ use crate::datum::Datum;
 
 pub(crate) type Names = &'static [&'static str];
 
+/// The suffixes that the name of a time field may have, as in `start_ns`.
+pub(crate) const UNITS: Names =
+    &["", "time", "timestamp", "at", "ts", "sec", "ms", "us", "ns", "millis", "micros", "nanos"];
+
 /// A field of a map. It prints as the file spells it, with its value.
 #[derive(Clone)]
 pub(crate) struct Field {

@@ -5,11 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use rustc_hash::FxHashSet;
+
 use crate::datum::Datum;
 use crate::error::ReadError;
 use crate::reading::context::Context;
 use crate::reading::ending::Ending;
-use crate::reading::entry::{NAMES, Verb};
+use crate::reading::entry::{Entry, Kind, NAMES, Verb};
 use crate::reading::fields::{Field, Fields, Names, is_set};
 use crate::reading::status::{
     RESULTS, Status, code, flag, is_duration, is_http_code, is_no_error, words,
@@ -250,25 +252,47 @@ impl Keys {
         fields.0.iter().filter(|field| field.is(KEYS)).try_for_each(|field| self.compare(field))
     }
 
-    /// Like [`add`](Self::add), for the alternating names and values of an event that has no key.
-    /// An event must spell `key` exactly, so a field such as `Key` counts too.
-    pub(crate) fn add_event(&mut self, fields: &[Datum]) -> Result<(), String> {
-        let unread = fields.as_chunks().0.iter().filter(|[name, value]| {
-            !value.is_nil() && name.text().is_some_and(|name| !NAMES.contains(&name))
-        });
-        let mut keys = unread.map(Field::new).filter(|field| field.is(KEYS) || field.name == "key");
-        keys.try_for_each(|field| self.compare(&field))
-    }
-
     fn compare(&mut self, field: &Field) -> Result<(), String> {
         let first = self.0.entry(field.name.clone()).or_insert_with(|| field.value.clone());
         if *first != field.value {
             let name = field.spelling.name();
             return Err(format!(
-                "the field `{name}` varies between records and may be the key: rename it to \
+                "the field `{name}` varies between operations and may be the key: rename it to \
                  `key`, or remove it"
             ));
         }
         Ok(())
+    }
+}
+
+/// The ignored fields that may be the key, in events that have none.
+#[derive(Default)]
+pub(crate) struct EventKeys {
+    first: Keys,
+    /// The names and values of those fields in the invocations.
+    seen: FxHashSet<(String, Datum)>,
+    /// The error for the first such field that varies.
+    pub(crate) varying: Option<ReadError>,
+    /// True if a field is named `key` in another case, or two invocations have one value in such a
+    /// field. Otherwise it may as well number the operations.
+    pub(crate) is_likely: bool,
+}
+
+impl EventKeys {
+    /// Notes the alternating names and values of an event.
+    pub(crate) fn add(&mut self, entry: &Entry, fields: &[Datum]) {
+        let is_settled = self.is_likely && self.varying.is_some();
+        if is_settled || entry.kind != Kind::Invoke || !entry.key.is_nil() {
+            return;
+        }
+        let unread = fields.as_chunks().0.iter().filter(|[name, value]| {
+            !value.is_nil() && name.text().is_some_and(|name| !NAMES.contains(&name))
+        });
+        for field in unread.map(Field::new).filter(|field| field.is(KEYS) || field.name == "key") {
+            if let Err(why) = self.first.compare(&field) {
+                self.varying.get_or_insert(ReadError { line: entry.line, why });
+            }
+            self.is_likely |= field.name == "key" || !self.seen.insert((field.name, field.value));
+        }
     }
 }

@@ -1,18 +1,18 @@
 //! The first phase of a check: parses the bytes of a file into client events.
 
+pub(crate) mod clock;
 mod comments;
+mod completions;
 mod context;
 pub(crate) mod edn;
 mod ending;
 pub(crate) mod entry;
-pub(crate) mod events;
 mod fields;
 mod ignored;
 mod json;
 pub(crate) mod number;
 pub(crate) mod parse;
 pub(crate) mod parsed;
-pub(crate) mod read;
 mod reply;
 mod rows;
 pub(crate) mod source;

@@ -1,16 +1,15 @@
-//! Determines the outcome and the result of a record with call and return times.
+//! Determines the outcome and the result of an operation from the fields of its record or event.
 
 use crate::datum::Datum;
 use crate::object::Function;
 use crate::reading::context::Context;
 use crate::reading::ending::Ending;
-use crate::reading::entry::Verb;
-use crate::reading::events::Kind;
+use crate::reading::entry::{Kind, Verb};
 use crate::reading::fields::{Field, Fields, Names, is_set};
 use crate::reading::ignored::Hint;
 use crate::reading::status::{
     APPLIED, CODES, Claim, ERRORS, FOUND, RESULTS, STATUS, SUCCESS, SWAPPED, Status, claims, code,
-    flag, is_duration, is_none,
+    flag, is_duration, is_none, own_flags,
 };
 
 const VALUE: Names = &["value", "val"];
@@ -34,6 +33,7 @@ pub(crate) struct Reply {
     /// The names of the output's unknown, non-zero fields, or `None` if the output is not a map.
     unread: Option<Vec<String>>,
     found: Option<bool>,
+    /// Whether the update took effect, by a flag such as `swapped` or `acquired`.
     swapped: Option<bool>,
     /// The unrecognized fields that may state the outcome. Empty if `kind` is `Some`.
     hints: Vec<Hint>,
@@ -68,11 +68,20 @@ impl Reply {
             (Some(one), Some(other)) if flag(&one.value) != flag(&other.value) => {
                 Err(conflict(&one, &other))
             }
-            (one, other) => Ok(one.or(other).and_then(|field| flag(&field.value))),
+            (one, other) => Ok(one.or(other).and_then(|field| Some((flag(&field.value)?, field)))),
         };
-        let (found, swapped) = (flag_of(FOUND)?, flag_of(SWAPPED)?);
+        let found = flag_of(FOUND)?.map(|(flag, _)| flag);
+        let own_flag = flag_of(own_flags(verb.function()))?;
+        // A Go program that shares one output struct writes `swapped` for every function.
+        flag_of(SWAPPED)?;
+        let swapped = own_flag.as_ref().map(|(flag, _)| *flag);
         let mut all = claims(&mut inner, is_update);
         all.extend(claims(record, is_update));
+        if let Some((false, field)) = own_flag
+            && !matches!(verb.function(), Function::Cas | Function::Acquire)
+        {
+            all.push(Claim { status: Status::Unclear, field });
+        }
         all.shrink_to_fit();
         let unread = is_map.then(|| inner.names().collect());
         let unknown = [&inner, &*record].into_iter().filter(|_| kind.is_none());
@@ -151,7 +160,6 @@ impl Reply {
         let has_state = self.claims.iter().any(|claim| claim.field.is(&["state"]));
         self.drop_false_alarms(context);
         self.reconsider_numbers(context);
-        let function = self.verb.function();
         match self.kind.take() {
             Some((Kind::Fail, field)) => {
                 return match self.stated_success() {
@@ -167,11 +175,58 @@ impl Reply {
             }
             Some(_) => return Ok(Ending::Unknown),
             None if self.says(Status::Unknown).is_some() => return Ok(Ending::Error),
+            None if self.is_refused_acquire() => {}
             None if self.withholds_success(context) => return Ok(Ending::Unknown),
             None if !has_state && self.omits_success(context) => return Ok(Ending::Unconfirmed),
             None => {}
         }
+        self.conclude(context)
+    }
+
+    /// Determines the result of an event of the type `ok`.
+    ///
+    /// Also returns a field that reports an error beside that type, as `"status": 404` does. Such
+    /// an operation counts as a success, which can cause a violation but cannot hide one. An update
+    /// that may have failed could hide one, so it is refused.
+    pub(crate) fn resolve_event(
+        mut self,
+        argument: &Datum,
+        context: &Context,
+    ) -> Result<(Ending, Option<Field>), String> {
+        self.classify_result(argument, context);
+        self.drop_false_alarms(context);
+        let function = self.verb.function();
+        let is_doubt = |claim: &mut Claim| match function.answers() {
+            true => claim.status.is_trouble(),
+            false => claim.status == Status::Unknown,
+        };
+        let doubts: Vec<_> = self.claims.extract_if(.., is_doubt).map(|it| it.field).collect();
+        // `found` shows that a read got a response, whatever a flag such as `ok` says.
+        let doubt = doubts.into_iter().find(|field| !(self.found.is_some() && field.is(SUCCESS)));
+        if self.flat_value.as_ref().is_some_and(|value| !value.is_nil()) {
+            self.unread = None;
+        }
+        let (_, field) = self.kind.take().expect("an event has a type");
+        if let Some(unclear) = self.says(Status::Unclear)
+            && function != Function::Cas
+            && !self.is_refused_acquire()
+        {
+            return Err(conflict(&field, unclear));
+        }
+        self.claims.push(Claim { status: Status::Ok, field });
+        Ok((self.conclude(context)?, doubt))
+    }
+
+    /// Returns whether this is an `acquire` with a flag that says that it did not get the lock.
+    fn is_refused_acquire(&self) -> bool {
+        self.verb.function() == Function::Acquire && self.swapped == Some(false)
+    }
+
+    /// Determines the outcome of an operation that got a response.
+    fn conclude(self, context: &Context) -> Result<Ending, String> {
+        let function = self.verb.function();
         match (self.says(Status::Ok), self.says(Status::Fail)) {
+            _ if self.is_refused_acquire() => Ok(Ending::Failed { has_error: false }),
             (Some(success), Some(failure)) => Err(conflict(success, failure)),
             (None, Some(_)) => Ok(Ending::Failed { has_error: false }),
             _ if function == Function::Cas => self.comparison(),
@@ -199,6 +254,7 @@ impl Reply {
                 }
             }
             _ if field.value == *argument && !argument.is_nil() => None,
+            Function::Acquire if field.value == Datum::Bool(false) => None,
             function => context.status_of_update(&field, function),
         };
         match status {

@@ -1,4 +1,4 @@
-//! Reads a file as text. Handles encodings, byte order marks, and inputs that block or never end.
+//! Reads a file as text. The input may block, or never end.
 
 use std::fs::File;
 use std::io::{self, Cursor, ErrorKind, Read};
@@ -7,29 +7,21 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, sync_channel};
 use std::thread;
 use std::time::Duration;
 
+use encoding_rs::UTF_8;
+
 use crate::budget::Budget;
 use crate::error::ReadError;
 
 /// The size limit of the input, in bytes.
 const LONGEST: usize = 1 << 28;
 const CHUNK: usize = 1 << 16;
-pub(crate) const NO_UTF8: &str = "the input is not valid UTF-8";
+pub(crate) const BAD_ENCODING: &str =
+    "the text is neither UTF-8, nor UTF-16 with a byte order mark: save the file as UTF-8";
 
-/// Reads all of `input` as UTF-8 or UTF-16 text, and removes any byte order mark.
-///
-/// # Errors
-/// Fails if the input cannot be read, is not valid in either encoding, or has 256 MiB or more.
-pub fn text(input: impl Read) -> Result<String, ReadError> {
-    let (text, damage) = text_within(input, &Budget::unlimited())?;
-    damage.map_or(Ok(text), Err)
-}
-
-/// A decoded text, and the error for its first invalid UTF-8 sequence, if U+FFFD replaced any.
-type Decoded = (String, Option<ReadError>);
-
-/// Reads and decodes all of `input` within `budget`. The memory of the returned text is not charged
-/// to `budget`; the caller must do that.
-pub(crate) fn text_within(mut input: impl Read, budget: &Budget<'_>) -> Result<Decoded, ReadError> {
+/// Reads all of `input` within `budget`, and decodes it as UTF-8 or as its byte order mark says.
+/// Also returns whether U+FFFD has replaced invalid bytes. The caller must charge the memory of the
+/// text to `budget`.
+pub(crate) fn text(mut input: impl Read, budget: &Budget<'_>) -> Result<(String, bool), ReadError> {
     let (mut bytes, mut chunk) = (Vec::new(), vec![0; CHUNK]);
     loop {
         budget.poll().map_err(ReadError::at(1))?;
@@ -47,49 +39,17 @@ pub(crate) fn text_within(mut input: impl Read, budget: &Budget<'_>) -> Result<D
         }
         bytes.extend_from_slice(&chunk[..length]);
     }
-    let length = bytes.len();
-    let (mut text, damage) = decode(bytes)?;
-    budget.refund(2 * length);
-    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
-    text.shrink_to_fit();
-    Ok((text, damage))
+    let (text, _, is_damaged) = UTF_8.decode(&bytes);
+    if text.chars().take(16).any(|next| next == '\0') {
+        return Err(after(&[], &format!("{BAD_ENCODING}, or unpack it if it is compressed")));
+    }
+    budget.refund(2 * bytes.len());
+    Ok((text.trim_start_matches('\u{feff}').to_owned(), is_damaged))
 }
 
 fn after(bytes: &[u8], why: &str) -> ReadError {
     let ends = bytes.iter().filter(|byte| **byte == b'\n').count();
     ReadError { line: ends + 1, why: why.to_owned() }
-}
-
-fn decode(bytes: Vec<u8>) -> Result<Decoded, ReadError> {
-    match bytes[..] {
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
-            Err(after(&[], "UTF-32 is not supported: save the file as UTF-8"))
-        }
-        [0x1f, 0x8b, ..] | [b'P', b'K', 3, 4, ..] => {
-            Err(after(&[], "the file is compressed: unpack it first"))
-        }
-        [0xff, 0xfe, ..] | [1..=127, 0, 1..=127, 0, ..] => utf16(&bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=127, 0, 1..=127, ..] => utf16(&bytes, u16::from_be_bytes),
-        _ => String::from_utf8(bytes).map(|text| (text, None)).or_else(|why| {
-            let bytes = why.as_bytes();
-            let damage = after(&bytes[..why.utf8_error().valid_up_to()], NO_UTF8);
-            let wrong: usize = bytes.utf8_chunks().map(|chunk| chunk.invalid().len()).sum();
-            match wrong > bytes.len() / 8 {
-                true => Err(damage),
-                false => Ok((String::from_utf8_lossy(bytes).into_owned(), Some(damage))),
-            }
-        }),
-    }
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<Decoded, ReadError> {
-    let (units, rest) = bytes.as_chunks();
-    let mut text = String::with_capacity(units.len());
-    let wrong = |text: &str| after(text.as_bytes(), "the input is not valid UTF-16");
-    for next in char::decode_utf16(units.iter().copied().map(unit)) {
-        text.push(next.map_err(|_| wrong(&text))?);
-    }
-    if rest.is_empty() { Ok((text, None)) } else { Err(wrong(&text)) }
 }
 
 /// A pipe or device that a background thread opens and reads in chunks. `read` returns

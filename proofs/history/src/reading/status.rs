@@ -3,6 +3,7 @@
 //! All lists hold [normalized](normalize) names.
 
 use crate::datum::Datum;
+use crate::object::Function;
 use crate::reading::fields::{Field, Fields, Names, is_set, normalize};
 
 const OK_WORDS: Names = &[
@@ -272,6 +273,22 @@ pub(crate) fn is_duration(value: &Datum) -> bool {
         && ["", "ns", "us", "ms", "s", "m", "m0s"].contains(&unit.trim_start())
 }
 
+/// Returns the flags that are named after an update, and are true if it took effect.
+///
+/// `added`, `created` and `deleted` are not among them. They are often false after a success that
+/// had nothing to change.
+pub(crate) fn own_flags(function: Function) -> Names {
+    match function {
+        Function::Cas => &["swapped", "updated", "written", "stored"],
+        Function::Acquire => &["acquired", "granted", "locked"],
+        Function::Release => &["released", "unlocked"],
+        Function::Write | Function::Put => &["written", "stored"],
+        Function::Append => &["appended"],
+        Function::Enqueue => &["enqueued"],
+        _ => &[],
+    }
+}
+
 /// A field that states something about the outcome.
 pub(crate) struct Claim {
     pub(crate) status: Status,
@@ -293,7 +310,8 @@ pub(crate) fn claims(fields: &mut Fields, is_update: bool) -> Vec<Claim> {
     found
 }
 
-fn meaning(field: &Field, is_update: bool) -> Option<Status> {
+/// Returns what a field states about the outcome, if anything.
+pub(crate) fn meaning(field: &Field, is_update: bool) -> Option<Status> {
     let value = &field.value;
     let text = || Status::of_result(value);
     let blank = || is_none(value).then_some(Status::Blank);

@@ -2,8 +2,8 @@
 
 pub(crate) mod check;
 mod evidence;
-pub(crate) mod judge;
 mod hints;
 mod numbers;
 mod render;
 pub(crate) mod report;
+pub(crate) mod searched;

@@ -8,7 +8,7 @@ pub(crate) mod part;
 mod progress;
 mod project;
 mod queue;
-mod rules;
+pub(crate) mod rules;
 pub(crate) mod search;
 mod seen;
 pub(crate) mod set;

@@ -9,18 +9,14 @@ const WORK: usize = 10_000_000;
 
 /// Shrinks a history that is not linearizable to a small set of operations that explains the
 /// violation, and returns their indices in `history`. `end` is the value in [`Answer::No`].
-///
-/// These operations have no linearization even if each other operation may take effect at any time
-/// after its invocation, or never. Removing any one of them would allow a linearization, unless
-/// `limits` or a fixed budget of work ended the shrinking early.
-pub fn smallest_part<S: Specification>(
+pub(crate) fn smallest_part<S: Specification>(
     specification: &S,
     history: &[Operation<S::Operation>],
     end: usize,
     limits: Limits<'_>,
 ) -> Vec<usize> {
     let mut parts = Parts::new(specification, history, limits);
-    shrink(parts.before(end), |known| parts.refutes(specification, &parts.knowing(known), |_| 0))
+    shrink(parts.before(end), |known| parts.refutes(&parts.knowing(known)))
 }
 
 /// Shrinks `ids` by removing ever smaller chunks, as long as `fails` holds for the remainder (delta
@@ -46,7 +42,7 @@ pub(crate) fn shrink(
 }
 
 /// Checks subsets of one history for a violation, under a shared work limit.
-pub(crate) struct Parts<'h, S: Specification> {
+struct Parts<'h, S: Specification> {
     specification: &'h S,
     history: &'h [Operation<S::Operation>],
     /// The limits of the searches. `work` is the budget that remains.
@@ -54,7 +50,7 @@ pub(crate) struct Parts<'h, S: Specification> {
 }
 
 impl<'h, S: Specification> Parts<'h, S> {
-    pub(crate) fn new(
+    fn new(
         specification: &'h S,
         history: &'h [Operation<S::Operation>],
         limits: Limits<'h>,
@@ -63,14 +59,14 @@ impl<'h, S: Specification> Parts<'h, S> {
     }
 
     /// Returns the indices of the completed operations that begin before the time `end`.
-    pub(crate) fn before(&self, end: usize) -> Vec<usize> {
+    fn before(&self, end: usize) -> Vec<usize> {
         let matters = |id: &usize| self.history[*id].begin < end && self.history[*id].end.is_some();
         (0..self.history.len()).filter(matters).collect()
     }
 
     /// Returns a copy of the history in which only the `known` operations keep their responses. The
     /// others become unfinished, or are dropped if they only read or begin too late to matter.
-    pub(crate) fn knowing(&self, known: &[usize]) -> Vec<Operation<S::Operation>> {
+    fn knowing(&self, known: &[usize]) -> Vec<Operation<S::Operation>> {
         let last = known.iter().filter_map(|id| self.history[*id].end).max().unwrap_or_default();
         let begun = self.history.iter().enumerate().filter(|(_, one)| one.begin <= last);
         let left = begun.filter_map(|(id, operation)| {
@@ -85,17 +81,12 @@ impl<'h, S: Specification> Parts<'h, S> {
 
     /// Returns whether a short search proves `history` not linearizable, or `None` if the shared
     /// budget is used up or the check was stopped.
-    pub(crate) fn refutes<T: Specification>(
-        &mut self,
-        specification: &T,
-        history: &[Operation<T::Operation>],
-        weight: fn(&T::State) -> usize,
-    ) -> Option<bool> {
+    fn refutes(&mut self, history: &[Operation<S::Operation>]) -> Option<bool> {
         if self.effort.work == 0 || (self.effort.stop)() {
             return None;
         }
         let effort = Effort { work: self.effort.work / 100, ..self.effort };
-        let searched = run(specification, history, Rules::default(), effort, weight);
+        let searched = run(self.specification, history, Rules::default(), effort, |_| 0);
         let work = searched.work + 8 * self.history.len();
         self.effort.work = self.effort.work.saturating_sub(work);
         Some(matches!(searched.answer, Answer::No(_)))

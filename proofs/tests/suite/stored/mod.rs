@@ -1,6 +1,6 @@
 //! A history that the `Recorder` of 9da70af wrote keeps its verdicts.
 
-use bisim_history::{Limits, Object, Verdict, judge, read};
+use bisim_history::{Object, Options, Outcome, check};
 
 #[test]
 fn a_recorded_history_keeps_its_verdicts() {
@@ -12,15 +12,15 @@ fn a_recorded_history_keeps_its_verdicts() {
         ("stale", Object::Register, false),
         ("text", Object::KeyValue, true),
     ] {
-        let mut history = read(&include_bytes!("9da70af.jsonl")[..]).unwrap();
         // A violation would end the searches of the other keys.
-        history.events.retain(|event| event.key.text() == Some(key));
-        let found = judge(&history, None, Limits::default()).unwrap().remove(0);
-        let verdict = match found.verdict {
-            Verdict::Linearizable(_) => Some(true),
-            Verdict::NotLinearizable(_) => Some(false),
-            Verdict::Unknown(_) => None,
-        };
-        assert_eq!((found.object, verdict), (object, Some(linearizable)), "{key}");
+        let field = format!(r#""key":"{key}""#);
+        let lines = include_str!("9da70af.jsonl").split_inclusive('\n');
+        let history: String = lines.filter(|line| line.contains(&field)).collect();
+        let report = check(history.as_bytes(), &Options::default()).unwrap();
+        let found: Vec<_> = report.keys().map(|key| (key.object(), key.outcome())).collect();
+        let outcome = if linearizable { Outcome::Linearizable } else { Outcome::NotLinearizable };
+        assert_eq!(found, [(object, outcome)], "{key}");
     }
+    let whole = check(&include_bytes!("9da70af.jsonl")[..], &Options::default()).unwrap();
+    assert_eq!((whole.keys().count(), whole.outcome()), (6, Outcome::NotLinearizable));
 }

@@ -11,7 +11,8 @@ use crate::interpreting::plan::Plan;
 use crate::object::Object;
 use crate::options::Options;
 use crate::reading::{edn::Edn, parse::parse};
-use crate::searching::search::{Answer, Limits, search};
+use crate::searching::rules::Rules;
+use crate::searching::search::{Answer, Limits, run};
 use crate::searching::{explain::refute, observed::Observed, part::explains};
 use crate::specification::Specification;
 
@@ -62,7 +63,7 @@ proptest! {
         let key = &plan.subhistories[0];
         let all = &key.operations;
         let set = Observed::new(Object::Set, key.initial.1.as_ref(), all);
-        match (pass(all, set.initial().list(), &|| false), search(&set, all, Limits::default())) {
+        match (pass(all, set.initial().list(), &|| false), run(&set, all, Rules::default(), Limits::default().into(), |_| 0).answer) {
             (Ok(order), Answer::Yes(_)) => prop_assert!(explains(&set, all, &order)),
             (Err(suspect), Answer::No(end)) if suspect == end => {
                 let read = all.iter().find(|one| one.end == Some(end)).unwrap();
