@@ -1,4 +1,3 @@
-//! [formats]: formats
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 
