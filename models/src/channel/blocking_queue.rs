@@ -74,11 +74,6 @@ impl BlockingQueue {
         self.producers + self.consumers
     }
 
-    /// `BufCapacity`.
-    pub fn capacity(&self) -> usize {
-        self.capacity
-    }
-
     /// `Producers`.
     pub fn producers(&self) -> SmallSet {
         SmallSet::below(self.producers.into())

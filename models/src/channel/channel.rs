@@ -53,11 +53,6 @@ impl Channel {
         self.threads
     }
 
-    /// The calls of each thread.
-    pub fn rounds(&self) -> u8 {
-        self.rounds
-    }
-
     /// The calls of all threads.
     pub(super) fn calls(&self) -> usize {
         usize::from(self.threads) * usize::from(self.rounds)

@@ -37,11 +37,6 @@ impl Constants {
         Parameter::flag("links", "each server notices by itself that a link is broken", false),
     ];
 
-    /// Reads the parameters, each of which is within its range.
-    pub fn from_params(params: &Params) -> Self {
-        Self::try_from_params(params).unwrap_or_else(|error| panic!("{error}"))
-    }
-
     pub(super) fn try_from_params(params: &Params) -> Result<Self, ParameterError> {
         let small = |name| params.at_most(name, u16::MAX);
         Ok(Self {
