@@ -20,11 +20,11 @@ pub(crate) use conditions;
 /// The type of that list.
 pub(crate) type Conditions<M> = [fn(&M, &<M as super::Model>::State) -> bool; 32];
 
-/// One copy of each name that a derived property has had, and of each source with a remark. No
-/// other property's name has the address of such a copy, even if it has the same text.
+/// One copy of each name that a derived property has had. No other property's name has the address
+/// of such a copy, even if it has the same text.
 static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
 
-pub(super) fn interned(name: &str) -> &'static str {
+fn interned(name: &str) -> &'static str {
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);
     names.get(name).copied().unwrap_or_else(|| {
         let copy = name.to_owned().leak();

@@ -23,7 +23,7 @@ pub(crate) use draft::{Taken, clone_by_fields};
 pub use fairness::{FairActions, Fairness, KeyOfStep, Strength};
 pub use limit::Limit;
 pub use parameter::{Kind, Parameter, ParameterError, Params, Preset};
-pub use property::{DOES_NOT_APPLY, StateProperty, StepCondition, StepProperty};
+pub use property::{StateProperty, StepCondition, StepProperty};
 pub use sequence::Sequence;
 pub use set::SmallSet;
 pub use shared::{Shared, SharedList};

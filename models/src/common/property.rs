@@ -4,17 +4,15 @@ use std::sync::Arc;
 
 use stateright::{Expectation, Model, Property};
 
-/// The remark in the source of a `sometimes` property that the bounds rule out. It stands in for a
-/// flag, which the public structs cannot gain without breaking their users.
-#[doc(hidden)]
-pub const DOES_NOT_APPLY: &str = " · does not apply at these bounds";
-
 /// A property of a model with the place in the paper that states it.
 pub struct StateProperty<M: Model> {
     /// The property as Stateright knows it.
     pub property: Property<M>,
     /// The source: paper and section, or specification.
     pub source: &'static str,
+    /// `false` for a `sometimes` property that the model's bounds rule out. Its condition is then
+    /// always true, so that Stateright's checker accepts the model.
+    pub applies: bool,
 }
 
 impl<M: Model> StateProperty<M> {
@@ -24,7 +22,7 @@ impl<M: Model> StateProperty<M> {
         source: &'static str,
         condition: fn(&M, &M::State) -> bool,
     ) -> Self {
-        Self { property: Property::always(name, condition), source }
+        Self { property: Property::always(name, condition), source, applies: true }
     }
 
     /// Holds in some reachable state; a run in which it does not is vacuous.
@@ -33,17 +31,17 @@ impl<M: Model> StateProperty<M> {
         source: &'static str,
         condition: fn(&M, &M::State) -> bool,
     ) -> Self {
-        Self { property: Property::sometimes(name, condition), source }
+        Self { property: Property::sometimes(name, condition), source, applies: true }
     }
 
-    /// Exempts this `sometimes` property unless the bounds allow it. An exempt property counts as
-    /// reached, so that the check is not vacuous, and a report says that it does not apply.
+    /// Exempts this `sometimes` property unless the bounds allow it, so that the check is not
+    /// vacuous. A report then says that the property does not apply.
     #[cfg(feature = "algorithms")]
     pub(crate) fn applying_if(self, bounds_allow: bool) -> Self {
         if bounds_allow {
             self
         } else {
-            Self::sometimes(self.name(), exempt(self.source), |_, _| true)
+            Self { applies: false, ..Self::sometimes(self.name(), self.source, |_, _| true) }
         }
     }
 
@@ -76,12 +74,14 @@ pub struct StepProperty<M: Model> {
     pub expectation: Expectation,
     /// The condition that every step satisfies, or some step.
     pub condition: Arc<StepCondition<M>>,
+    /// `false` for a `sometimes` property that the model's bounds rule out.
+    pub applies: bool,
 }
 
 impl<M: Model> Clone for StepProperty<M> {
     fn clone(&self) -> Self {
-        let Self { name, source, ref expectation, ref condition } = *self;
-        Self { name, source, expectation: expectation.clone(), condition: Arc::clone(condition) }
+        let (expectation, condition) = (self.expectation.clone(), Arc::clone(&self.condition));
+        Self { expectation, condition, ..*self }
     }
 }
 
@@ -92,7 +92,13 @@ impl<M: Model<State: 'static, Action: 'static> + 'static> StepProperty<M> {
         source: &'static str,
         condition: fn(&M, &M::State, &M::Action, &M::State) -> bool,
     ) -> Self {
-        Self { name, source, expectation: Expectation::Always, condition: Arc::new(condition) }
+        Self {
+            name,
+            source,
+            expectation: Expectation::Always,
+            condition: Arc::new(condition),
+            applies: true,
+        }
     }
 
     /// Holds of some step; a run in which it does not is vacuous.
@@ -101,7 +107,13 @@ impl<M: Model<State: 'static, Action: 'static> + 'static> StepProperty<M> {
         source: &'static str,
         condition: fn(&M, &M::State, &M::Action, &M::State) -> bool,
     ) -> Self {
-        Self { name, source, expectation: Expectation::Sometimes, condition: Arc::new(condition) }
+        Self {
+            name,
+            source,
+            expectation: Expectation::Sometimes,
+            condition: Arc::new(condition),
+            applies: true,
+        }
     }
 
     /// Like [`StateProperty::applying_if`], for a property of steps.
@@ -110,14 +122,9 @@ impl<M: Model<State: 'static, Action: 'static> + 'static> StepProperty<M> {
         if bounds_allow {
             self
         } else {
-            Self::sometimes(self.name, exempt(self.source), |_, _, _, _| true)
+            Self { applies: false, ..Self::sometimes(self.name, self.source, |_, _, _, _| true) }
         }
     }
-}
-
-#[cfg(feature = "algorithms")]
-fn exempt(source: &str) -> &'static str {
-    super::derived::interned(&[source, DOES_NOT_APPLY].concat())
 }
 
 impl<M: Model> StepProperty<M> {

@@ -68,17 +68,18 @@ impl<S: Scopes> Spec for Scoped<S> {
         let lift = |(inner, condition): (&StateProperty<S>, _)| StateProperty {
             property: Property { expectation: inner.expectation(), name: inner.name(), condition },
             source: inner.source,
+            applies: inner.applies,
         };
         self.properties.iter().zip(Self::CONDITIONS).map(lift).collect()
     }
 
     fn step_properties(&self) -> Vec<StepProperty<Self>> {
         let lift = |inner: StepProperty<S>| {
-            let StepProperty { name, source, expectation, condition } = inner;
+            let StepProperty { name, source, expectation, condition, applies } = inner;
             let lifted = move |of: &Self, state: &S::State, action: &S::Action, next: &S::State| {
                 condition(&of.model, state, action, next)
             };
-            StepProperty::<Self> { name, source, expectation, condition: Arc::new(lifted) }
+            StepProperty::<Self> { name, source, expectation, condition: Arc::new(lifted), applies }
         };
         self.model.step_properties().into_iter().map(lift).collect()
     }

@@ -15,8 +15,10 @@ use crate::search::options::Strategy;
 use crate::{Classes, Instance, Options, PlainAction};
 
 /// Checks a Stateright model, and returns a report like that of `bisim check`, with `name` as its
-/// title. Print the report, or read its [`verdict`](CheckReport::verdict). A
-/// [`Fault`](crate::Fault) of the model, such as a panic, is part of the report.
+/// title. A [`Fault`](crate::Fault) of the model, such as a panic, is part of the report.
+///
+/// Prefer [`Check`], unless you need one of the [`Options`] that it lacks, such as an interrupt
+/// flag from [`on_signals`](crate::on_signals).
 pub fn report<M>(
     name: &'static str,
     model: M,

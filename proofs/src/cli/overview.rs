@@ -64,7 +64,7 @@ impl Kind {
     /// Returns the kind of the search that made `report`.
     pub(super) fn of_search(report: &CheckReport) -> Self {
         let mut temporal = report.properties.iter().filter(|it| it.info.fairness.is_some());
-        Self::Search(if temporal.clone().any(|it| report.is_undecided(it)) {
+        Self::Search(if temporal.clone().any(|it| it.verdict == PropertyVerdict::Undecided) {
             Progress::Undecided
         } else if temporal.any(|it| it.verdict != PropertyVerdict::Reached) {
             Progress::Decided

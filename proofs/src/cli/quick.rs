@@ -211,8 +211,7 @@ fn check(target: &Target, preset: Preset, interrupt: &Arc<AtomicBool>) -> Entry 
         select::bounds(target, &params)
     )];
     let mut end = if report.holds_within_boundary() { Exit::Holds } else { report.verdict.into() };
-    let undecided = report.properties.iter().filter(|property| report.is_undecided(property));
-    lines.extend(undecided.filter(|_| end == Exit::Holds).map(|property| {
+    lines.extend(report.undecided().filter(|_| end == Exit::Holds).map(|property| {
         let (model, name) = (target.name(), property.info.name);
         format!("{CAVEAT}{model}: \"{name}\" is undecided, because a bound cuts its search off")
     }));

@@ -9,7 +9,7 @@ use stateright::Model;
 
 use super::{Check, Later};
 use crate::model::indexed::within_limit;
-use crate::report::{CheckReport, Note, PropertyInfo, PropertyReport};
+use crate::report::{CheckReport, PropertyInfo, PropertyReport, unused_option};
 use crate::search::interrupt::with_time_limit;
 use crate::search::options::Strategy;
 use crate::walk::{WalkOptions, WalkReport, WalkVerdict};
@@ -98,7 +98,7 @@ impl<M: Model<State: Debug, Action: Clone + Debug>> Check<M> {
         };
         let walks = || instance.walk(&Params::default(), None, &options);
         let mut report = with_time_limit(self.timeout, &options.interrupt, walks);
-        report.unused_options = unused;
+        report.notes = unused.iter().map(|why| unused_option(why)).collect();
         // Walks are only ever a sample. So if they checked something before the time limit or an
         // interrupt stopped them, the verdict is `Sampled` instead of `Truncated`.
         if options.interrupt.load(Relaxed) && report.verdict == WalkVerdict::Truncated {
@@ -151,38 +151,44 @@ fn run(
 ) -> Result<CheckReport, Fault> {
     // A goal of `until_reached` must be a `sometimes` property that is not temporal, because the
     // search does not decide temporal properties state by state. Only they have a `fairness`.
-    let is_goal = |it: &&PropertyInfo| it.kind == "sometimes" && it.fairness.is_none();
+    let inapplicable = &instance.prepared().classes.inapplicable;
+    let is_goal = |it: &&PropertyInfo| {
+        it.kind == "sometimes" && it.fairness.is_none() && !inapplicable.contains(&it.name)
+    };
     let goals: Vec<_> = instance.properties.iter().filter(is_goal).map(|it| it.name).collect();
     let unknown = unknown_names("until_reached", "`sometimes` property", &strategy.goals, &goals);
     if let Some(message) = unknown.first() {
         return Err(usage(message));
     }
-    let claimed = instance.properties.len();
     let instance = instance.following(strategy.clone());
     let run = || instance.run(&Params::default(), None, options);
     let mut report = with_time_limit(timeout, &options.interrupt, run);
-    unused.iter().for_each(|note| report.note_unused_option(note));
-    // `CheckReport::fault` expects a fault to be the last property, so append no note after it.
-    if report.fault().is_some() {
+
+    // A check with a time limit owns its interrupt flag, so only the timer can have set it.
+    if let Some(limit) = timeout.filter(|_| report.outcome.cut == Some(Cut::Interrupt)) {
+        report.outcome.cut = Some(Cut::TimeLimit);
+        report.notes.push(format!("the time limit has ended the search · {limit:?}"));
+    }
+    report.notes.extend(unused.iter().map(|why| unused_option(why)));
+    if report.outcome.fault.is_some() {
         return Ok(report);
     }
-    let has_goals = !strategy.goals.is_empty();
-    let is_reached = |property: &PropertyReport| property.verdict == PropertyVerdict::Reached;
-    let are_all_reached = claimed > 0 && report.properties.iter().all(is_reached);
-    let may_stop = strategy.until_decided || has_goals;
+
+    let is_settled = |property: &PropertyReport| {
+        matches!(property.verdict, PropertyVerdict::Reached | PropertyVerdict::Inapplicable)
+    };
+    let are_all_reached = !report.properties.is_empty() && report.properties.iter().all(is_settled);
+    let may_stop = strategy.until_decided || !strategy.goals.is_empty();
     if may_stop && report.verdict == Verdict::Truncated && are_all_reached {
         report.verdict = Verdict::Holds;
     }
-    let is_at_goal = has_goals && strategy.goals.iter().all(|goal| report.has_reached(goal));
-    if is_at_goal && report.outcome.cut == Some(Cut::Depth) {
-        report.properties.push(PropertyReport::note(Note::Goal, strategy.goals.join(", ")));
-    }
-    if let Some(limit) = timeout.filter(|_| report.outcome.cut == Some(Cut::Interrupt)) {
-        report.properties.push(PropertyReport::note(Note::TimeLimit, format!("{limit:?}")));
+    if report.outcome.cut == Some(Cut::Goal) {
+        let goals = strategy.goals.join(", ");
+        report.notes.push(format!("the search has stopped at its goal · {goals}"));
     }
     if strategy.depth_first && report.verdict == Verdict::Violated {
-        let cure = "a check without `depth_first` finds the shortest trace".to_owned();
-        report.properties.push(PropertyReport::note(Note::DepthFirst, cure));
+        let cure = "a check without `depth_first` finds the shortest trace";
+        report.notes.push(format!("the search was depth first · {cure}"));
     }
     Ok(report)
 }

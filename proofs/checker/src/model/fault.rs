@@ -5,9 +5,8 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use serde::{Deserialize, Serialize};
-use stateright::Expectation;
 
-use crate::{Cut, Outcome, Path, PropertyOutcome, Untyped, UntypedAction};
+use crate::{Cut, Outcome, Path, Untyped, UntypedAction};
 
 /// The kind of a [`Fault`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -28,12 +27,9 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
-    pub(crate) const ALL: [Self; 5] =
-        [Self::Panic, Self::Nondeterminism, Self::Collision, Self::Limit, Self::Usage];
-
-    /// Returns the name of the pseudo-property that stands for this kind of fault at the end of an
-    /// outcome's list of properties.
-    pub fn property(self) -> &'static str {
+    /// Returns the assumption of the checker that a fault of this kind refutes, such as "the model
+    /// does not panic".
+    pub fn assumption(self) -> &'static str {
         match self {
             Self::Panic => "the model does not panic",
             Self::Nondeterminism => "the model is deterministic",
@@ -83,6 +79,11 @@ impl Fault {
         Self::new(FaultKind::Nondeterminism, &message)
     }
 
+    /// Returns whether the fault is a bug of the model, which makes the verdict `Violated`.
+    pub(crate) fn is_violation(&self) -> bool {
+        matches!(self.kind, FaultKind::Panic | FaultKind::Nondeterminism)
+    }
+
     pub(crate) fn at(self, path: Option<Path<Untyped, UntypedAction>>) -> Failure {
         Failure { fault: self, path, payload: None }
     }
@@ -97,13 +98,11 @@ pub(crate) struct Failure {
 }
 
 impl Failure {
-    /// Appends the fault to the properties of `outcome`, and marks the outcome as incomplete.
+    /// Records the fault in `outcome`, and marks the outcome as incomplete.
     pub(crate) fn enter(&self, outcome: &mut Outcome<Untyped, UntypedAction>) {
-        let kind = self.fault.kind;
-        let violated = matches!(kind, FaultKind::Panic | FaultKind::Nondeterminism);
-        let property = PropertyOutcome::of(kind.property(), &Expectation::Always, violated);
-        outcome.properties.push(PropertyOutcome { path: self.path.clone(), ..property });
-        outcome.cut_by(outcome.cut.or(Some(if violated { Cut::Violation } else { Cut::States })));
+        outcome.fault = Some(self.fault.clone());
+        outcome.fault_path.clone_from(&self.path);
+        outcome.cut_by(Some(Cut::Fault));
     }
 }
 

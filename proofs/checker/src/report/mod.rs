@@ -25,7 +25,6 @@ mod trace_file;
 pub use annotations::{Annotation, Annotations, RunKind};
 pub use change::{Change, brief, changes};
 pub use check::{CheckReport, PropertyInfo, PropertyReport};
-pub(crate) use check::{NO_CAUSE, Note, OUTSIDE};
 pub use debug::from_debug;
 pub(crate) use debug::state_from_debug;
 pub use in_flight::changes_to_show;
@@ -33,7 +32,10 @@ pub use input::{escaped, json_line, numbered_lines, read_text, shortened};
 pub use json::to_value;
 pub use page::{Bar, Drawn, Picture, label, page, timeline_page};
 pub use remark::PartialAudit;
-pub(crate) use remark::{DEADLOCKS_NOT_SOUGHT, Remark, unused_option_line};
+pub(crate) use remark::{
+    DEADLOCKS_NOT_SOUGHT, OUTSIDE, inapplicable_line, located, note_line, unused_option,
+    violation_mark,
+};
 pub use text::{fold, line, render};
 pub use trace::{Taken, Trace, TraceStep, taken};
 pub use trace_file::{Replayed, TraceError, TraceFile, write_whole};

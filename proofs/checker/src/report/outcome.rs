@@ -7,12 +7,13 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stateright::Expectation;
 
-use crate::{Engine, Untyped, UntypedAction};
+use crate::{Engine, Fault, Untyped, UntypedAction};
 
 /// An [`Outcome`] whose states and actions are type-erased.
 pub type UntypedOutcome = Outcome<Untyped, UntypedAction>;
 
-// This type is released and cannot grow, so an undecided check is reported as `Truncated`.
+// Trace files store these names, so `Truncated` keeps its name although it covers every undecided
+// check.
 /// The overall verdict of a check. The variants are listed from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -51,29 +52,31 @@ impl From<Verdict> for ExitCode {
     }
 }
 
-// This type is released and cannot grow, so a time limit is reported as `Interrupt` with a note,
-// and an early stop as `Depth`.
 /// The reason why a search ended early. If several apply, the one listed last is reported.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
 pub enum Cut {
-    /// States deeper than `max_depth` exist, or the search has stopped at the depth at which
-    /// [every property was decided](crate::Check::until_decided) or
-    /// [its goal was reached](crate::Check::until_reached).
+    /// The search met a [`Fault`], such as a panic of the model.
+    Fault,
+    /// States deeper than `max_depth` exist.
     Depth,
+    /// The search has [decided every property](crate::Check::until_decided).
+    Decided,
+    /// The search has [reached its goals](crate::Check::until_reached).
+    Goal,
     /// The search found a violation, and stopped without exploring deeper states.
     Violation,
-    /// The search did not visit all states, because it reached `max_states` or met a
-    /// [`Fault`](crate::Fault).
+    /// The search has reached `max_states`.
     States,
     /// The search ran out of memory for more states.
     Memory,
-    /// The user or the [time limit](crate::Check::timeout) interrupted the run.
+    /// The [time limit](crate::Check::timeout) has expired.
+    TimeLimit,
+    /// A signal or another thread has set the [interrupt flag](crate::Options::interrupt).
     Interrupt,
 }
 
-// This type is released and cannot grow, so an undecided property is reported as `Unreached`. A
-// `sometimes` that the bounds rule out is `Reached`, with a remark in its source.
 /// The verdict on one property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -85,9 +88,14 @@ pub enum PropertyVerdict {
     Violated,
     /// The search found a state or a behaviour that satisfies this `sometimes` property.
     Reached,
-    /// No explored state satisfies this `sometimes` property. For any other kind of property, this
-    /// means that it is undecided.
+    /// The search was complete, and no state or behaviour satisfies this `sometimes` property.
     Unreached,
+    /// The search has neither confirmed nor refuted the property, for example because it ended
+    /// early.
+    Undecided,
+    /// The model declares that its bounds rule out this `sometimes` property, so the check does not
+    /// require it.
+    Inapplicable,
 }
 
 impl PropertyVerdict {
@@ -160,7 +168,7 @@ impl<S, A> PropertyOutcome<S, A> {
 
     /// The outcome for a temporal property that is not decided.
     pub(crate) fn undecided(name: &'static str) -> Self {
-        let verdict = PropertyVerdict::Unreached;
+        let verdict = PropertyVerdict::Undecided;
         Self { verdict, ..Self::of(name, &Expectation::Eventually, false) }
     }
 }
@@ -186,12 +194,10 @@ pub struct ActionCount {
     pub taken: u64,
 }
 
-// This type is released and cannot grow, so an error in the model itself is reported as one more
-// property, after the others. `CheckReport` is closed too, so `properties` also stores the extent
-// of the hash audit, and the notes on unused options.
 /// The raw result of a check: the verdict on each property, and the statistics of the search. `S`
 /// and `A` are the model's types of states and actions.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Outcome<S, A> {
     /// The number of distinct states that were found within the model's boundary.
     pub distinct: u64,
@@ -206,6 +212,10 @@ pub struct Outcome<S, A> {
     /// The result for each property: first state properties, then step properties, then temporal
     /// properties, each group in the model's order.
     pub properties: Vec<PropertyOutcome<S, A>>,
+    /// The fault that has kept the search from deciding the properties, if there is one.
+    pub fault: Option<Fault>,
+    /// The path to the state in which the fault occurred, if it is known.
+    pub fault_path: Option<Path<S, A>>,
     /// Statistics of the graph on which temporal properties were decided; `None` if none were.
     pub graph: Option<GraphFigures>,
     /// The number of steps that each class of actions took, in the model's order.
@@ -232,6 +242,8 @@ impl<S, A> Outcome<S, A> {
             depth: 0,
             cut: None,
             properties: Vec::new(),
+            fault: None,
+            fault_path: None,
             graph: None,
             actions: Vec::new(),
             engine,
@@ -242,23 +254,23 @@ impl<S, A> Outcome<S, A> {
         }
     }
 
-    /// Merges `cut` into the reason why the search ended early. If there is such a reason, no
-    /// property is known to hold, so each `Holds` becomes `Unreached`.
+    /// Merges `cut` into the reason why the search ended early. If there is such a reason, each
+    /// verdict that needs a complete search becomes `Undecided`.
     pub(crate) fn cut_by(&mut self, cut: Option<Cut>) {
         self.cut = self.cut.max(cut);
+        if self.complete() {
+            return;
+        }
         for property in &mut self.properties {
-            if self.cut.is_some() && property.verdict == PropertyVerdict::Holds {
-                property.verdict = PropertyVerdict::Unreached;
+            if matches!(property.verdict, PropertyVerdict::Holds | PropertyVerdict::Unreached) {
+                property.verdict = PropertyVerdict::Undecided;
             }
         }
     }
 
     /// Returns the properties that the search has neither confirmed nor refuted.
     pub fn undecided(&self) -> impl Iterator<Item = &PropertyOutcome<S, A>> {
-        self.properties.iter().filter(|property| {
-            property.verdict == PropertyVerdict::Unreached
-                && (self.cut.is_some() || property.expectation != Expectation::Sometimes)
-        })
+        self.properties.iter().filter(|property| property.verdict == PropertyVerdict::Undecided)
     }
 
     /// Asserts that the verdict is [`Verdict::Holds`].
@@ -277,8 +289,13 @@ impl<S, A> Outcome<S, A> {
             let path = path.as_ref().map(|path| format!("\n{path}")).unwrap_or_default();
             let cycle = cycle.as_ref().map(|cycle| format!("\nthen for ever: {cycle:?}"));
             format!("{name}{path}{}", cycle.unwrap_or_default())
+        } else if let Some(fault) = &self.fault {
+            let path = self.fault_path.as_ref().map(|path| format!("\n{path}"));
+            format!("{fault}{}", path.unwrap_or_default())
         } else {
-            let open = self.properties.iter().filter(|p| p.verdict == PropertyVerdict::Unreached);
+            let open = self.properties.iter().filter(|property| {
+                matches!(property.verdict, PropertyVerdict::Unreached | PropertyVerdict::Undecided)
+            });
             let dead = self.actions.iter().filter(|action| action.taken == 0);
             let names: Vec<_> = open.map(|p| p.name).chain(dead.map(|a| a.name)).collect();
             format!("undecided or not reached: {names:?}")
@@ -295,18 +312,19 @@ impl<S, A> Outcome<S, A> {
         let steps = |steps: Vec<(A, S)>| -> Vec<(B, T)> {
             steps.into_iter().map(|(a, s)| (action(a), state(s))).collect()
         };
+        let path =
+            |path: Path<S, A>| Path { initial: state(path.initial), steps: steps(path.steps) };
         let properties = self.properties.into_iter().map(|found| PropertyOutcome {
             name: found.name,
             expectation: found.expectation,
             verdict: found.verdict,
-            path: found.path.map(|Path { initial, steps: then }| Path {
-                initial: state(initial),
-                steps: steps(then),
-            }),
+            path: found.path.map(path),
             cycle: found.cycle.map(steps),
         });
         Outcome {
             properties: properties.collect(),
+            fault: self.fault,
+            fault_path: self.fault_path.map(path),
             distinct: self.distinct,
             generated: self.generated,
             depth: self.depth,
@@ -354,9 +372,9 @@ impl<S, A> Outcome<S, A> {
     /// without properties is `Vacuous`.
     pub fn verdict(&self) -> Verdict {
         let any = |verdict| self.properties.iter().any(|p| p.verdict == verdict);
-        if any(PropertyVerdict::Violated) {
+        if any(PropertyVerdict::Violated) || self.fault.as_ref().is_some_and(Fault::is_violation) {
             Verdict::Violated
-        } else if self.cut.is_some() || self.undecided().next().is_some() {
+        } else if self.cut.is_some() || any(PropertyVerdict::Undecided) {
             Verdict::Truncated
         } else if self.properties.is_empty()
             || any(PropertyVerdict::Unreached)

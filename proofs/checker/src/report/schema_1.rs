@@ -1,5 +1,5 @@
 //! The migration of trace files of schema 1. It hard-codes the names of the targets, fields and
-//! properties that those files use.
+//! properties that those files use. Users keep traces, and every release must replay them.
 
 use serde::Deserialize;
 use serde_json::{Map, Value, json};

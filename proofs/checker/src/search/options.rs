@@ -5,8 +5,8 @@ use std::sync::atomic::AtomicBool;
 
 use crate::{Engine, Hosts};
 
-// This type is released and cannot grow, so newer choices are methods of `Check` and `Classes`. The
-// same holds for `Engine`.
+// Callers write this struct as a literal, so it cannot be `non_exhaustive`. The choices that only
+// `Check` offers are in `Strategy`.
 /// The options of a check.
 #[derive(Clone, Debug)]
 pub struct Options {

@@ -65,9 +65,18 @@ impl Decided {
         }
         if self.is_behind(&earlier) {
             // Keep the counts of the earlier search, because it visited more states.
-            let Outcome { cut, properties, elapsed, peak_bytes, .. } = self.outcome;
+            let Outcome { cut, properties, fault, fault_path, elapsed, peak_bytes, .. } =
+                self.outcome;
             let peak_bytes = peak_bytes.max(earlier.outcome.peak_bytes);
-            self.outcome = Outcome { cut, properties, elapsed, peak_bytes, ..earlier.outcome };
+            self.outcome = Outcome {
+                cut,
+                properties,
+                fault,
+                fault_path,
+                elapsed,
+                peak_bytes,
+                ..earlier.outcome
+            };
             self.audit = self.audit.or(earlier.audit);
         }
         self
@@ -123,6 +132,8 @@ pub(crate) fn decide(
         depth: found.iter().map(|part| part.depth).max().unwrap_or(0),
         cut,
         properties,
+        fault: None,
+        fault_path: None,
         graph: None,
         actions,
         engine: options.engine,

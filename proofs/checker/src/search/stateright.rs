@@ -81,6 +81,8 @@ where
         depth: found.depth,
         cut: None,
         properties,
+        fault: None,
+        fault_path: None,
         graph: None,
         actions: actions.map(|(name, taken)| ActionCount { name, taken }).collect(),
         engine: options.engine,

@@ -55,9 +55,11 @@ pub(crate) fn decide(
     let started = Instant::now();
     let is_complete = outcome.cut.is_none();
     let mut options = options.clone();
-    let is_at_goal = outcome.cut == Some(Cut::Depth) && options.max_depth.is_none();
-    let has_stopped =
-        is_at_goal || matches!(outcome.cut, Some(Cut::Violation | Cut::Memory | Cut::Interrupt));
+    let has_stopped = match outcome.cut {
+        None | Some(Cut::Depth | Cut::States) => false,
+        Some(Cut::Decided | Cut::Goal) => options.max_depth.is_none(),
+        Some(Cut::Fault | Cut::Violation | Cut::Memory | Cut::TimeLimit | Cut::Interrupt) => true,
+    };
     if has_stopped {
         options.max_states = Some(outcome.distinct.min(EXPLORED_AGAIN));
         options.interrupt = Arc::default();
@@ -77,9 +79,9 @@ pub(crate) fn decide(
         Err(_) if has_stopped => return Ok(Vec::new()),
         decided => decided?,
     };
-    // If a violation ended the search, report only the violated temporal properties, and leave the
-    // others undecided.
-    if outcome.cut == Some(Cut::Violation) {
+    // If a violation or a panic ended the search, report only the violated temporal properties, and
+    // leave the others undecided.
+    if matches!(outcome.cut, Some(Cut::Violation | Cut::Fault)) {
         for found in outcomes.iter_mut().filter(|it| it.verdict != PropertyVerdict::Violated) {
             *found = PropertyOutcome::undecided(found.name);
         }

@@ -12,8 +12,8 @@ use super::rules::{Rules, Trail, state_at};
 use super::shorten::shorten;
 use super::walker::{Failure, Tally};
 use crate::report::{
-    DEADLOCKS_NOT_SOUGHT, PropertyInfo, Trace, TraceFile, count, counted, line, render,
-    unused_option_line,
+    DEADLOCKS_NOT_SOUGHT, OUTSIDE, PropertyInfo, Trace, TraceFile, count, counted,
+    inapplicable_line, line, located, note_line, render, violation_mark,
 };
 use crate::{ActionCount, Fault, NO_DEADLOCK, PropertyOutcome, Verdict, fingerprint};
 
@@ -68,6 +68,8 @@ pub enum Finding {
     Violated,
     /// A walk reached a state that satisfies this `sometimes` property.
     Reached,
+    /// The model declares that its bounds rule out this `sometimes` property.
+    Inapplicable,
 }
 
 /// The result of random walks for one property, with its trace.
@@ -90,6 +92,8 @@ pub struct WalkedProperty {
     /// The value of [`trace`](Self::trace) in the file format that `bisim replay` reads.
     #[serde(skip)]
     pub file: Option<TraceFile>,
+    /// Whether the last state of [`trace`](Self::trace) is outside the model's `within_boundary`.
+    pub ends_outside_boundary: bool,
 }
 
 /// The result of random walks. Its `Display` form is the whole report.
@@ -123,7 +127,7 @@ pub struct WalkReport {
     pub elapsed: Duration,
     /// A note for each option of a [`Check`](crate::Check) that has had no effect.
     #[serde(skip)]
-    pub(crate) unused_options: Vec<String>,
+    pub(crate) notes: Vec<String>,
 }
 
 impl WalkReport {
@@ -142,7 +146,7 @@ impl WalkReport {
             fault,
             fault_trace: None,
             elapsed: Duration::ZERO,
-            unused_options: Vec::new(),
+            notes: Vec::new(),
         }
     }
 
@@ -196,7 +200,7 @@ impl WalkReport {
     #[track_caller]
     pub fn assert_sampled(&self) {
         let mut goals = self.properties.iter().filter(|p| p.examined && p.info.kind == "sometimes");
-        let has_reached_all = goals.all(|goal| goal.verdict == Finding::Reached);
+        let has_reached_all = goals.all(|goal| goal.verdict != Finding::Undecided);
         assert!(self.verdict == WalkVerdict::Sampled && has_reached_all, "{self}");
     }
 
@@ -211,7 +215,7 @@ impl WalkReport {
         let listed = self.properties.iter().filter(|property| !(counts_open && is_open(property)));
         let mut lines: Vec<_> = listed.map(WalkedProperty::line).collect();
         lines.extend(counts_open.then(|| format!("  ? {open} other properties are undecided")));
-        lines.extend(self.unused_options.iter().map(|note| unused_option_line(note)));
+        lines.extend(self.notes.iter().map(|note| note_line(note)));
         lines
     }
 
@@ -241,7 +245,9 @@ impl WalkReport {
     pub fn counterexample(&self) -> Option<String> {
         let (trace, mark) = match (&self.fault_trace, self.violated()) {
             (Some(trace), _) => (trace, "✗"),
-            (None, violated) => (violated?.trace.as_ref()?, violated?.info.mark()),
+            (None, violated) => {
+                (violated?.trace.as_ref()?, violation_mark(violated?.ends_outside_boundary))
+            }
         };
         Some(format!("  shortened trace: {}\n{}", trace.extent(), render(trace, mark)))
     }
@@ -251,7 +257,9 @@ impl WalkReport {
         let walks = counted(self.walks as usize, "random walk");
         let (mark, why) = match (&self.fault, self.violated(), self.verdict) {
             (Some(fault), ..) => ("✗", fault.to_string()),
-            (_, Some(property), _) => ("✗", property.info.located()),
+            (_, Some(property), _) => {
+                ("✗", located(&property.info, property.ends_outside_boundary))
+            }
             (.., WalkVerdict::Vacuous) => {
                 ("!", "the walks took no step, or had no property to check".to_owned())
             }
@@ -291,7 +299,11 @@ impl WalkedProperty {
             walks: 0,
             trace: None,
             file: None,
+            ends_outside_boundary: false,
         };
+        if rules.instance.prepared().classes.inapplicable.contains(&info.name) {
+            return Self { verdict: Finding::Inapplicable, ..property };
+        }
         let Some(Some((path, cycle))) = tally.paths.get(index) else { return property };
         let check = &rules.checks[index];
         property.walks = tally.hits[index];
@@ -303,9 +315,9 @@ impl WalkedProperty {
             });
             let found = PropertyOutcome::of(info.name, &check.expectation(), true);
             let found = PropertyOutcome { path, cycle: cycle.clone(), ..found };
-            let report = rules.instance.judged(params, bug, found, info);
-            (property.info, property.trace, property.file) =
-                (report.info, report.trace, report.file);
+            let report = rules.instance.judged(params, bug, &found, info);
+            (property.trace, property.file) = (report.trace, report.file);
+            property.ends_outside_boundary = report.ends_outside_boundary;
         }
         property
     }
@@ -313,7 +325,7 @@ impl WalkedProperty {
     fn line(&self) -> String {
         let PropertyInfo { kind, name, source, .. } = &self.info;
         let (mark, result) = match self.verdict {
-            _ if !self.info.applies() => return self.info.exempt_line(),
+            Finding::Inapplicable => return inapplicable_line(&self.info),
             Finding::Violated => ("✗", "violated"),
             Finding::Reached => {
                 ("✓", &*format!("reached in {}", counted(self.walks as usize, "walk")))
@@ -323,7 +335,9 @@ impl WalkedProperty {
             Finding::Undecided => ("!", "undecided: no walk reaches it"),
         };
         let source = if source.is_empty() { String::new() } else { format!(" · {source}") };
-        format!("  {mark} {kind:<9} {name} · {result}{source}")
+        let place =
+            if self.ends_outside_boundary { format!(" · {OUTSIDE}") } else { String::new() };
+        format!("  {mark} {kind:<9} {name} · {result}{source}{place}")
     }
 }
 

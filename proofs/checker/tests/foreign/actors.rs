@@ -123,7 +123,7 @@ fn actors_are_searched_depth_first_and_within_their_boundary() {
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 6));
 }
 
-/// This test only has to compile: `of_actors` was released without `Send` or `'static` bounds.
+/// This test only has to compile: `of_actors` needs neither `Send` nor `'static`.
 #[test]
 fn classes_need_neither_send_nor_static() {
     let local = std::rc::Rc::new(0);

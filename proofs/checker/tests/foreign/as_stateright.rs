@@ -117,7 +117,7 @@ fn up_to_three() -> Small<u32> {
 #[test]
 fn a_state_outside_the_boundary_is_marked() {
     let report = Check::of(up_to_three()).run();
-    assert!(report.properties.iter().all(|property| property.ends_outside_boundary()), "{report}");
+    assert!(report.properties.iter().all(|property| property.ends_outside_boundary), "{report}");
     let text = report.to_string();
     assert!(text.contains("reached in 4 steps · the last state is outside the boundary"), "{text}");
     assert!(text.contains("3→4  ✗ outside the boundary"), "{text}");

@@ -126,8 +126,8 @@ fn a_report_says_that_the_cause_of_a_leads_to_never_occurred() {
         report.assert_holds();
         let remark = "the cause never occurred";
         assert_eq!(report.findings().matches(remark).count(), usize::from(says_so), "{report}");
-        let json = serde_json::json!(report.properties[1].info);
-        assert_eq!(json["source"] == remark, says_so, "{json}");
+        let ends = &report.properties[1];
+        assert_eq!((ends.cause_never_occurred, ends.info.source), (says_so, ""));
     }
 }
 

@@ -65,7 +65,7 @@ fn a_lasso_is_reported_after_another_violation_or_a_panic() {
         assert_eq!(report.violated().unwrap().info.name, "safe");
     }
     let report = dead_end(|n| assert_ne!(n, 100)).report(&Options::default());
-    assert_dead_end(&report, Cut::Violation);
+    assert_dead_end(&report, Cut::Fault);
     assert_eq!(report.fault().unwrap().kind, FaultKind::Panic);
 }
 
@@ -73,13 +73,13 @@ fn a_lasso_is_reported_after_another_violation_or_a_panic() {
 fn a_state_that_panics_is_no_dead_end() {
     let model = Small::new(0u32, |&n, _| Some(n + 1).inspect(|&next| assert_ne!(next, 4)));
     let report = model.eventually(|_, _| false).report(&Options::default());
-    assert_eq!(report.properties[0].verdict, PropertyVerdict::Unreached, "{report}");
+    assert_eq!(report.properties[0].verdict, PropertyVerdict::Undecided, "{report}");
 }
 
 #[test]
 fn until_decided_finds_a_lasso_in_its_first_small_search() {
     let report = Check::of(dead_end(|_| ())).until_decided().max_states(99_999).run();
-    assert_dead_end(&report, Cut::States);
+    assert_dead_end(&report, Cut::Violation);
     assert_eq!(report.outcome.distinct, 1 << 10);
 }
 
@@ -91,8 +91,8 @@ fn the_time_limit_ends_a_check_and_keeps_its_findings() {
         Check::of(dead_end(|_| ())).timeout(Duration::from_millis(20 << doubled)).run()
     });
     let report = reports.find(|report| report.outcome.depth > 3).unwrap();
-    assert_dead_end(&report, Cut::Interrupt);
-    assert!(report.timed_out());
+    assert_dead_end(&report, Cut::TimeLimit);
+    assert!(report.timed_out() && report.properties.len() == 1, "{report}");
 
     let safe = || Check::of(counter(u32::MAX).always(|_, _| true));
     let report = safe().timeout(Duration::from_millis(1)).run();
@@ -115,7 +115,7 @@ fn a_depth_first_search_handles_long_paths_and_reports_traces() {
         assert!(!report.to_string().contains("shortest trace:"), "{report}");
         let report = check(tree.clone().always(|_, &n| 1 / n.abs_diff(5_000) < 2)).run();
         assert_eq!(report.fault().unwrap().kind, FaultKind::Panic);
-        assert_eq!(report.properties[1].trace.as_ref().unwrap().len(), 12);
+        assert_eq!(report.fault_trace.as_ref().unwrap().len(), 12);
         check(tree.clone().eventually(|_, &n| n >= 4096)).run().assert_holds();
         assert_eq!(check(tree.eventually(|_, &n| n > 4096)).run().verdict, Verdict::Violated);
     }

@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 use bisim_checker::report::CheckReport;
 use bisim_checker::{
-    Engine, Fairness, FaultKind, MOST_PROPERTIES, Options, PropertyVerdict, TemporalProperty,
+    Cut, Engine, Fairness, FaultKind, MOST_PROPERTIES, Options, PropertyVerdict, TemporalProperty,
     Verdict,
 };
 
@@ -13,7 +13,7 @@ use super::{Small, classes, counter, searches};
 /// The kind of the fault, and the number of steps to it.
 fn fault(report: &CheckReport) -> (FaultKind, usize) {
     assert_eq!(report.verdict, Verdict::Violated, "{report}");
-    let trace = report.properties.last().expect("the fault is listed").trace.as_ref();
+    let trace = report.fault_trace.as_ref();
     (report.fault().expect("there is a fault").kind, trace.expect("it has a trace").len())
 }
 
@@ -30,7 +30,9 @@ fn a_step_that_panics_has_its_trace() {
     for options in searches() {
         let report = panicking().always(|_, _| true).report(&options);
         assert_eq!(fault(&report), (FaultKind::Panic, 5));
-        assert!(report.is_undecided(&report.properties[0]));
+        let verdicts: Vec<_> = report.properties.iter().map(|it| it.verdict).collect();
+        assert_eq!(verdicts, [PropertyVerdict::Undecided]);
+        assert_eq!((report.outcome.cut, report.violated), (Some(Cut::Fault), None));
         let text = report.to_string();
         assert!(text.contains("trace to the fault: 5 steps"), "{text}");
         assert!(text.ends_with("the model panics in the step 1: five is too much"), "{text}");
@@ -58,7 +60,8 @@ fn violations_before_a_panic_are_kept() {
         let model = panicking().always(|_, &n| n != 2).always(|_, &n| n != 6);
         let report = model.report(&Options { keep_going: true, ..options });
         let lengths = report.properties.iter().map(|p| p.trace.as_ref().unwrap().len());
-        assert_eq!(lengths.collect::<Vec<_>>(), [2, 6, 5], "{report}");
+        assert_eq!(lengths.collect::<Vec<_>>(), [2, 6], "{report}");
+        assert_eq!(fault(&report), (FaultKind::Panic, 5));
     }
 }
 

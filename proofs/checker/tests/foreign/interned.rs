@@ -110,7 +110,8 @@ fn states_that_differ_in_an_unhashed_field_are_explored_and_the_field_is_reporte
     let report = Check::of_actors(model).run();
     assert_eq!((report.verdict, report.outcome.distinct), (Verdict::Holds, 4));
     assert!(report.to_string().contains("0→1"), "{report}");
-    assert!(report.properties[1].info.source.contains("same hash (forgotten: 0→1)"), "{report}");
+    assert!(report.notes[0].contains("same hash (forgotten: 0→1)"), "{report}");
+    assert_eq!(report.properties.len(), 1, "the note is no property");
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use bisim_checker::{Options, PropertyVerdict, Verdict, check, stateright_search};
+use bisim_checker::{Check, Cut, Options, PropertyVerdict, Verdict, check, stateright_search};
 
 use super::{Small, classes, counter, searches};
 
@@ -14,10 +14,9 @@ fn undecided(model: &Small<u32>, options: &Options) -> (Verdict, Vec<&'static st
     let report = model.report(options);
     assert_eq!(report.verdict, outcome.verdict());
     for property in &report.properties {
-        let (name, is_open) = (property.info.name, report.is_undecided(property));
+        let (name, is_open) = (property.info.name, property.verdict == PropertyVerdict::Undecided);
         assert_eq!(is_open, names.contains(&name));
         assert_eq!(is_open, report.to_string().contains(&format!("{name} · undecided")));
-        assert!(!is_open || property.verdict != PropertyVerdict::Holds);
     }
     (report.verdict, names)
 }
@@ -56,6 +55,28 @@ fn a_temporal_property_that_the_search_cannot_examine_is_undecided() {
     assert_eq!(undecided(&model, &shallow), (Verdict::Truncated, vec!["safe", "live"]));
     let theirs = stateright_search(Arc::new(model), &classes(), &Options::default());
     assert_eq!(theirs.verdict(), Verdict::Truncated);
+}
+
+#[test]
+fn an_early_end_names_its_cause_and_leaves_no_goal_unreached() {
+    use PropertyVerdict::{Reached, Undecided, Unreached};
+
+    let check = |goal| Check::of(counter(9).sometimes(goal));
+    let (soon, never): (fn(&_, &_) -> _, fn(&_, &_) -> _) = (|_, &n| n == 2, |_, _| false);
+    for (check, cut, verdict) in [
+        (check(never), None, Unreached),
+        (check(never).max_depth(3), Some(Cut::Depth), Undecided),
+        (check(never).max_states(3), Some(Cut::States), Undecided),
+        (check(soon).until_decided(), Some(Cut::Decided), Reached),
+        (check(soon).until_reached("goal").depth_first(), Some(Cut::Goal), Reached),
+    ] {
+        let report = check.run();
+        let verdicts: Vec<_> = report.properties.iter().map(|it| it.verdict).collect();
+        assert_eq!((report.outcome.cut, verdicts), (cut, vec![verdict]), "{report}");
+        assert_eq!(report.outcome.properties.len(), 1, "{report}");
+    }
+    let refused = check(soon).until_reached("unknown").run();
+    assert_eq!((refused.outcome.cut, refused.properties.len()), (Some(Cut::Fault), 0));
 }
 
 #[test]

@@ -60,6 +60,7 @@ fn a_property_of_steps_sees_every_step() {
     let property = |from: u16, to: u16| StepProperty::<Graph> {
         name: "the step",
         source: "a test",
+        applies: true,
         expectation: stateright::Expectation::Sometimes,
         condition: Arc::new(move |_, state, action, next| {
             assert_eq!(action, next, "an action is the state that it leads to");

@@ -145,7 +145,7 @@ fn lasso_within(
     let Some((path, cycle)) = path.zip(cycle) else {
         if whole {
             assert_eq!(verdict, PropertyVerdict::Holds);
-        } else if verdict != PropertyVerdict::Unreached {
+        } else if verdict != PropertyVerdict::Undecided {
             // If the checker says that the property holds, it must also hold without the boundary.
             let unbounded = Graph { outside: BTreeSet::new(), ..graph.clone() };
             assert_eq!((verdict, lasso(&unbounded, property)), (PropertyVerdict::Holds, None));

@@ -32,8 +32,6 @@ pub(super) struct Findings {
     pub(super) baseline: Option<String>,
     /// The name of each violated property whose trace was saved, with the file.
     files: Vec<(&'static str, PathBuf)>,
-    /// True if `--seconds` has ended the search.
-    pub(super) timed_out: bool,
     /// Whether the search exposed the seeded bug, or `None` if no bug is seeded.
     shows: Option<bool>,
     pub(super) situations: Situations,
@@ -75,8 +73,8 @@ impl Findings {
             compared = text;
             exit = exit.worst(end);
         }
-        let (baseline, files, timed_out) = (compared, save_traces(&report), false);
-        Ok((report, Self { exit, stateright, baseline, files, timed_out, shows, situations }))
+        let (baseline, files) = (compared, save_traces(&report));
+        Ok((report, Self { exit, stateright, baseline, files, shows, situations }))
     }
 
     /// Adds to `report` the violation that the follow-up search `harm` found at the same bounds.
@@ -259,7 +257,7 @@ fn conclusion(report: &CheckReport, findings: &Findings) -> String {
             "! {target}: vacuous: no run within these bounds reaches {missed}; try larger bounds"
         );
     }
-    if findings.timed_out && report.verdict == Verdict::Truncated && report.fault().is_none() {
+    if report.timed_out() && report.verdict == Verdict::Truncated && report.fault().is_none() {
         let target = report.target;
         return format!("! {target}: truncated at --seconds: no violation in the states so far");
     }
@@ -273,12 +271,11 @@ pub(super) fn document(report: &CheckReport, findings: &Findings) -> Value {
             "name": property.info.name,
             "kind": property.info.kind,
             "fairness": property.info.fairness,
-            "source": json!(property.info)["source"],
-            "verdict": match report.is_undecided(property) {
-                true => json!("undecided"),
-                false => json!(property.verdict),
-            },
-            "applies": property.info.applies(),
+            "source": property.info.source,
+            "verdict": property.verdict,
+            "applies": property.verdict != PropertyVerdict::Inapplicable,
+            "ends_outside_boundary": property.ends_outside_boundary,
+            "cause_never_occurred": property.cause_never_occurred,
             "steps": property.trace.as_ref().map(|trace| trace.len()),
             "trace": property.trace,
             "file": findings.file(property.info.name),
@@ -297,8 +294,9 @@ pub(super) fn document(report: &CheckReport, findings: &Findings) -> Value {
         "verdict": report.verdict,
         "complete": outcome.cut.is_none(),
         "cut": outcome.cut,
-        "timed_out": findings.timed_out,
+        "timed_out": report.timed_out(),
         "fault": report.fault(),
+        "fault_trace": report.fault_trace,
         "properties": properties.collect::<Vec<_>>(),
         "situations": findings.situations,
         "actions": outcome.actions,

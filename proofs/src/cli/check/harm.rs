@@ -75,8 +75,8 @@ impl<'t> Harm<'t> {
         let bug = subject.record().filter(|_| first.fault().is_none())?;
         let declared = bug.harm()?.check;
         let harm = |search: &CheckReport, shown: &PropertyReport, remark| {
-            let (properties, violated) = (vec![shown.clone()], Some(0));
-            let report = CheckReport { properties, violated, ..search.clone() };
+            let mut report = search.clone();
+            (report.properties, report.violated) = (vec![shown.clone()], Some(0));
             Some(Self { bug, report, remark, file: shown.file.as_ref().and_then(write) })
         };
         let known = first.properties.iter().find(|it| it.info.name == declared);

@@ -60,7 +60,7 @@ pub(super) fn run(
     document["timed_out"] = json!(timed_out);
     document["file"] = json!(file);
     for (index, property) in report.properties.iter().enumerate() {
-        document["properties"][index]["applies"] = json!(property.info.applies());
+        document["properties"][index]["applies"] = json!(property.verdict != Finding::Inapplicable);
     }
     let exit = exit_of(&report);
     if plan.is_reported(args, exit) {

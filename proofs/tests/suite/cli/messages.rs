@@ -49,6 +49,14 @@ fn a_time_limit_truncates_each_check_that_exceeds_it() {
 }
 
 #[test]
+fn json_names_the_time_limit_as_the_cut() {
+    let args = "check two-phase-commit --set managers=15 --seconds 1 --json";
+    let all: Value = serde_json::from_str(&stdout(&bisim(&folder("time-limit"), args))).unwrap();
+    let result = &all["results"][0];
+    assert_eq!((&result["cut"], &result["timed_out"]), (&json!("time-limit"), &json!(true)));
+}
+
+#[test]
 fn a_search_that_keeps_going_saves_each_counterexample() {
     let folder = folder("each-trace");
     let args = "multi-paxos --scope new-leader --set slots=1 --set phase1_quorum=1 --keep-going";

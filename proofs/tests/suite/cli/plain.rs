@@ -42,7 +42,8 @@ fn a_property_that_the_bounds_rule_out_does_not_apply() {
         let all: Value = serde_json::from_str(&run("--json")).unwrap();
         let mut properties = all["results"][0]["properties"].as_array().unwrap().iter();
         let shared = properties.find(|it| it["name"] == "readers share").unwrap();
-        assert!(shared["applies"] == applies && shared["verdict"] == "reached", "{shared}");
+        let verdict = if applies { "reached" } else { "inapplicable" };
+        assert!(shared["applies"] == applies && shared["verdict"] == verdict, "{shared}");
         assert_eq!(shared["source"], "Courtois, Heymans, Parnas 1971");
     }
 }

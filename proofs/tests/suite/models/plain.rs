@@ -189,13 +189,13 @@ impl Spec for Modulo {
     }
 
     fn step_properties(&self) -> Vec<StepProperty<Self>> {
-        let lift =
-            |StepProperty { name, source, expectation, condition }: StepProperty<HashRing>| {
-                let lifted = move |it: &Self, state: &State, action: &Action, next: &State| {
-                    condition(&it.0, state, action, next)
-                };
-                StepProperty::<Self> { name, source, expectation, condition: Arc::new(lifted) }
+        let lift = |inner: StepProperty<HashRing>| {
+            let StepProperty { name, source, expectation, condition, applies } = inner;
+            let lifted = move |it: &Self, state: &State, action: &Action, next: &State| {
+                condition(&it.0, state, action, next)
             };
+            StepProperty::<Self> { name, source, expectation, condition: Arc::new(lifted), applies }
+        };
         self.0.step_properties().into_iter().map(lift).collect()
     }
 }

@@ -13,13 +13,19 @@ use crate::search::options::Strategy;
 use crate::search::safety::{self, Decided};
 use crate::temporal::{self, Recording, Shortcut};
 use crate::{
-    Classes, Cut, Engine, Options, PropertyOutcome, TemporalProperty, Untyped, UntypedModel,
+    Classes, Cut, Engine, Options, PropertyOutcome, PropertyVerdict, TemporalProperty, Untyped,
+    UntypedModel,
 };
 
 impl Prepared {
     /// Explores the model, and decides its properties.
     pub(crate) fn decide(&self, options: &Options) -> Decided {
-        let decided = self.decide_by_either_key(options);
+        let mut decided = self.decide_by_either_key(options);
+        for property in &mut decided.outcome.properties {
+            if self.classes.inapplicable.contains(&property.name) {
+                (property.verdict, property.path) = (PropertyVerdict::Inapplicable, None);
+            }
+        }
         let needs_audit = self.model.comparison != Comparison::Never;
         Decided { audit: decided.audit.filter(|_| needs_audit), ..decided }
     }
@@ -64,11 +70,19 @@ impl Prepared {
         let mut earlier = None;
         for most in bounds.filter(|&most| options.max_states.is_none_or(|own| most < own)) {
             let bounded = Options { max_states: Some(most), ..options.clone() };
-            let decided = search(&bounded, earlier);
-            let Decided { outcome, failure, .. } = &decided;
-            let is_enough = outcome.undecided().next().is_none()
-                || outcome.violated().is_some() && !options.keep_going;
-            if is_enough || outcome.cut != Some(Cut::States) || failure.is_some() {
+            let mut decided = search(&bounded, earlier);
+            let Decided { outcome, failure, .. } = &mut decided;
+            if outcome.cut != Some(Cut::States) {
+                return decided;
+            }
+            // The limit on the states is not the user's, so report why no larger search follows.
+            let reasons = [
+                (outcome.violated().is_some() && !options.keep_going).then_some(Cut::Violation),
+                outcome.undecided().next().is_none().then_some(Cut::Decided),
+                failure.is_some().then_some(Cut::Fault),
+            ];
+            if let Some(reason) = reasons.into_iter().flatten().next() {
+                outcome.cut = Some(reason);
                 return decided;
             }
             earlier = Some(decided);
@@ -89,7 +103,7 @@ impl Prepared {
             let fault = failure.as_ref().map(|failure| failure.fault.kind);
             if fault.is_none_or(|kind| kind == FaultKind::Panic) && !options.symmetry {
                 let started = Instant::now();
-                outcome.cut = outcome.cut.or(fault.map(|_| Cut::Violation));
+                outcome.cut = outcome.cut.or(fault.map(|_| Cut::Fault));
                 let (model, recording) = (&self.model, recording.as_deref());
                 match temporal::decide(model, &properties, options, recording, outcome) {
                     Ok(indices) => *without_cause = indices,

@@ -67,9 +67,13 @@ fn assert_keeps_findings(jump: &State, until_decided: bool) -> UntypedOutcome {
         };
         let mut prepared = Prepared::new(Arc::new(model), &Classes::one("up").stopping_anywhere());
         prepared.strategy.until_decided = until_decided;
-        let (outcome, fault) = prepared.try_check(&options);
+        let outcome = prepared.check(&options);
         let steps = |index: usize| Some(outcome.properties[index].path.as_ref()?.steps.len());
-        assert_eq!((steps(0), steps(1), fault), (Some(500), Some(600), None), "start {starts}");
+        assert_eq!(
+            (steps(0), steps(1), outcome.fault.clone()),
+            (Some(500), Some(600), None),
+            "start {starts}"
+        );
         assert_eq!((outcome.violated(), outcome.distinct > 1000), (Some(0), true));
         outcome
     });
@@ -87,11 +91,11 @@ fn a_violation_and_an_example_survive_a_restart_to_record_the_graph() {
 #[test]
 fn a_violation_and_an_example_survive_a_restart_for_adjacent_sets() {
     let outcome = assert_keeps_findings(&(1001, Set::from_iter([1]), Set::new()), false);
-    assert_eq!(outcome.properties[2].verdict, PropertyVerdict::Unreached);
+    assert_eq!(outcome.properties[2].verdict, PropertyVerdict::Undecided);
 }
 
 #[test]
 fn a_violation_and_an_example_survive_a_restart_with_a_larger_state_limit() {
     let outcome = assert_keeps_findings(&at(1001), true);
-    assert_eq!(outcome.properties[2].verdict, PropertyVerdict::Unreached);
+    assert_eq!(outcome.properties[2].verdict, PropertyVerdict::Undecided);
 }

@@ -111,8 +111,8 @@ fn stored_and_recomputed_levels_agree_on_random_graphs() {
         prepared.strategy.until_decided = is_ordered && rng.u8(..4) == 0;
         let [stored, computed] = [u64::MAX / 4, rng.u64(..20)].map(|wide| {
             prepared.strategy.wide = Some(wide);
-            let (outcome, fault) = prepared.try_check(&options);
-            assert_eq!(fault, None, "seed {seed}");
+            let outcome = prepared.check(&options);
+            assert_eq!(outcome.fault, None, "seed {seed}");
             results(&outcome, is_ordered)
         });
         assert_eq!(stored, computed, "seed {seed}");

@@ -137,20 +137,24 @@ impl<A: Algorithm> Spec for WithLastAttempts<A> {
 
     fn step_properties(&self) -> Vec<StepProperty<Self>> {
         let mut properties = Vec::<StepProperty<Self>>::new();
-        for StateProperty { property, source } in self.model.state_properties() {
+        for StateProperty { property, source, applies } in self.model.state_properties() {
             let Property { name, expectation, condition } = property;
             let holds = move |this: &Self, _: &Extended<A>, _: &Self::Action, to: &Extended<A>| {
                 condition(&this.model, &to.model)
             };
-            properties.push(StepProperty { name, source, expectation, condition: Arc::new(holds) });
+            let condition = Arc::new(holds);
+            properties.push(StepProperty { name, source, expectation, condition, applies });
         }
-        for StepProperty { name, source, expectation, condition } in self.model.step_properties() {
+        for StepProperty { name, source, expectation, condition, applies } in
+            self.model.step_properties()
+        {
             let is_invariant = expectation == Expectation::Always;
             let holds = move |this: &Self, from: &Extended<A>, action: &_, to: &Extended<A>| {
                 let Action::Step(step) = action else { return is_invariant };
                 condition(&this.model, &from.model, step, &to.model)
             };
-            properties.push(StepProperty { name, source, expectation, condition: Arc::new(holds) });
+            let condition = Arc::new(holds);
+            properties.push(StepProperty { name, source, expectation, condition, applies });
         }
         properties
     }

@@ -103,22 +103,22 @@ impl Failure {
 
     /// Describes the violation or the fault that a search of a model has found, if there is one.
     pub(crate) fn of_model(report: &CheckReport) -> Option<Self> {
-        let (text, property) = match report.fault() {
+        let (text, property, trace) = match report.fault() {
             Some(fault) => {
                 let panic = latest_panic().unwrap_or_default();
-                (format!("{fault}\n{panic}"), report.properties.last()?)
+                (format!("{fault}\n{panic}"), fault.kind.assumption(), &report.fault_trace)
             }
             None => {
                 let property = report.violated()?;
                 let (name, source) = (property.info.name, property.info.source);
                 let source = if source.is_empty() { String::new() } else { format!(" ({source})") };
-                (format!("the model violates \"{name}\"{source}"), property)
+                (format!("the model violates \"{name}\"{source}"), name, &property.trace)
             }
         };
         let bounds = report.params.iter().map(|(name, value)| format!(" {name}={value}"));
-        let mut failure = Self::of_run(report.target, &text, property.trace.as_ref());
+        let mut failure = Self::of_run(report.target, &text, trace.as_ref());
         failure.details.push(format!("explored:{}", bounds.collect::<String>()));
-        Some(Self { property: property.info.name.to_owned(), ..failure })
+        Some(Self { property: property.to_owned(), ..failure })
     }
 
     /// Describes the violation or the fault that the random walks of a scope have found.
