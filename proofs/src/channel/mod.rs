@@ -1,10 +1,10 @@
 //! The checks of the channels. Each target's `rules.toml` relates its model to its code.
 
 pub mod channel;
-pub mod rendezvous;
+mod rendezvous;
 pub mod select;
 pub mod fifo;
-pub mod blocking_queue;
+mod blocking_queue;
 
 mod phrases;
 mod timeouts;

@@ -3,9 +3,9 @@
 pub mod counter;
 pub(crate) mod shared_counter;
 pub mod striped_counter;
-pub mod g_counter;
-pub mod pn_counter;
-pub mod escrow_counter;
+mod g_counter;
+mod pn_counter;
+mod escrow_counter;
 pub mod replicated_counter;
 
 pub mod gossip;

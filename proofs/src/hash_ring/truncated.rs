@@ -6,16 +6,16 @@ use serde::{Deserialize, Serialize};
 /// A hash function that keeps only the top `bits` bits of [`WyHash`]. Checks use few bits to make
 /// collisions frequent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Truncated {
+pub(crate) struct Truncated {
     /// The number of bits to keep, from 1 to 64.
-    pub bits: u32,
+    pub(crate) bits: u32,
     /// The seed of the underlying [`WyHash`].
-    pub seed: u64,
+    pub(crate) seed: u64,
 }
 
 impl Truncated {
     /// Creates a hash function with seed 0 that keeps the top `bits` bits, from 1 to 64.
-    pub const fn to(bits: u32) -> Self {
+    pub(crate) const fn to(bits: u32) -> Self {
         Self { bits, seed: 0 }
     }
 }

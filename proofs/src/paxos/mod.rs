@@ -1,8 +1,8 @@
 //! The checks of Paxos. Each slot of `multi_paxos` refines `paxos`, which refines `voting`, which
 //! refines `consensus`.
 
-pub mod consensus;
-pub mod voting;
+mod consensus;
+mod voting;
 pub mod paxos;
 pub mod multi_paxos;
 

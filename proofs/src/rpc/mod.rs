@@ -1,7 +1,7 @@
 //! Remote procedure calls. The chapter `docs/algorithms/rpc.md` explains them.
 
 pub mod rpc;
-pub mod alternating_bit;
+mod alternating_bit;
 
 use crate::shared::entry::Entry;
 

@@ -8,7 +8,7 @@ pub mod fork_join;
 pub(crate) mod timing_wheel;
 pub(crate) mod timers;
 pub mod lease_queue;
-pub mod resource_allocator;
+mod resource_allocator;
 
 mod tasks;
 mod varied;

@@ -1,8 +1,8 @@
 //! The checks of membership changes, linearizable reads and the journal, on top of consensus.
 
-pub mod reconfiguration;
-pub mod read_index;
-pub(crate) mod journal;
+mod reconfiguration;
+mod read_index;
+mod journal;
 
 mod sampled;
 

@@ -15,7 +15,7 @@ pub(crate) const ENTRY: Entry =
     Entry::new(target).with_rewording(words::reword).with_fault(words::fault);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "a bounded blocking queue for producers and consumers",
         papers: &[

@@ -15,7 +15,7 @@ pub(crate) const ENTRY: Entry =
     Entry::new(target).with_rewording(words::reword).with_fault(words::fault);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "an unbuffered channel, in which each send waits for a receive",
         papers: &["Hoare, Communicating Sequential Processes, CACM 21(8), 1978"],

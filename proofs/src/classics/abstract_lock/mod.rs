@@ -10,7 +10,7 @@ use crate::shared::entry::Entry;
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target `abstract-lock`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "an abstract lock: the specification of mutual exclusion",
         papers: &["Dijkstra, CACM 8(9), 1965", "tlaplus/Examples, locks_auxiliary_vars/Lock.tla"],

@@ -10,7 +10,7 @@ use crate::shared::entry::Entry;
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target `bakery`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "Lamport's bakery: mutual exclusion by ticket numbers, without atomic variables",
         papers: &["Lamport, CACM 17(8), 1974", "tlaplus/Examples, Bakery-Boulangerie/Bakery.tla"],

@@ -10,7 +10,7 @@ use crate::shared::entry::Entry;
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target `lamport-mutex`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "Lamport's distributed mutual exclusion, with messages and logical clocks",
         papers: &["Lamport, CACM 21(7), 1978", "tlaplus/Examples, lamport_mutex/LamportMutex.tla"],

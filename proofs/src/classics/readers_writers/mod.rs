@@ -10,7 +10,7 @@ use crate::shared::entry::Entry;
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target `readers-writers`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "readers and writers share a resource, and are served in order of arrival",
         papers: &[

@@ -10,7 +10,7 @@ use crate::shared::entry::Entry;
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target `two-phase-commit`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "a transaction manager makes all resource managers commit, or all abort",
         papers: &[

@@ -1,7 +1,7 @@
 //! The checks of a Go program that counts in goroutines, and of the memory orderings of the atomic,
 //! bounded and locked counters. The target `shared-counter` compares their steps with a model.
 
-pub mod bugs;
+mod bugs;
 mod mapping;
 mod scenarios;
 mod words;

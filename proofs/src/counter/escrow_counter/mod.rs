@@ -14,7 +14,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_fault(gossip_words::fault::<model::EscrowCounter>);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "a bounded counter CRDT that never falls below 0",
         papers: &[

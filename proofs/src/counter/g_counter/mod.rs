@@ -14,7 +14,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_fault(gossip_words::fault::<model::GCounter>);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "a grow-only counter CRDT",
         files: &["models/src/counter/gossip/g_counter.rs", gossip::PAGE, gossip::MAPPING],

@@ -14,7 +14,7 @@ pub(crate) const ENTRY: Entry = Entry::new(target)
     .with_fault(gossip_words::fault::<model::PnCounter>);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "a counter CRDT with increments and decrements",
         files: &["models/src/counter/gossip/pn_counter.rs", gossip::PAGE, gossip::MAPPING],

@@ -11,13 +11,13 @@ use crate::evidence::Target;
 use crate::sequences::Sequences;
 use crate::shared::entry::Entry;
 
-pub use mapping::{Bins, Variant};
+use mapping::Bins;
 
 pub(crate) const ENTRY: Entry =
     Entry::new(target).with_rewording(words::reword).with_fault(words::fault);
 
 /// Returns the target `bounded-load`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "consistent hashing that limits each node's load to a multiple of the average",
         papers: &["Mirrokni, Thorup, Zadimoghaddam, Consistent Hashing with Bounded Loads, 2018"],

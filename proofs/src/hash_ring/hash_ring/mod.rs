@@ -12,14 +12,13 @@ use crate::evidence::Target;
 use crate::sequences::Sequences;
 use crate::shared::entry::Entry;
 
-pub use mapping::{Ring, Variant};
-pub use scenarios::Operation;
+use mapping::Ring;
 
 pub(crate) const ENTRY: Entry =
     Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
 
 /// Returns the target `hash-ring`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "consistent hashing: assigns keys to nodes, and moves few when nodes change",
         papers: &[

@@ -13,7 +13,7 @@ pub(super) const HEAVIEST: u8 = 3;
 
 /// An operation that a conformance check applies to both a hash ring and its model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum Operation {
+pub(crate) enum Operation {
     /// Adds a node to the ring, or changes its weight.
     Set {
         /// The number of the node.

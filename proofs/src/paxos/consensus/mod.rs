@@ -10,7 +10,7 @@ use crate::shared::entry::Entry;
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target `consensus`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "the specification of consensus: at most one value is chosen",
         papers: &["tlaplus/Examples, PaxosHowToWinATuringAward/Consensus.tla"],

@@ -1,7 +1,7 @@
 //! The checks of single-decree Paxos: the implementation refines the model, and the model refines
 //! the voting algorithm.
 
-pub mod bugs;
+mod bugs;
 mod mapping;
 mod one_step;
 mod scenarios;

@@ -14,7 +14,7 @@ use crate::refinement::{BoundedRefinement, Exception, Refinement, concrete};
 
 /// The refinement mapping from the voting model to the consensus model. A vote that completes a
 /// quorum chooses its value.
-pub struct VotingRefinesConsensus {
+pub(crate) struct VotingRefinesConsensus {
     concrete: UntypedModel,
     voting: Voting,
     consensus: Consensus,

@@ -9,12 +9,12 @@ use crate::evidence::Target;
 use crate::refinement::Edges;
 use crate::shared::entry::Entry;
 
-pub use mapping::VotingRefinesConsensus;
+use mapping::VotingRefinesConsensus;
 
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target `voting`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "acceptors vote for values in numbered ballots",
         papers: &["tlaplus/Examples, PaxosHowToWinATuringAward/Voting.tla"],

@@ -1,6 +1,6 @@
 //! The checks of Raft: the model `raft`, and the implementation that refines it.
 
-pub mod bugs;
+mod bugs;
 mod mapping;
 mod one_step;
 mod recovery;

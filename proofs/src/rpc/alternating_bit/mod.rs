@@ -10,7 +10,7 @@ use crate::shared::entry::Entry;
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target `alternating-bit`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "reliable delivery over lossy channels, with a one-bit sequence number",
         papers: &[

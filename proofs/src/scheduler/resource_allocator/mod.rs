@@ -10,7 +10,7 @@ use crate::shared::entry::Entry;
 pub(crate) const ENTRY: Entry = Entry::new(target);
 
 /// Returns the target: its model, its conformance checks and its seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "an allocator that grants resources to clients in a scheduled order",
         papers: &[

@@ -17,7 +17,7 @@ pub(crate) const ENTRY: Entry =
     Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
 
 /// Returns the target `read-index`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "linearizable reads without a log entry, on Raft, Zab or Multi-Paxos",
         papers: &["Ongaro, Consensus: Bridging Theory and Practice, 2014, section 6.4"],

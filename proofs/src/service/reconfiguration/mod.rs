@@ -18,7 +18,7 @@ pub(crate) const ENTRY: Entry =
     Entry::new(target).with_theorem(theorem::theorem).with_rewording(words::reword);
 
 /// Returns the target `reconfiguration`: its model, checks and seeded bugs.
-pub fn target() -> Target {
+fn target() -> Target {
     Target {
         title: "membership changes by a stop entry in the log, on Raft, Zab or Multi-Paxos",
         papers: &[

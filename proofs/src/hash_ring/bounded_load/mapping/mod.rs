@@ -15,7 +15,7 @@ use crate::hash_ring::Truncated;
 use crate::sequences::{Bounds, Failed, Sequential, values};
 use variant::Mutated;
 
-pub use variant::Variant;
+pub(crate) use variant::Variant;
 pub(super) use weighted::WeightedBins;
 
 /// The name of the check that the code and the model put each ball into the same bin.
@@ -39,7 +39,7 @@ struct Requests {
 
 /// A bounded-load hash ring under test, paired with its model. As in the paper, nodes are called
 /// bins, and keys or requests are called balls.
-pub struct Bins {
+pub(crate) struct Bins {
     system: System,
     /// The maximum number of bins.
     bins: u8,

@@ -10,7 +10,7 @@ use crate::hash_ring::bounded_load::scenarios::{ball_name, bin_name};
 
 /// A bug that can be seeded into the bounded-load hash ring under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Variant {
+pub(crate) enum Variant {
     /// Removing a node counts its keys twice in the total load, which inflates the capacities.
     TotalNotReduced,
     /// A full node forwards a key to the next node, even if that node is full too.

@@ -9,7 +9,7 @@ use crate::hash_ring::hash_ring::scenarios::{Adapter, Members};
 
 /// A bug that can be seeded into the hash ring under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Variant {
+pub(crate) enum Variant {
     /// A lookup picks the node by the key's hash modulo the number of nodes.
     Modulo,
     /// A point overwrites another with the same hash, and removing it loses both.

@@ -15,7 +15,7 @@ use crate::evidence::{Bug, Mutant, explored};
 use crate::refinement::{Edges, Failure};
 
 /// Returns the known bugs of single-decree Paxos, with their mutants.
-pub fn bugs() -> Vec<Bug> {
+pub(super) fn bugs() -> Vec<Bug> {
     vec![
         proposer::adopts_any_value(),
         proposer::ignores_reported_values(),

@@ -27,7 +27,7 @@ use crate::evidence::{Bug, Mutant, explored_at};
 use crate::refinement::{Edges, Failure};
 
 /// Returns the known bugs of Raft, with their mutants.
-pub fn bugs() -> Vec<Bug> {
+pub(super) fn bugs() -> Vec<Bug> {
     vec![
         voter::forgotten_vote(),
         voter::forgotten_term(),
