@@ -7,7 +7,6 @@ mod logs;
 mod models;
 mod protocols;
 mod refinement;
-mod released;
 mod stored;
 mod theorems;
 mod threads;

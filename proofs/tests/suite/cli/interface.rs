@@ -1,4 +1,4 @@
-//! A script's view of `bisim`: flags, exit codes and JSON keys. `command.json` records them.
+//! A script's view of `bisim`: flags, exit codes and JSON keys. `interface.json` records them.
 //!
 //! A run lists only the keys that no earlier run of its subcommand has.
 
@@ -26,7 +26,7 @@ struct Run {
 }
 
 fn interface() -> Interface {
-    serde_json::from_str(include_str!("command.json")).expect("the record is JSON")
+    serde_json::from_str(include_str!("interface.json")).expect("the record is JSON")
 }
 
 fn bisim(args: &str) -> Command {

@@ -1,3 +1,0 @@
-//! The parts of the command that scripts rely on.
-
-mod command;
