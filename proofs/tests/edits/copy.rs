@@ -5,6 +5,8 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
+use walkdir::WalkDir;
+
 /// The folder of the copy that keeps the output of each test.
 pub(crate) const LOGS: &str = "logs";
 
@@ -12,8 +14,8 @@ pub(crate) const LOGS: &str = "logs";
 /// its time, so cargo builds only what has changed since the last run.
 pub(crate) fn update(root: &Path, copy: &Path, edited: &BTreeMap<String, String>) {
     fs::create_dir_all(copy.join(LOGS)).expect("the folder `target` can be written");
-    let wanted = paths(root, Path::new(""));
-    for stale in paths(copy, Path::new("")).difference(&wanted) {
+    let wanted = paths(root);
+    for stale in paths(copy).difference(&wanted) {
         fs::remove_file(copy.join(stale)).expect("the copy can be changed");
     }
     for path in &wanted {
@@ -35,18 +37,16 @@ pub(crate) fn update(root: &Path, copy: &Path, edited: &BTreeMap<String, String>
     }
 }
 
-/// Returns the files and links below a folder, from `root`, without the results of builds and runs.
-fn paths(root: &Path, folder: &Path) -> BTreeSet<PathBuf> {
-    let mut found = BTreeSet::new();
-    for entry in fs::read_dir(root.join(folder)).expect("the folder can be read").flatten() {
-        let path = folder.join(entry.file_name());
-        if path.ends_with("target") || path.ends_with(".git") || path == Path::new(LOGS) {
-            continue;
-        }
-        match entry.file_type().expect("it has a type").is_dir() {
-            true => found.extend(paths(root, &path)),
-            false => found.extend([path]),
-        }
-    }
-    found
+/// Returns the files and links below `root`, relative to it, without the results of builds and runs.
+fn paths(root: &Path) -> BTreeSet<PathBuf> {
+    let logs = root.join(LOGS);
+    let is_ignored =
+        |path: &Path| path.ends_with("target") || path.ends_with(".git") || path == logs;
+    let entries = WalkDir::new(root).min_depth(1).into_iter();
+    entries
+        .filter_entry(|entry| !is_ignored(entry.path()))
+        .map(|entry| entry.expect("the folder can be read"))
+        .filter(|entry| !entry.file_type().is_dir())
+        .map(|entry| entry.path().strip_prefix(root).expect("it is below the root").to_owned())
+        .collect()
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 // Cargo would call this dependency unused, but it causes a new build in a copied clone.
 use bisim_clone as _;
+use walkdir::{DirEntry, WalkDir};
 
 /// Returns the root of the repository.
 pub fn root() -> PathBuf {
@@ -17,26 +18,25 @@ pub fn root() -> PathBuf {
 
 /// Returns the files below `folder` whose names end with `ending`, as paths from the root.
 pub fn files(folder: &str, ending: &str) -> Vec<String> {
+    let entries = WalkDir::new(root().join(folder)).min_depth(1).into_iter();
     let mut found = Vec::new();
-    let mut folders = vec![root().join(folder)];
-    while let Some(folder) = folders.pop() {
-        for item in fs::read_dir(&folder).expect("the folder can be read") {
-            let path = item.expect("the item can be read").path();
-            let name = path.file_name().and_then(|name| name.to_str()).expect("names are UTF-8");
-            if path.is_symlink() {
-                continue;
-            }
-            if path.is_dir() && name != "target" && !name.starts_with('.') && name != "out" {
-                folders.push(path);
-            } else if name.ends_with(ending) {
-                let path = path.strip_prefix(root()).expect("it is below the root");
-                found.push(path.to_str().expect("paths are UTF-8").replace('\\', "/"));
-            }
+    for entry in entries.filter_entry(|entry| !is_ignored_folder(entry)) {
+        let entry = entry.expect("the folder can be read");
+        let path = entry.path().strip_prefix(root()).expect("it is below the root");
+        let path = path.to_str().expect("paths are UTF-8");
+        if entry.file_type().is_file() && path.ends_with(ending) {
+            found.push(path.replace('\\', "/"));
         }
     }
     found.sort();
     assert!(!found.is_empty(), "there are {ending} files in {folder}");
     found
+}
+
+/// Returns whether the entry is a hidden folder, or one that a build or a run has written.
+fn is_ignored_folder(entry: &DirEntry) -> bool {
+    let name = entry.file_name().to_string_lossy();
+    entry.file_type().is_dir() && (name == "target" || name == "out" || name.starts_with('.'))
 }
 
 /// Returns the content of a file, given its path from the root.
