@@ -2,7 +2,7 @@
 
 use super::text;
 
-/// For each row of README's table, texts that select its rows in the page's table.
+/// For each row of README's table, texts that select its rows in the page's tables.
 const SOURCES: [(&str, &[&str]); 6] = [
     ("raft-rs", &["`raft-rs` 0.7"]),
     ("OmniPaxos", &["OmniPaxos 0.2"]),
@@ -12,11 +12,13 @@ const SOURCES: [(&str, &[&str]); 6] = [
     ("Stateright", &["our model of Raft", "`election`", "`replicas`", "`commit`"]),
 ];
 
-/// Returns the rows of the table whose last column is "ratio".
+/// Returns the rows of the tables whose last column is "ratio".
 fn rows(page: &str) -> Vec<String> {
     let page = text(page);
-    let table = page.lines().skip_while(|line| !line.ends_with("| ratio |")).skip(2);
-    table.take_while(|line| line.starts_with('|')).map(str::to_owned).collect()
+    let tables = page.split("| ratio |\n").skip(1);
+    let rows =
+        tables.flat_map(|table| table.lines().skip(1).take_while(|line| line.starts_with('|')));
+    rows.map(str::to_owned).collect()
 }
 
 /// Returns the two ends of a row's range, as in `**0.22 to 0.23**`.
