@@ -1,7 +1,5 @@
 //! The steps of a channel that a schedule explorer sees: one critical section each.
 
-// This type is released and cannot grow, so a select that finds no case ready reports `Expire`,
-// even without a deadline.
 /// A step of a thread. Its name is that of the action in the model `channel`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
@@ -35,7 +33,8 @@ pub enum Step {
     },
     /// The channel is closed, which ends all waits.
     Close,
-    /// The deadline of a waiting thread has passed, or a select ends because no case is ready.
+    /// The deadline of a waiting thread has passed, or a select ends because no case is ready. In
+    /// both cases the thread gives up, and no value moves.
     Expire,
     /// A thread whose wait another thread has ended goes on.
     Return,

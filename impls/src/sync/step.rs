@@ -1,8 +1,6 @@
 //! The atomic steps that loom and shuttle executions report. The loom and shuttle builds of this
 //! crate re-export these types, so all builds share them.
 
-// This type is released and cannot grow, so a spurious wake-up is recorded as a `Wake` of a thread
-// by itself.
 /// An operation on an atomic variable, with the values that it saw.
 ///
 /// A plain load of a futex word is not reported: it may return a stale value, and a lock's
@@ -58,7 +56,8 @@ pub enum Operation {
     },
     /// A sleeping thread times out before another thread wakes it.
     Expire,
-    /// The thread wakes a sleeper, if there is one.
+    /// The thread wakes a sleeper, if there is one. A spurious wake-up has the same effect, so it
+    /// is reported as a thread that wakes itself.
     Wake {
         /// The number of the woken thread, or `None` if no thread was asleep.
         woken: Option<usize>,

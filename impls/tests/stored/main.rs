@@ -120,7 +120,7 @@ fn json_of_the_other_version_is_refused() {
 }
 
 #[test]
-fn replicas_serve_from_released_disks() {
+fn replicas_serve_from_stored_disks() {
     let config = Arc::new(SECOND.unchanged::<raft::Config>("raft config").remove(0));
     let disks = SECOND.disks::<raft::Node<Logged>>("raft");
     serves(|id| raft::Node::new(id, config.clone()), disks, raft::Timer::Election);

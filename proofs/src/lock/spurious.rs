@@ -1,7 +1,8 @@
 //! A model of a lock with one more step: a futex wait returns although no thread has woken it.
 //!
-//! The kernel may do that at any time. The locks' theorems are tied to this extension, because the
-//! models themselves cannot gain an action.
+//! The kernel may do that at any time. So the locks' theorems are tied to this extension. The
+//! models themselves leave the step out: a sleeper could always take it, so a lost wake-up would no
+//! longer be a deadlock.
 
 use bisim_models::common::{Disabled, Parameter, ParameterError, Params, Spec, StateProperty};
 use bisim_models::{action_classes, spec_model};

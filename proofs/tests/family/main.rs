@@ -4,9 +4,9 @@
 //! This is a second root for the sources of `bisim-proofs`. It stands for that crate, so that the
 //! same tests compile against both.
 //!
-//! Default features in `bisim-proofs` would break the programs that turn them off, and a crate for
-//! each family would make the shared harness public. The price of a second root is that no family
-//! may use another.
+//! The features that select the families are here, so that `bisim-proofs` has only one
+//! configuration. A crate for each family would make the shared harness public. The price of a
+//! second root is that no family may use another.
 
 #![allow(dead_code, unused_imports, unreachable_pub, reason = "the other families are missing")]
 #![allow(unfulfilled_lint_expectations, reason = "a test exports nothing that needs documentation")]

@@ -1,8 +1,9 @@
 //! A model of a lock in which a timed call may try once more after its deadline.
 //!
-//! The models themselves give up at once, and cannot gain an action. So `Mapping::last_attempt`
-//! changes their state to let the thread try again. This wrapper calls the same function wherever
-//! a conformance check could, so each of its results is a path that the checker explores.
+//! The last attempt is a choice of the library and no part of the algorithms, so the models give up
+//! at once. `Mapping::last_attempt` changes their state to let the thread try again. This wrapper
+//! calls the same function wherever a conformance check could, so each of its results is a path
+//! that the checker explores.
 
 use std::collections::HashSet;
 use std::sync::Arc;
