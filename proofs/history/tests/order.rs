@@ -102,3 +102,18 @@ fn a_duration_in_the_completions_is_no_clock() {
                   {:process 0 :type :ok :f :read :value nil :time_ms 2}";
     assert_says(events, |_| {}, NO);
 }
+
+#[test]
+fn a_field_that_often_falls_within_a_process_is_no_clock() {
+    // The field of each invocation and of its completion: a duration, and a time that Go left zero.
+    for times in [[(0, 9), (0, 7), (0, 2), (0, 5)], [(1, 0), (2, 0), (3, 0), (4, 0)]] {
+        for (last, says) in [(2, YES), (1, NO)] {
+            let operations = [("write", 1), ("read", 1), ("write", 2), ("read", last)];
+            let events = operations.into_iter().zip(times).map(|((f, value), (begin, end))| {
+                let fields = format!(":process 0 :f :{f} :value {value} :time_ms");
+                format!("{{:type :invoke {fields} {begin}}} {{:type :ok {fields} {end}}}\n")
+            });
+            assert_says(&events.collect::<String>(), |_| {}, says);
+        }
+    }
+}

@@ -135,6 +135,12 @@ fn the_other_fields_of_an_event_are_read_or_refused_by_name() {
         ("write 1 > :error :timeout; read > :value 1", "line 2 also has the field error"),
         ("write 1 > :error :timeout; read > :value nil", "line 2: write has the type ok but"),
         ("write 1; read > :value nil :status 503", "line 4: read has the type ok but"),
+        ("write 1; cas [1 2] > :matched true; cas [1 3] > :matched false", "line 4: the field `ma"),
+        ("write 1; cas [1 2] > :swapped true; cas [1 3]", "`swapped` is true for only some cas"),
+        ("write 1; cas [1 2] > :retried true; cas [2 3]", YES),
+        ("write 1; cas [1 2] > :retried true; cas [1 3] > :retried true", NO),
+        ("write 1; cas [1 2] > :retried true; cas [1 3]; cas [0 1] > :swapped false", NO),
+        ("write 1; cas [1 2] > :retried true :value true; cas [1 3] > :swapped true", NO),
     ] {
         assert_says(&events(operations), |_| {}, says);
     }
@@ -156,6 +162,9 @@ fn harmless_fields_of_an_event_change_no_verdict() {
         (":v 0 :level :info", ":v 0 :level :info"),
         (":found false :ok false :swapped false", ":found true :swapped false"),
         (":output {}", ":output {:revision 7}"),
+        (":response {:revision 1}", ":response {:revision 7}"),
+        (":reply \"HTTP/1.1 404\"", ":reply \"HTTP/1.1 200\""),
+        (":v 1", ":v 1"),
     ] {
         for (last, says) in [(5, YES), (4, NO)] {
             let operations = format!(

@@ -13,6 +13,10 @@ use crate::reading::parsed::Parsed;
 /// invocation. No race can cause that, because a client records an invocation before its call.
 pub(crate) fn disorder(parsed: &Parsed) -> Option<ReadError> {
     parsed.clock.first_decrease()?;
+    if !is_clock(parsed) {
+        return None;
+    }
+
     let (mut latest, mut open) = (None, FxHashMap::default());
     let (entry, _) = parsed.entries.iter().zip(&parsed.clock.times).find(|&(entry, &time)| {
         latest = latest.max(time);
@@ -28,6 +32,20 @@ pub(crate) fn disorder(parsed: &Parsed) -> Option<ReadError> {
         parsed.clock.field.as_ref()?.name()
     );
     Some(ReadError { line: entry.line, why })
+}
+
+/// Returns whether the time field mostly rises from one event of a process to its next. A duration
+/// or a version under such a name falls about as often as it rises.
+fn is_clock(parsed: &Parsed) -> bool {
+    let (mut last, mut rises, mut falls) = (FxHashMap::default(), 0, 0);
+    for (entry, &time) in parsed.entries.iter().zip(&parsed.clock.times) {
+        let Some(time) = time else { continue };
+        if let Some(before) = last.insert(&entry.process, time) {
+            rises += usize::from(time >= before);
+            falls += usize::from(time < before);
+        }
+    }
+    rises >= 2 * falls
 }
 
 /// Returns the events in the order of their times. An event without a time stays behind the event

@@ -43,6 +43,9 @@ pub(crate) struct Context {
     /// True if some read has a `value` field in addition to its result. A zero or empty `value` in
     /// a read is then taken for an unused argument field, not for the result.
     pub(crate) has_unused_values: bool,
+    /// True if some event has the result of a read in `value`. A nil in that field is then a result
+    /// too, and not a sign that an unknown field holds the result.
+    pub(crate) has_results_in_value: bool,
 }
 
 impl Context {

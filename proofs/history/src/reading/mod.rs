@@ -17,5 +17,6 @@ mod reply;
 mod rows;
 pub(crate) mod source;
 pub(crate) mod status;
+pub(crate) mod swaps;
 mod timed;
 mod workloads;

@@ -203,7 +203,8 @@ impl Reply {
         let doubts: Vec<_> = self.claims.extract_if(.., is_doubt).map(|it| it.field).collect();
         // `found` shows that a read got a response, whatever a flag such as `ok` says.
         let doubt = doubts.into_iter().find(|field| !(self.found.is_some() && field.is(SUCCESS)));
-        if self.flat_value.as_ref().is_some_and(|value| !value.is_nil()) {
+        let is_result = |value: &Datum| !value.is_nil() || context.has_results_in_value;
+        if self.flat_value.as_ref().is_some_and(is_result) {
             self.unread = None;
         }
         let (_, field) = self.kind.take().expect("an event has a type");
