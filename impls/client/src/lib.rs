@@ -7,6 +7,7 @@ extern crate self as bisim_client;
 
 mod backoff;
 mod binding;
+mod cluster;
 mod convert;
 mod counter;
 mod dialer;

@@ -1,7 +1,7 @@
 //! The examples, each on a new etcd.
 
 use bisim::store::{Bytes, Keys, Revision};
-use bisim_client::{Error, Etcd, Lock, Queue};
+use bisim_client::{Counter, Error, Etcd, Guard, Lock, Queue, Watch, Worker};
 
 use crate::server::{Server, read};
 
@@ -41,6 +41,11 @@ async fn the_queue_has_the_results() {
     let results = read(&etcd, Keys::prefix(&"example/squares/result/".into())).await;
     let results: Vec<_> = results.iter().map(|kv| kv.value.to_string()).collect();
     assert_eq!(results, ["1", "4", "9", "invalid digit found in string"]);
+}
+
+/// Compiles only if each handle can move to another thread.
+fn _handles_are_send(all: (Counter, Error, Etcd, Guard, Lock, Queue, Watch, Worker)) -> impl Send {
+    all
 }
 
 /// Compiles only if the compiler warns of each value that is dropped at once.

@@ -24,6 +24,8 @@ macro_rules! tests {
 
 mod backoff;
 mod cancelled;
+mod clusters;
+mod compactions;
 mod connection;
 mod cost;
 mod counter;
@@ -44,11 +46,11 @@ mod queue;
 mod refusals;
 mod relay;
 mod relayed;
-mod released;
-mod released_batches;
+mod sans_io;
 mod security;
 mod server;
-mod stored;
+mod stored_hints;
+mod stored_keys;
 #[cfg(target_os = "linux")]
 mod table;
 
@@ -60,6 +62,8 @@ fn main() -> std::process::ExitCode {
     let modules = [
         backoff::tests(),
         cancelled::tests(),
+        clusters::tests(),
+        compactions::tests(),
         connection::tests(),
         cost::tests(),
         counter::tests(),
@@ -74,10 +78,10 @@ fn main() -> std::process::ExitCode {
         queue::tests(),
         refusals::tests(),
         relayed::tests(),
-        released::tests(),
-        released_batches::tests(),
+        sans_io::tests(),
         security::tests(),
-        stored::tests(),
+        stored_hints::tests(),
+        stored_keys::tests(),
         #[cfg(target_os = "linux")]
         table::forks::tests(),
         #[cfg(target_os = "linux")]

@@ -210,7 +210,7 @@ pub(crate) fn framed(message: &[u8]) -> Bytes {
 }
 
 /// Writes a key to create a new revision, and compacts all earlier revisions.
-async fn compact(endpoint: String) {
+pub(crate) async fn compact(endpoint: String) {
     let etcd = Etcd::connect([&endpoint]).await.unwrap();
     let revision = etcd.execute(&filled("clock", 0).into()).await.unwrap().unwrap().revision.0;
     let mut grpc = Grpc::new(Channel::from_shared(endpoint).unwrap().connect_lazy());

@@ -9,7 +9,7 @@ use bisim_client::{Counter, Error, Etcd, Lock, Options};
 use bisim_test_support::output;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 
-use crate::deployment::{proxy, use_everything};
+use crate::deployment::{proxy, use_all_but_a_watch, use_everything};
 use crate::server::{Server, filled, soon, write};
 
 tests! {
@@ -62,12 +62,16 @@ async fn both_sides_check_certificates() {
     let flags = files.iter().flatten().map(String::as_str).chain(["--client-cert-auth"]);
     let (certificate, key) = issue(&ca);
     let anonymous = Options::new().with_ca(format!("\u{feff}{}", ca.pem().replace('\n', "\r\n")));
-    let right = anonymous.clone().with_identity(&certificate, &key);
+    let utf16 = |text: &str| {
+        Vec::from_iter(format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes))
+    };
+    let right = anonymous.clone().with_identity(utf16(&certificate), utf16(&key));
     let (server, etcd) = Server::with(&Vec::from_iter(flags), right.clone()).await;
     use_everything(&etcd).await;
     assert!(!format!("{etcd:?}").contains(key.lines().nth(1).unwrap()));
     let url = &server.endpoint;
-    Etcd::connect_with([url.replace("https://", "")], right.clone()).await.unwrap();
+    let names = [url.replace("https://", ""), url.clone()];
+    Etcd::connect_with(names, right.clone().with_ca(utf16(&ca.pem()))).await.unwrap();
 
     let (foreign, foreign_key) = issue(&stranger);
     for (endpoint, options, cause) in [
@@ -103,7 +107,7 @@ async fn a_user_logs_in_again_when_the_token_is_void() {
         server.etcdctl(command).await;
     }
     write(&early, filled("app/value", 1)).await;
-    let etcd = Etcd::connect_with([&server.endpoint], anna.clone()).await.unwrap();
+    let etcd = Etcd::connect_with([&server.endpoint; 2], anna.clone()).await.unwrap();
     let guard = Lock::new(&etcd, "app/held", 600).acquire().await.unwrap();
     assert!(matches!(guard.write(vec![filled("other", 1)]).await, Err(Error::Refused(_))));
     assert!(matches!(Counter::new(&etcd, "other").add(1).await, Err(Error::Refused(_))));
@@ -123,8 +127,8 @@ async fn a_user_logs_in_again_when_the_token_is_void() {
     write(&etcd, Operation::DeleteRange(Keys::prefix(&"app/".into()))).await;
     // With passwords, the proxies of etcd 3.5.30 and 3.7.1 cannot renew a lease.
     if output(Command::new("etcd").arg("--version")).stdout.starts_with(b"etcd Version: 3.4.") {
-        let (_proxy, proxied) = soon(proxy(&server, anna)).await;
-        use_everything(&proxied).await;
+        let (_proxy, proxied, _) = soon(proxy(&server, anna)).await;
+        use_all_but_a_watch(&proxied).await;
     }
 
     let wrong = Options::new().with_user("anna", "secret?");

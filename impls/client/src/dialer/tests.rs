@@ -110,7 +110,11 @@ async fn member() -> (SocketAddr, watch::Sender<Health>) {
 /// member that has responded to each.
 async fn responders(etcd: &Etcd) -> [Option<SocketAddr>; 3] {
     let ask = async |lane| {
-        let call = etcd.shared.transport.call::<(), ()>((lane, "KV/Range"), (), etcd.limit());
+        let call = etcd.shared.transport.call::<(), crate::proto::RangeResponse>(
+            (lane, "KV/Range"),
+            (),
+            etcd.limit(),
+        );
         let status = call.await.err().filter(|it| it.code() == Code::PermissionDenied)?;
         status.message().rsplit(' ').next()?.parse().ok()
     };
@@ -209,7 +213,10 @@ async fn a_dial_that_no_address_accepts_has_tried_them_all() {
     let [(one, _one), (other, _other)] = [silent(true).await, silent(true).await];
     let transport = Transport::new(&[name_for(&[one, other])], Options::default()).unwrap();
     let limit = Limit::Total(2 * HEAD_START);
-    transport.call::<(), ()>((Lane::Requests, "KV/Range"), (), limit).await.unwrap_err();
+    transport
+        .call::<(), crate::proto::RangeResponse>((Lane::Requests, "KV/Range"), (), limit)
+        .await
+        .unwrap_err();
     assert!(transport.is_untried(0) && !transport.is_untried(1));
 }
 

@@ -2,8 +2,8 @@
 //!
 //! etcd sorts the whole queue to list the oldest tasks. So a worker stores a long list in etcd as a
 //! *batch*, and every worker draws a numbered *ticket* for one entry. A ticket only suggests a
-//! task: the worker reads that task, and its claim compares what it has read. Workers of all
-//! releases share the format of batches and turns.
+//! task: the worker reads that task, and its claim compares what it has read. Batches and turns
+//! are stored data, so their format is fixed.
 
 mod binding;
 mod ended;

@@ -1,8 +1,7 @@
 //! The arrangements of runtimes and of host names in which the client must work.
 //!
 //! A change that helps one arrangement can easily break another, so each test runs every
-//! combination of its conditions. A combination is called a cell. The tests use only the public
-//! interface, so they also run on earlier releases.
+//! combination of its conditions. A combination is called a cell.
 
 pub(crate) mod forks;
 pub(crate) mod lookups;

@@ -1,5 +1,5 @@
-//! A program written against the items that a4f660c added to the clients of a store. It must
-//! compile and pass unchanged.
+//! The library's sans-I/O clients on etcd, without this crate's driver: batches, claims that are
+//! taken back, and the keys of a lock's contenders.
 
 use bisim::lock::lease_lock;
 use bisim::protocol::{Effect, Effects, Event, NodeId, Protocol};
