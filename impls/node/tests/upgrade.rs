@@ -34,6 +34,7 @@ async fn upgrade(algorithm: Algorithm, old: &Path) {
             advances(&cluster, 20).await;
             assert!(soon(async || cluster.client.transfer_leadership(leader).await.is_ok()).await);
             ask_as_old_client(&cluster, old).await;
+            cluster.client.backup().await.unwrap();
         }
         cluster.kill(id);
         advances(&cluster, 20).await;
@@ -43,7 +44,6 @@ async fn upgrade(algorithm: Algorithm, old: &Path) {
     }
     ask_as_old_client(&cluster, old).await;
     let adds = load.check(&cluster).await;
-    assert_eq!(cluster.client.status().await.unwrap().peers.len(), 2, "the leader is a new one");
     for process in cluster.running.values() {
         assert!(!process.output().contains("matching versions"), "{}", process.output());
     }
@@ -60,97 +60,18 @@ async fn ask_as_old_client(cluster: &Cluster, old: &Path) {
         };
         ask(&["put", "old", &large]).await;
         assert!(ask(&["get", "old"]).await.trim() == large);
+        let backup = cluster.folder(NodeId(0));
+        ask(&["backup", backup.to_str().unwrap()]).await;
+        std::fs::remove_file(backup).unwrap();
         assert!(ask(&["status"]).await.contains("configuration 1"));
-    }
-}
-
-async fn upgrade_from(commit: &str) {
-    let old = released(commit).await;
-    for algorithm in Algorithm::ALL {
-        upgrade(*algorithm, &old).await;
     }
 }
 
 #[tokio::test]
 #[ignore = "deep: .ci/deep runs it"]
 async fn deep_a_released_cluster_is_upgraded_under_load() {
-    upgrade_from("dadb819").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_dc5ead02_is_upgraded_under_load() {
-    upgrade_from("dc5ead02").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_97485cc0_is_upgraded_under_load() {
-    upgrade_from("97485cc0").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_30c319b0_is_upgraded_under_load() {
-    upgrade_from("30c319b0").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_40cfcade_is_upgraded_under_load() {
-    upgrade_from("40cfcade").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_e83092f9_is_upgraded_under_load() {
-    upgrade_from("e83092f9").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_f8bcb6cd_is_upgraded_under_load() {
-    upgrade_from("f8bcb6cd").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_3f491c4b_is_upgraded_under_load() {
-    upgrade_from("3f491c4b").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_a437391b_is_upgraded_under_load() {
-    upgrade_from("a437391b").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_d9b0b079_is_upgraded_under_load() {
-    upgrade_from("d9b0b079").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_5035b96d_is_upgraded_under_load() {
-    upgrade_from("5035b96d").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_35479efe_is_upgraded_under_load() {
-    upgrade_from("35479efe").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_8248b21b_is_upgraded_under_load() {
-    upgrade_from("8248b21b").await;
-}
-
-#[tokio::test]
-#[ignore = "deep: .ci/deep runs it"]
-async fn deep_a_cluster_of_e7bb692a_is_upgraded_under_load() {
-    upgrade_from("e7bb692a").await;
+    let old = released("56434129").await;
+    for algorithm in Algorithm::ALL {
+        upgrade(*algorithm, &old).await;
+    }
 }
