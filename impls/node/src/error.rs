@@ -71,6 +71,13 @@ impl fmt::Debug for Error {
 
 impl std::error::Error for Error {}
 
+/// Returns the error for a thread or a runtime that cannot be created.
+pub(crate) fn no_resources(why: std::io::Error) -> Error {
+    ErrorKind::Io.because(format!(
+        "cannot start a member ({why}): check the resource limits with `ulimit -a`"
+    ))
+}
+
 /// Returns the innermost cause of an error.
 pub(crate) fn root_cause(error: &(dyn std::error::Error + 'static)) -> String {
     match (error.source(), error.downcast_ref::<tonic::Status>()) {

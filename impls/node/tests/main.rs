@@ -19,10 +19,6 @@ mod manual;
 mod ports;
 mod proxy;
 mod refusals;
-mod released;
-mod released_06bfe1f9;
-mod released_843faef2;
-mod released_a4f660c;
 mod simulation;
 mod slow;
 #[path = "../examples/kv/store.rs"]

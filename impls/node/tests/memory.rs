@@ -54,6 +54,10 @@ macro_rules! version {
             }
 
             fn query(&self, (): ()) {}
+
+            fn digest(&self) -> Option<u64> {
+                None
+            }
         }
     };
 }

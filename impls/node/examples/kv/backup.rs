@@ -40,7 +40,7 @@ pub(crate) fn save(path: &Path, backup: &[u8]) -> Result<String> {
 
 /// Reads a backup, and prints its warnings. Returns it with the algorithm for the new cluster,
 /// which is that of the old cluster unless one is `named`.
-pub(crate) fn load(path: &Path, named: Option<Algorithm>) -> Result<(Vec<u8>, Algorithm)> {
+fn load(path: &Path, named: Option<Algorithm>) -> Result<(Vec<u8>, Algorithm)> {
     let backup = read(path)?;
     let info = BackupInfo::of(&backup)?;
     for warning in &info.warnings {

@@ -90,8 +90,11 @@ impl Demo {
             "The cluster runs {algorithm}, and member {leader} is the leader. In another terminal, \
              type:\n"
         );
+        let [program, folder] =
+            [&env::current_exe()?, &self.folder].map(|it| it.display().to_string());
+        let command = shlex::try_join([&*program, "--demo", &folder])?;
         for line in NEXT {
-            println!("  {} --demo {} {line}", quoted(&env::current_exe()?), quoted(&self.folder));
+            println!("  {command} {line}");
         }
         println!("\nPress Ctrl-C to stop the members and delete their data folders and logs.");
         Ok(())
@@ -192,11 +195,4 @@ impl Demo {
 
 fn is_locked(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| file.try_lock_shared().is_err())
-}
-
-/// Returns `path` as a single shell argument, quoted if necessary.
-fn quoted(path: &Path) -> String {
-    let text = path.display().to_string();
-    let is_plain = text.chars().all(|it| it.is_alphanumeric() || "/._-".contains(it));
-    if is_plain { text } else { format!("'{}'", text.replace('\'', r"'\''")) }
 }

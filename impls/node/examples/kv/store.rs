@@ -2,13 +2,45 @@
 
 use std::collections::HashMap;
 
-use bisim_node::StateMachine;
+use bisim_node::{StateMachine, digest_of};
 use serde::{Deserialize, Serialize};
 
 #[derive(Default, Serialize, Deserialize)]
+#[serde(from = "Stored")]
 pub(crate) struct Store {
     values: HashMap<String, String>,
     counter: i64,
+    /// The sum of the digests of all entries. `apply` updates it, so `digest` takes constant time.
+    #[serde(skip)]
+    sum: u64,
+}
+
+/// The fields of a [`Store`] that a snapshot holds.
+#[derive(Deserialize)]
+struct Stored {
+    values: HashMap<String, String>,
+    counter: i64,
+}
+
+impl From<Stored> for Store {
+    fn from(Stored { values, counter }: Stored) -> Self {
+        let sum = values.iter().map(|entry| digest_of(&entry)).fold(0, u64::wrapping_add);
+        Self { values, counter, sum }
+    }
+}
+
+impl Store {
+    fn put(&mut self, key: String, value: String) {
+        self.delete(&key);
+        self.sum = self.sum.wrapping_add(digest_of(&(&key, &value)));
+        self.values.insert(key, value);
+    }
+
+    fn delete(&mut self, key: &str) {
+        if let Some(entry) = self.values.remove_entry(key) {
+            self.sum = self.sum.wrapping_sub(digest_of(&entry));
+        }
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -33,8 +65,8 @@ impl StateMachine for Store {
 
     fn apply(&mut self, command: Command) -> Option<i64> {
         match command {
-            Command::Put(key, value) => _ = self.values.insert(key, value),
-            Command::Delete(key) => _ = self.values.remove(&key),
+            Command::Put(key, value) => self.put(key, value),
+            Command::Delete(key) => self.delete(&key),
             Command::Add(amount) => self.counter = self.counter.checked_add(amount)?,
         }
         Some(self.counter)
@@ -45,5 +77,9 @@ impl StateMachine for Store {
             Query::Get(key) => self.values.get(&key).cloned(),
             Query::Count => Some(self.counter.to_string()),
         }
+    }
+
+    fn digest(&self) -> Option<u64> {
+        Some(digest_of(&(self.sum, self.counter)))
     }
 }

@@ -18,8 +18,8 @@ impl<M: StateMachine> Client<M> {
     /// that completed before this call. [`BackupInfo`](crate::BackupInfo) reads its header.
     ///
     /// The client asks the followers before the leader, because a member pauses while it encodes
-    /// its state. A member refuses if [digests](StateMachine::digest) show that no majority shares
-    /// its state. If it only knows that some other member differs, the backup records a
+    /// its state. A member refuses if [digests](StateMachine::digest) differ and no majority has
+    /// confirmed its state. If only a minority differs from it, the backup records a
     /// [warning](crate::BackupInfo::warnings). The encoding and each chunk of the download may each
     /// take ten times the client's timeout; there is no limit on the total time.
     ///

@@ -25,8 +25,7 @@ pub struct Status {
     pub members: Membership,
     /// The index of the last log entry that the reporting member has applied.
     pub applied: u64,
-    /// The reporting member's view of each other member, ordered by id. Empty if the reporting
-    /// member runs release 0.1.1.
+    /// The reporting member's view of each other member, ordered by id.
     #[serde(default)]
     pub peers: Vec<Peer>,
 }

@@ -13,7 +13,7 @@ use crate::network::{Hub, Stall};
 
 /// The time between two checks for a stall, and the duration of an engine step from which the
 /// watchdog serves the sockets.
-pub(super) const PERIOD: Duration = Duration::from_millis(100);
+const PERIOD: Duration = Duration::from_millis(100);
 /// The time for which the watchdog serves the sockets, before it checks again.
 const TURN: Duration = Duration::from_millis(10);
 /// The duration from which a step or a disk write counts as a stall.
@@ -24,15 +24,15 @@ const STUCK: u32 = 10;
 
 /// The last value read from an `Activity` counter. If the value is odd (work is running), the
 /// `Instant` is the time at which the watchdog first saw it.
-pub(super) struct Sample(u64, Instant);
+struct Sample(u64, Instant);
 
 impl Sample {
-    pub(super) fn new() -> Self {
+    fn new() -> Self {
         Self(0, Instant::now())
     }
 
     /// Returns a lower bound on how long `activity` has been running, or about zero if it is idle.
-    pub(super) fn age(&mut self, activity: &Activity) -> Duration {
+    fn age(&mut self, activity: &Activity) -> Duration {
         let count = activity.count();
         if count != self.0 || count.is_multiple_of(2) {
             *self = Self(count, Instant::now());

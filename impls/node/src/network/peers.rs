@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use tokio::task::JoinHandle;
 
-use super::wire::{Hello, Process};
+use super::wire::Hello;
 use super::{Hub, Outbox, dial};
 use crate::NodeId;
 
@@ -20,14 +20,11 @@ const REDIAL: Duration = Duration::from_millis(50);
 pub(crate) struct Peers {
     /// The open connections, oldest first, each with the time at which it opened.
     connections: Vec<(Outbox, Instant)>,
-    /// For each peer, the process at the other end of its most recently opened connection.
-    processes: HashMap<NodeId, Process>,
     dialers: HashMap<NodeId, JoinHandle<()>>,
 }
 
 impl Peers {
-    pub(crate) fn open(&mut self, peer: NodeId, connection: Outbox) {
-        self.processes.insert(peer, connection.process());
+    pub(crate) fn open(&mut self, connection: Outbox) {
         self.connections.push((connection, Instant::now()));
     }
 
@@ -39,16 +36,9 @@ impl Peers {
         self.connections.iter().map(|(open, _)| open).find(|open| open.peer() == Some(to))
     }
 
-    /// Returns whether `peer` has connected, and its latest connection used wire version 2 or
-    /// later.
-    pub(crate) fn is_current(&self, peer: NodeId) -> bool {
-        self.processes.get(&peer).is_some_and(|process| process.is_current())
-    }
-
     /// Returns whether to accept input from `connection`. While one process is connected as a peer,
     /// a second process with the same id is ignored, because it may run on a copy of the folder. So
     /// a restarted peer is ignored until this member notices that the old connection has closed.
-    /// Two processes of wire version 1 are indistinguishable, so both are accepted.
     pub(crate) fn is_heard(&self, connection: &Outbox, hub: &Hub) -> bool {
         let Some(peer) = connection.peer() else { return true };
         let is_first = self.route(peer).is_none_or(|it| it.process() == connection.process());

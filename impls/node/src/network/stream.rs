@@ -2,7 +2,7 @@
 //!
 //! A large message is split into fragments ("pieces"). So the receiver sees progress on a slow
 //! link, and a connection's buffers do not grow with its largest message. Handshake messages are
-//! never split, and neither are messages to or from a process of wire version 1.
+//! never split.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -30,7 +30,7 @@ const ACKNOWLEDGE: Duration = Duration::from_millis(100);
 
 /// The header of a fragment, which gives its kind.
 #[derive(Clone, Copy, Serialize, Deserialize)]
-pub(super) enum Tag {
+pub(crate) enum Tag {
     /// The last or only fragment of a message.
     Last,
     /// A fragment of a message that continues in the next one.
@@ -41,7 +41,7 @@ pub(super) enum Tag {
     Pong(Option<Stall>),
 }
 
-/// A fragment with its tag, or a whole message if the tag is `None`.
+/// A fragment with its tag, or a handshake message if the tag is `None`.
 pub(super) type Piece = (Option<Tag>, Bytes);
 
 /// The sending half of a connection. The stream ends when all clones are gone.
@@ -90,27 +90,21 @@ impl Outbox {
 
     /// Appends a message if there is room, and returns whether it did.
     pub(crate) fn offer(&self, message: Bytes) -> bool {
-        self.0.queue.offer(message.len(), (self.tag(), message))
+        self.0.queue.offer(message.len(), (Some(Tag::Last), message))
     }
 
     /// Waits for room, and appends a message. Returns false if the connection has ended.
     pub(crate) async fn send(&self, message: Bytes) -> bool {
-        self.0.queue.send(message.len(), (self.tag(), message)).await
+        self.0.queue.send(message.len(), (Some(Tag::Last), message)).await
     }
 
-    /// Sends a ping, unless the other end uses wire version 1 or the send queue is full.
+    /// Sends a ping, unless the send queue is full.
     pub(crate) fn ping(&self) {
         self.signal(Tag::Ping);
     }
 
     pub(super) fn signal(&self, tag: Tag) {
-        if self.process().is_current() {
-            self.0.queue.offer(0, (Some(tag), Bytes::new()));
-        }
-    }
-
-    fn tag(&self) -> Option<Tag> {
-        self.process().is_current().then_some(Tag::Last)
+        self.0.queue.offer(0, (Some(tag), Bytes::new()));
     }
 }
 
@@ -167,9 +161,6 @@ impl Inbox {
         stall: impl Fn() -> Option<Stall>,
     ) -> Result<Option<Arrival>, Status> {
         let Some(piece) = self.stream.message().await? else { return Ok(None) };
-        if !self.outbox.process().is_current() {
-            return Ok(Some(Arrival::Message(piece)));
-        }
         let (tag, bytes) = postcard::take_from_bytes(&piece)
             .map_err(|_| Status::data_loss("cannot decode a message fragment"))?;
         if self.partial.len() + bytes.len() > MAX_MESSAGE {
@@ -195,7 +186,7 @@ impl Inbox {
 }
 
 /// The gRPC codec that sends each `Piece` as one gRPC message.
-pub(super) struct Raw;
+pub(crate) struct Raw;
 
 impl Codec for Raw {
     type Encode = Piece;

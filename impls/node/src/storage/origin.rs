@@ -11,7 +11,7 @@ use std::sync::OnceLock;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::folder::{Folder, damaged, failed};
+use super::folder::{Folder, damaged, failed, private};
 use crate::Error;
 use crate::encoding::compact;
 
@@ -59,7 +59,7 @@ impl Origin {
 }
 
 pub(super) fn store(folder: &Path, hash: u64) -> io::Result<()> {
-    let mut file = File::create(folder.join(FILE))?;
+    let mut file = private().create(true).truncate(true).open(folder.join(FILE))?;
     file.write_all(&compact::encode(&(hash, !hash)))?;
     file.sync_all()?;
     if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }

@@ -20,7 +20,7 @@ async fn images() -> [[(&'static str, Vec<u8>); 3]; 2] {
     for _ in 0..30 {
         client.call(ADD).await.unwrap();
     }
-    node.stop().await.unwrap();
+    drop(node);
     let path = folders[0].path();
     let read = || {
         ["member.json", "committed", "journal.redb"]
@@ -89,6 +89,10 @@ fn the_identity_may_be_saved_again_but_not_changed() {
     let text = fs::read_to_string(&file).unwrap();
     let load = |text: String| fs::write(&file, text).map(|()| load(folders[0].path())).unwrap();
     load(format!("\u{feff}{}", text.replace('\n', "\r\n"))).unwrap();
+    let utf_16 =
+        format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>();
+    fs::write(&file, utf_16).unwrap();
+    self::load(folders[0].path()).unwrap();
     fails(load(text.replace("\"id\": 1", "\"id\": 2")), ErrorKind::Damaged, "was changed");
     fails(load(text.replace("raft", "zab")), ErrorKind::Damaged, "was changed");
     fails(load("{\"format\": 2}".into()), ErrorKind::Refused, "has format 2");

@@ -187,6 +187,10 @@ impl StateMachine for SlowLookup {
         tokio::task::spawn_blocking(move || begin.send(()).map(|()| _ = RESOLVER.blocking_lock()));
         begun.recv().unwrap();
     }
+
+    fn digest(&self) -> Option<u64> {
+        None
+    }
 }
 
 #[tokio::test]

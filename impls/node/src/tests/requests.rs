@@ -20,6 +20,10 @@ impl StateMachine for Other {
 
     fn apply(&mut self, _: f64) {}
     fn query(&self, (): ()) {}
+
+    fn digest(&self) -> Option<u64> {
+        None
+    }
 }
 
 /// Returns a command whose encoded size is `bytes`, which must be at least 20 kB.
@@ -198,6 +202,10 @@ async fn a_member_does_not_start_if_its_initial_state_cannot_be_decoded() {
 
         fn apply(&mut self, (): ()) {}
         fn query(&self, (): ()) {}
+
+        fn digest(&self) -> Option<u64> {
+            None
+        }
     }
 
     let (folders, ..) = found(Algorithm::Raft, 1);

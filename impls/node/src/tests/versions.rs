@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::timeout;
 
 use super::ErrorKind::{Machine, Refused};
-use super::backups::{founders, new_addresses};
+use super::backups::new_addresses;
 use super::probe::for_all;
 use super::*;
 
@@ -37,6 +37,10 @@ impl<F: Fields> StateMachine for Shop<F> {
 
     fn query(&self, (): ()) -> u64 {
         self.total
+    }
+
+    fn digest(&self) -> Option<u64> {
+        Some(self.total)
     }
 }
 
@@ -103,8 +107,8 @@ async fn an_old_program_refuses_a_folder_that_it_would_truncate() {
         drop(node);
         let words = "lose the field `orders`";
         fails(Node::open::<Shop<Old>>(&folder, quick()).await, Machine, words);
-        fails(Node::backup::<Shop<Old>>(&folder), Machine, words);
-        let backup = Node::backup::<Shop<New>>(&folder).unwrap();
+        fails(backup_of::<Shop<Old>>(&folder), Machine, words);
+        let backup = backup_of::<Shop<New>>(&folder).unwrap();
         assert_eq!(state_of::<Shop<New>>(&backup).more.orders, Some(50));
         let _node = Node::open::<Shop<Retired>>(&folder, quick()).await.unwrap();
         assert_eq!(client.read(()).await, Ok(50));
@@ -148,11 +152,9 @@ async fn a_state_with_a_cache_that_is_not_read_back_restores() {
     let _node = Node::open::<Shop<Cached>>(&folder, quick()).await.unwrap();
     assert_eq!(client.read(()).await, Ok(50));
 
-    let (folder, addresses) = (tempfile::tempdir().unwrap(), new_addresses(1));
-    let identity = Identity::founder("test", Algorithm::Raft, NodeId(1), &founders(&addresses));
-    fails(Node::restore::<Shop<Old>>(&folder, &identity, &backup), Refused, "field `cache`");
-    Node::restore::<Shop<Cached>>(&folder, &identity, &backup).unwrap();
-    let _node = Node::open::<Shop<Cached>>(&folder, quick()).await.unwrap();
+    fails(restore_alone::<Shop<Old>>(&backup), Refused, "field `cache`");
+    let (parent, addresses) = restore_alone::<Shop<Cached>>(&backup).unwrap();
+    let _node = Node::open::<Shop<Cached>>(parent.path().join("1"), quick()).await.unwrap();
     let client = Client::<Shop<Cached>>::new("test", addresses).unwrap().with_timeout(PATIENCE);
     assert_eq!(client.read(()).await, Ok(50));
 }

@@ -47,13 +47,6 @@ impl Caller {
 
     /// Sends an answer now. It is lost if the connection's queue is full.
     pub(super) fn send(&self, answer: Answer) {
-        let answer = match answer {
-            Answer::Leader(_) if !self.connection.process().is_current() => return,
-            Answer::NoLeader(_) if !self.connection.process().is_current() => {
-                Answer::Redirect(None)
-            }
-            answer => answer,
-        };
         self.connection.offer(match self.connection.peer() {
             Some(_) => Note::Answer(self.number, answer).encode(),
             None => wire::encode(&(self.number, answer)),
