@@ -10,7 +10,7 @@ Exit codes:
     0  no violation within the bounds
     1  invalid arguments or input
     2  a property is violated, code diverges from its model, or `bugs` missed an injected bug
-    3  vacuous: no violation, but an expected action, state or bug never occurred
+    3  vacuous: an expected action, state or bug never occurred, or nothing could have failed
     4  truncated: a limit stopped the check, or a property is undecided
     5  the result differs from the recorded baseline
     6  a trace no longer applies to the current model or code
