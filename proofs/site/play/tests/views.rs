@@ -217,25 +217,95 @@ fn the_suggested_moves_make_progress() {
     assert!(list(&pool, "moves").is_empty(), "{link}");
 }
 
-/// Plays random moves. No move may panic, and only a seeded bug may differ from the model.
-#[test]
-fn every_offered_move_can_be_played() {
-    let mut random = fastrand::Rng::with_seed(1);
-    for (algorithm, puzzles) in puzzles() {
-        let bugs = puzzles.iter().map(|puzzle| format!(":{}", puzzle.bug));
-        for bug in bugs.chain([const { String::new() }; 3]) {
-            let mut link = format!("{algorithm}{bug}/");
-            for _ in 0..if algorithm == "hash-ring" { 10 } else { 40 } {
-                let now = view(&link);
-                assert_eq!(now["error"], Value::Null, "{link}");
-                if bug.is_empty() {
-                    assert_correct(&link, &now);
-                }
-                let Some(chosen) = random.choice(list(&now, "moves")) else { break };
-                link += &format!("{},", chosen["name"].as_str().unwrap());
-            }
+/// Appends random moves to a link, and returns the last view. Each move and step must have a text.
+fn play_randomly(link: &mut String, moves: usize, random: &mut fastrand::Rng) -> Value {
+    let mut now = play(link);
+    for _ in 0..moves {
+        let Some(chosen) = random.choice(list(&now, "moves")) else { break };
+        *link += &format!(",{}", chosen["name"].as_str().expect("a move has a name"));
+        now = play(link);
+
+        let said = list(&now, "moves").iter().chain(list(&now, "steps").last());
+        let near_misses = list(&now, "invariants").iter().map(|it| &it["near_miss"]);
+        let texts = said.flat_map(|it| [&it["says"], &it["difference"]]).chain(near_misses);
+        for text in texts.filter_map(Value::as_str) {
+            let padded = format!(" {text} ");
+            let has_gap = ["  ", " ,", " ."].iter().any(|gap| padded.contains(gap));
+            assert!(!has_gap, "{link}: “{text}” has an empty part");
         }
     }
+    now
+}
+
+#[test]
+fn the_correct_code_is_never_blamed() {
+    let mut random = fastrand::Rng::with_seed(1);
+    for algorithm in ALGORITHMS.repeat(3) {
+        let mut link = format!("{algorithm}/");
+        let moves = if algorithm == "hash-ring" { 10 } else { 40 };
+        let end = play_randomly(&mut link, moves, &mut random);
+        assert_correct(&link, &end);
+    }
+}
+
+/// Returns whether a blamed step has the reason of a seeded bug. A seeded edit names its rule.
+fn has_reason(bug: &str, step: &Value) -> bool {
+    let reasons: &[&str] = match bug {
+        "skipped-mark" => &["word = CONTENDED", "the word is not the one that the thread expects"],
+        "late-sleeper" => &["the word is not the one that the thread expects"],
+        "forgotten-sleepers" => &["word = CONTENDED"],
+        "check-then-add" => &["count = "],
+        "taken-twice" => &["an empty queue", "queue = task"],
+        "closed-before-empty" => &["still holds a task"],
+        _ => {
+            let mut edits = [RAFT, PAXOS, RING].into_iter().flat_map(|file| file.edits);
+            return edits.any(|edit| edit.slug == bug && step["rule"] == edit.rule);
+        }
+    };
+    reasons.iter().any(|reason| step["difference"].to_string().contains(reason))
+}
+
+/// Random moves alone seldom reach a deep bug, so the runs branch off each step of the solution.
+#[test]
+fn a_puzzle_blames_only_a_step_of_its_bug() {
+    let mut random = fastrand::Rng::with_seed(1);
+    for (algorithm, puzzles) in puzzles() {
+        let (runs, moves) = match algorithm.as_str() {
+            "hash-ring" => (1, 6),
+            "raft" | "paxos" => (1, 12),
+            _ => (10, 30),
+        };
+        for Puzzle { bug, start, solution, .. } in puzzles {
+            let solution: Vec<_> = solution.split_whitespace().collect();
+            let mut blames = 0;
+            for length in (0..=solution.len()).flat_map(|length| vec![length; runs]) {
+                let mut link =
+                    format!("{algorithm}:{bug}/{start} {}", solution[..length].join(" "));
+                let end = play_randomly(&mut link, moves, &mut random);
+                let steps = list(&end, "steps");
+                let Some(blamed) = steps.iter().position(|it| it["difference"].is_string()) else {
+                    assert_correct(&link, &end);
+                    continue;
+                };
+                assert!(has_reason(&bug, &steps[blamed]), "{link}: {}", steps[blamed]);
+                blames += 1;
+
+                // The same code without the bug makes all earlier steps, and is not blamed here.
+                let names: Vec<_> = steps.iter().filter_map(|it| it["name"].as_str()).collect();
+                let correct = view(&format!("{algorithm}/{}", names[..=blamed].join(",")));
+                assert_eq!(list(&correct, "steps")[..blamed], steps[..blamed], "{link}");
+                assert_correct(&link, &correct);
+            }
+            assert!(blames > 0, "no run reaches {bug}");
+        }
+    }
+}
+
+#[test]
+fn a_woken_thread_may_sleep_again() {
+    let link = "mutex:late-sleeper/lock-0 lock-1 swap-1 sleep-1 unlock-0 wake-0-1 lock-0 swap-1 \
+                sleep-1";
+    assert_correct(link, &play(link));
 }
 
 #[test]

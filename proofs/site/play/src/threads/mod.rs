@@ -100,7 +100,10 @@ impl<M: Drawn> Threads<M> {
             Err(guard) => return Some(format!("the correct model refuses {action:?}: {guard}")),
         };
         let differing = M::shared(&due).into_iter().zip(M::shared(next)).filter(|(a, b)| a != b);
-        let values = differing.map(|((name, due), _)| format!("{name} = [{}]", due.join(", ")));
+        let values = differing.map(|((name, due), _)| match due[..] {
+            [] => format!("an empty {name}"),
+            _ => format!("{name} = {}", due.join(", ")),
+        });
         let values = values.collect::<Vec<_>>().join(" and ");
         Some(format!("in the correct model, that step leads to {values}"))
     }

@@ -6,10 +6,12 @@ use bisim_models::lock::mutex::{Action, Mutex, Pc, State, Word};
 /// The result of a mutated step, or `None` to take the model's normal step.
 type Mutated = Option<Result<State, Disabled>>;
 
-/// Puts a thread to sleep without checking that the lock is still contended.
+/// Puts a thread to sleep although the lock is no longer contended.
 pub(super) fn late_sleeper(_: &Mutex, state: &State, action: &Action) -> Mutated {
     match *action {
-        Action::Sleep { thread } if at(state, thread) == Pc::Waiting => {
+        Action::Sleep { thread }
+            if at(state, thread) == Pc::Waiting && state.word != Word::Contended =>
+        {
             Some(Ok(moved(state, thread, Pc::Sleeping)))
         }
         _ => None,
