@@ -97,7 +97,7 @@ function triangle(scene, offer, lastMove) {
     const own = offer.moves.filter(({ actor }) => actor === id);
     const hinted = own.find(({ name }) => name === offer.hint);
     const move = hinted ?? own.find(({ name }) => /^(timeout|propose)/.test(name));
-    const marks = `${hinted ? "hint" : ""} ${offer.isolated.includes(id) ? "isolated" : ""}`;
+    const marks = `${hinted ? "hint" : ""} ${scene.isolated.includes(id) ? "isolated" : ""}`;
     const attributes = { class: `node ${role} ${marks}`, "data-move": move?.name };
     return svg("g", { ...attributes, transform: `translate(${CENTRES[id]})` },
       svg("title", {}, capital(move?.says ?? "")),
@@ -119,7 +119,7 @@ function triangle(scene, offer, lastMove) {
  * Returns a node's state, log and buttons.
  * @param {Cluster} scene @param {number} id @param {Offer} offer
  */
-function nodeCard({ noun, caption, nodes }, id, offer) {
+function nodeCard({ noun, caption, nodes, isolated }, id, offer) {
   const { role, epoch, facts, cells } = nodes[id];
   // All logs get the same number of cells, so that equal indices stand above each other.
   const length = Math.max(6, ...nodes.map((node) => node.cells.length));
@@ -132,7 +132,7 @@ function nodeCard({ noun, caption, nodes }, id, offer) {
     return html("li", { class: note ? `${toneOf(tone)} ${firm ? "firm" : ""}` : "empty" },
       html("sup", {}, String(head)), html("b", {}, text, firm && "✓"), html("small", {}, note));
   });
-  const isIsolated = offer.isolated.includes(id);
+  const isIsolated = isolated.includes(id);
   const title = `${isIsolated ? "Reconnect" : "Isolate"} this ${noun}`;
   const isolate = html("button", { "data-isolate": id, title, class: isIsolated && "isolated" },
     isIsolated ? "Reconnect" : "Isolate");

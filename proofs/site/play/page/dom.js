@@ -46,6 +46,29 @@ const buttons = ({ moves, hint }, isOwn, ...further) =>
     return html("button", attributes, label);
   }), ...further);
 
+/**
+ * Returns a function that restores the focus after the focused button has been redrawn. The focus
+ * stays with the same node, thread or row, or goes to the nearest one that has a button.
+ */
+function saveFocus() {
+  const old = document.activeElement ?? document.body;
+  const selector = old.closest("#steps") ? "#steps li" : "#picture .moves";
+  const groups = () => [...document.querySelectorAll(selector)];
+  const top = () => byId("picture").getBoundingClientRect().top;
+  const [at, oldTop] = [groups().findIndex((group) => group.contains(old)), top()];
+  const preventScroll = !old.matches(":focus-visible");
+  const kindOf = (/** @type {Element} */ it) => it.getAttribute("data-isolate") ?? it.textContent;
+  return () => {
+    if (old.isConnected) return;
+    const all = groups();
+    const [nearest] = [...all.slice(Math.max(at, 0)), ...all.toReversed()]
+      .map((group) => [...group.querySelectorAll("button")]).filter((it) => it.length);
+    const button = nearest?.find((it) => kindOf(it) === kindOf(old)) ?? nearest?.[0];
+    scrollBy(0, top() - oldTop); // The text above the picture may have changed its height.
+    (button ?? byId("undo")).focus({ preventScroll });
+  };
+}
+
 /** Returns a rule's Markdown as text with code spans. @param {string} markdown */
 const prose = (markdown) =>
   markdown.replace(/\[([^\]]*)\]\([^)]*\)/g, "$1").split("`").map((part, index) =>

@@ -4,6 +4,8 @@
 
 /** The pause between two automatic moves, in milliseconds. */
 const PACE = 800;
+/** The number of clicks that Undo remembers across a reload. */
+const KEPT = 50;
 
 /** @type {Record<string, Content>} */
 const CONTENT = JSON.parse(byId("content").textContent ?? "");
@@ -15,12 +17,10 @@ let compiled;
 let wasm;
 /** The run on the screen. @type {View} */
 let view;
-/** The moves of a solution or of an earlier run. Step and Run follow them. @type {string[]} */
-let guide = [];
+/** @type {Position} */
+let position;
 /** The timer of Run, or 0 while the reader moves. */
 let timer = 0;
-/** The isolated nodes. The address has only the drops that they cause. @type {number[]} */
-let isolated = [];
 /** The positions for Undo and for Redo, each with the nearest one last. @type {Position[][]} */
 let [past, future] = [[], []];
 
@@ -49,8 +49,12 @@ function replay(link) {
 
 const played = () => view.steps.map(({ name }) => name);
 const currentPuzzle = () => CONTENT[view.algorithm].puzzles.find(({ bug }) => bug === view.bug);
-const isGuided = () => guide.length > 0 && played().every((name, index) => name === guide[index]);
-const nextMove = () => (isGuided() && guide[view.steps.length]) || view.suggestion;
+const guide = () => position.guide ?? [];
+const isGuided = () => guide().length > 0 && isPrefix(played(), guide());
+const hasGuideEnded = () => isGuided() && view.steps.length === guide().length;
+const nextMove = () => (isGuided() && guide()[view.steps.length]) || view.suggestion;
+const isolated = () => (view.scene.kind === "cluster" ? view.scene.isolated : []);
+const isolations = (nodes = isolated()) => nodes.map((id) => `isolate-${id}`);
 
 /** @param {string[]} moves @param {?string} bug */
 const linkOf = (moves, bug = view.bug) =>
@@ -61,8 +65,8 @@ const stepsOf = (link) => replay(link).steps.map(({ name }) => name);
 /** Returns the steps to the current puzzle's prepared position. */
 const opening = () => stepsOf(currentPuzzle()?.link ?? view.algorithm);
 const solution = () => [...opening(), ...currentPuzzle()?.solution ?? []];
-/** @param {string[]} moves */
-const beginsWith = (moves) => moves.every((name, index) => name === view.steps[index]?.name);
+/** @param {string[]} first @param {string[]} moves */
+const isPrefix = (first, moves) => first.every((name, index) => name === moves[index]);
 
 /** @param {?string} message */
 function showError(message) {
@@ -70,19 +74,26 @@ function showError(message) {
   fill(byId("error"), message);
 }
 
-/** Shows a run. @param {string} link @param {?string} lastMove The move to animate. */
-function show(link, lastMove = null) {
-  const [before, focused] = [view, document.activeElement];
-  view = replay(link);
+/**
+ * Shows a position.
+ * @param {Position} next @param {?string} lastMove The move to animate.
+ * @param {boolean} isChosen Whether the reader has chosen that move.
+ */
+function show(next, lastMove = null, isChosen = false) {
+  const [before, restoreFocus] = [view, saveFocus()];
+  view = replay(next.link);
   if (view.bug && !currentPuzzle()) {
     const error = `The seeded bug “${view.bug}” is no puzzle here. This is the code without it.`;
     view = { ...replay(view.algorithm), error };
   }
+  position = { ...next, link: linkOf([...played(), ...isolations()]) };
   document.querySelector("main")?.removeAttribute("hidden");
   const [content, puzzle] = [CONTENT[view.algorithm], currentPuzzle()];
   const isWon = isSolved(view, puzzle);
-  const isShown = isWon && String(guide) === String(solution()) && beginsWith(guide);
-  if (puzzle && isWon && !isShown) rememberSolved(puzzle);
+  if (puzzle && isWon && lastMove && !isSolved(before, puzzle)) {
+    position.isOwn &&= isChosen;
+    if (position.isOwn) rememberSolved(puzzle);
+  }
   const isNew = before?.algorithm !== view.algorithm || before.bug !== view.bug;
   if (isNew) drawVariant(view, content, puzzle);
   if (isNew || isWon !== isSolved(before, puzzle)) drawPuzzles(view, content, puzzle);
@@ -90,7 +101,7 @@ function show(link, lastMove = null) {
   // In a puzzle, the moves of a run without faults would mislead.
   const hint = (!puzzle || isGuided()) && !isWon ? nextMove() : null;
   const [{ scene, moves }, legend] = [view, TEXTS[view.algorithm][1]];
-  const offer = { moves, hint, isolated };
+  const offer = { moves, hint };
   fill(byId("picture"), ...(
     scene.kind === "cluster" ? drawCluster(scene, offer, lastMove, legend)
     : scene.kind === "ring" ? drawRing(scene, offer, legend)
@@ -98,12 +109,7 @@ function show(link, lastMove = null) {
   drawText(lastMove ? before.steps.length : view.steps.length, hint);
   enableButtons();
   showError(view.error);
-  if (lastMove && isWon && !isSolved(before, puzzle)) {
-    byId("puzzle").scrollIntoView({ block: "nearest" });
-    byId("lesson").focus({ preventScroll: true });
-  } else if (focused && !focused.isConnected) {
-    restoreFocus(focused);
-  }
+  restoreFocus();
 }
 
 /** @param {number} old The number of steps before the last click. @param {?string} hint */
@@ -116,9 +122,21 @@ function drawText(old, hint) {
   const invitation = hinted ? `Click the highlighted button: ${hinted.says}.`
     : view.steps.length ? `We have played the first ${view.steps.length} steps for you.`
     : "Choose any button.";
-  drawNarrator(view, last, invitation, puzzle);
+  const omitted = (isGuided() && position.omitted) || [];
+  const notes = [omitted.length > 0 && `The replay leaves out ${omitted.length} of your steps.`];
+  drawNarrator(view, last, invitation, [...notes, ending()], puzzle);
+  drawOmitted(omitted);
   drawChecks(view, last);
   drawRule(view, last, CONTENT[view.algorithm], puzzle);
+}
+
+/** Returns the reason why the run, or else Step and Run, cannot go on. */
+function ending() {
+  if (view.end || isSolved(view, currentPuzzle())) return view.end;
+  if (hasGuideEnded()) return "The replay has ended. You can play on from here.";
+  if (nextMove()) return null;
+  return isolated().length > 1 ? "No majority is connected, so Step and Run have no move."
+    : "Step and Run have no move left. You can play on by yourself.";
 }
 
 const inFlight = () => (view.scene.kind === "cluster" ? view.scene.messages : []);
@@ -127,52 +145,63 @@ function enableButtons() {
   const canUse = {
     step: nextMove(),
     run: nextMove(),
-    undo: past.length || view.steps.length,
+    undo: past.length || !isPrefix(played(), opening()),
     redo: future.length,
-    reset: view.steps.length || isolated.length || opening().length,
-    quiet: inFlight().length || (!view.bug && view.suggestion),
-    outdated: inFlight().some(({ outdated }) => outdated),
+    reset: view.steps.length || isolated().length || opening().length,
+    quiet: !view.end && (inFlight().length || (!view.bug && view.suggestion)),
+    outdated: !view.end && inFlight().some(({ outdated }) => outdated),
   };
   for (const [id, isUsable] of Object.entries(canUse)) byId(id).ariaDisabled = String(!isUsable);
   byId("shortcuts").hidden = view.scene.kind !== "cluster";
   fill(byId("copy"), "Copy link");
 }
 
-/** Keeps the keyboard's place after the focused button was redrawn. @param {Element} old */
-function restoreFocus(old) {
-  const key = ["data-step", "data-isolate"].find((it) => old.hasAttribute(it)) ?? "data-move";
-  const same = `button[${key}="${CSS.escape(old.getAttribute(key) ?? "")}"]`;
-  const choices = ["button.hint", same, ".flight button", "#picture button", "#step"];
-  const found = (key === "data-move" ? choices : [same]).map((it) => document.querySelector(it));
-  /** @type {?HTMLElement} */ (found.find(Boolean))?.focus({ preventScroll: true });
-}
-
 /**
- * Shows a position and puts it in the address. The position before it is added to `left`.
- * @param {Position} position @param {Position[]} left @param {?string} [lastMove]
+ * Shows a position, and puts it in the address. The position before it is added to `left`.
+ * @param {Position} next @param {Position[]} left
+ * @param {?string} [lastMove] @param {boolean} [isChosen]
  */
-function visit(position, left, lastMove) {
-  left.push({ link: linkOf(played()), isolated });
-  isolated = position.isolated;
-  show(position.link, lastMove);
-  history.replaceState(null, "", `#${linkOf(played())}`);
+function visit(next, left, lastMove, isChosen) {
+  left.push(position);
+  show(next, lastMove, isChosen);
+  // A reload and the Back button restore this state. A link that is passed on lacks it.
+  history.replaceState({ position, past: past.slice(-KEPT) }, "", `#${position.link}`);
 }
 
-/** Shows a run, so that Undo can take it back. @param {string} link */
-function go(link) {
+/** Shows a position, so that Undo can take it back. @param {Position} next */
+function go(next) {
   future = [];
-  visit({ link, isolated: [] }, past);
+  visit(next, past);
 }
 
 /**
  * Makes a move or takes a shortcut. With an empty name, it only changes the isolated nodes.
- * @param {?string} move @param {number[]} nodes The nodes to isolate from now on.
+ * @param {?string} move
+ * @param {{isChosen?: boolean, nodes?: number[], left?: Position[]}} options Whether the reader has
+ *   chosen the move, the nodes to isolate from now on, and the list for the position before it.
  */
-function make(move, nodes = isolated) {
+function make(move, { isChosen = true, nodes = isolated(), left = past } = {}) {
   if (move === null) return;
   future = [];
-  const link = linkOf([...played(), ...nodes.map((id) => `isolate-${id}`), move]);
-  visit({ link, isolated: nodes }, past, move);
+  const link = linkOf([...played(), ...isolations(nodes), move]);
+  const isOwn = position.isOwn || (!isGuided() && isPrefix(played(), opening()));
+  visit({ ...position, link, isOwn }, left, move, isChosen);
+}
+
+/** Returns the position before the last move, for a run whose clicks are unknown. */
+function beforeLastMove() {
+  const isMove = (/** @type {string} */ name) => !isolated().length || !name.startsWith("drop-");
+  const moves = played().slice(0, played().findLastIndex(isMove));
+  return { ...position, link: linkOf([...moves, ...isolations()]) };
+}
+
+/** Returns the position after a number of steps. @param {number} count */
+function afterStep(count) {
+  const link = linkOf(played().slice(0, count));
+  // An earlier position knows which nodes were isolated at that step.
+  const earlier = [...past, position].findLast((it) => it.link.split(",isolate-")[0] === link);
+  const guided = isGuided() ? position : { isOwn: position.isOwn, guide: played() };
+  return { ...guided, link: earlier?.link ?? link };
 }
 
 function pause() {
@@ -181,75 +210,85 @@ function pause() {
   fill(byId("run"), "Run");
 }
 
-function run() {
-  fill(byId("run"), "Pause");
-  timer = setInterval(() => {
-    make(nextMove());
-    const hasEnded = isGuided() && view.steps.length === guide.length;
-    if (hasEnded || !nextMove() || view.error || isSolved(view, currentPuzzle())) pause();
-  }, PACE);
+/** Makes the next move of Run. @param {Position[]} left The list for the position before it. */
+function advance(left) {
+  make(nextMove(), { isChosen: false, left });
+  if (hasGuideEnded() || !nextMove() || view.error || isSolved(view, currentPuzzle())) pause();
 }
 
-/** Plays some moves. @param {string[]} moves @param {string} link The run of the first ones. */
-function demonstrate(moves, link) {
-  guide = moves;
-  go(link);
-  document.querySelector("#picture svg, #picture .program")?.scrollIntoView({ block: "nearest" });
+/** Starts the timer. Undo takes back its moves together with the click that has started it. */
+function run() {
+  fill(byId("run"), "Pause");
+  timer = setInterval(() => advance([]), PACE);
+}
+
+/** Plays the guide of a position. @param {Position} start */
+function demonstrate(start) {
+  go(start);
+  byId("run").focus({ preventScroll: true });
+  document.querySelector("#omitted:not([hidden]), #picture :is(svg, .program)")
+    ?.scrollIntoView({ block: "nearest" });
   run();
 }
 
-/** The action of each fixed button. @type {Record<string, (wasRunning: boolean) => void>} */
+/** The buttons that replace a run or play many moves. The browser's Back button undoes them. */
+const LEAPS = ["run", "reset", "quiet", "outdated", "show", "correct"];
+
+/** The action of each fixed button. @type {Record<string, () => void>} */
 const COMMANDS = {
-  step: () => make(nextMove()),
-  run: (wasRunning) => wasRunning || run(),
-  undo: () => visit(past.pop() ?? { link: linkOf(played().slice(0, -1)), isolated: [] }, future),
-  redo: () => visit(/** @type {Position} */ (future.pop()), past),
-  reset() {
-    guide = [];
-    history.pushState(null, ""); // The browser's Back button then returns to the run.
-    // A reset at the prepared position goes on to the very beginning.
-    go(linkOf(String(played()) === String(opening()) ? [] : opening()));
+  step: () => make(nextMove(), { isChosen: false }),
+  run() {
+    run();
+    advance(past);
   },
+  undo: () => visit(past.pop() ?? beforeLastMove(), future),
+  redo: () => visit(/** @type {Position} */ (future.pop()), past),
+  // A reset at the prepared position goes on to the very beginning.
+  reset: () => go({ link: linkOf(position.link === linkOf(opening()) ? [] : opening()) }),
   // If the network is quiet already, the next move of a run without faults comes first.
   quiet: () => make(inFlight().length ? "quiet" : `${view.suggestion},quiet`),
   outdated: () => make("drop-outdated"),
   copy: () => Promise.resolve().then(() => navigator.clipboard.writeText(location.href)).then(
     () => fill(byId("copy"), "Copied ✓"),
     () => showError("The browser refused to copy. The page's address is the link to this run.")),
-  show: () => demonstrate(solution(), linkOf(opening())),
+  show: () => demonstrate({ link: linkOf(opening()), guide: solution() }),
+  explain: () => byId("lesson").focus(),
   correct() {
     // The correct code never sends some of the messages, so some moves are left out.
-    const moves = /** @type {string[]} */ ([]);
-    for (const move of played()) {
-      if (!replay(linkOf([...moves, move], null)).error) moves.push(move);
+    const [guide, omitted] = /** @type {string[][]} */ ([[], []]);
+    for (const [index, { name, says }] of view.steps.entries()) {
+      if (!replay(linkOf([...guide, name], null)).error) guide.push(name);
+      else omitted.push(`Step ${index + 1}: ${says}.`);
     }
-    demonstrate(moves, linkOf(beginsWith(opening()) ? opening() : [], null));
+    const link = linkOf(isPrefix(opening(), played()) ? opening() : [], null);
+    demonstrate({ link, guide, omitted });
   },
 };
 
 /** @param {Element} control */
 function activate(control) {
-  const wasRunning = timer !== 0;
+  const isPause = timer !== 0 && control.id === "run";
   pause();
   if (control.hasAttribute("data-move")) {
     make(control.getAttribute("data-move"));
   } else if (control.hasAttribute("data-step")) {
-    if (!isGuided()) guide = played();
-    go(linkOf(played().slice(0, Number(control.getAttribute("data-step")))));
+    go(afterStep(Number(control.getAttribute("data-step"))));
   } else if (control.hasAttribute("data-isolate")) {
-    const id = Number(control.getAttribute("data-isolate"));
-    make("", isolated.includes(id) ? isolated.filter((it) => it !== id) : [...isolated, id]);
-  } else if (control.ariaDisabled !== "true") {
-    COMMANDS[control.id](wasRunning);
+    const [id, old] = [Number(control.getAttribute("data-isolate")), isolated()];
+    make("", { nodes: old.includes(id) ? old.filter((it) => it !== id) : [...old, id] });
+  } else if (control.ariaDisabled !== "true" && !isPause) {
+    if (LEAPS.includes(control.id)) history.pushState(null, "");
+    COMMANDS[control.id]();
   }
 }
 
 function openAddress() {
   pause();
-  [guide, isolated, past, future] = [[], [], [], []];
+  [past, future] = [history.state?.past ?? [], []];
   // Some programs that pass on links encode their commas and colons.
-  show(location.hash.slice(1).replace(/%(2C|2F|3A)/gi, decodeURIComponent) || "raft");
-  scrollTo(0, 0);
+  const link = location.hash.slice(1).replace(/%(2C|2F|3A)/gi, decodeURIComponent) || "raft";
+  show({ ...history.state?.position, link });
+  if (!history.state) scrollTo(0, 0);
 }
 
 function start() {
@@ -260,7 +299,7 @@ function start() {
   const bytes = Uint8Array.from(atob(byId("module").textContent ?? ""), (it) => it.charCodeAt(0));
   compiled = new WebAssembly.Module(bytes);
   instantiate();
-  addEventListener("hashchange", openAddress);
+  addEventListener("popstate", openAddress);
   addEventListener("click", ({ target }) => {
     const control = target instanceof Element && target.closest("button, [data-move]");
     if (control) activate(control);

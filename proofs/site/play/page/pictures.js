@@ -35,7 +35,7 @@ function drawRing({ positions, names, points, keys }, offer, legend) {
   const circle = svg("svg", { viewBox: "-220 -220 440 440", role: "img", "aria-label": label },
     ...pins, ...dots,
     svg("text", { class: "total", y: -10 }, `${moved} of ${keys.length}`),
-    svg("text", { y: 16 }, "keys have just moved ↻"));
+    svg("text", { y: 16 }, "keys moved in the run's last step"));
 
   const cards = names.map((name, node) => {
     const own = points.filter((point) => point[1] === name).map(([at]) => at);

@@ -3,14 +3,15 @@
 /**
  * The result of `bisim_play::view`. The Rust types of the same names describe the fields.
  * @typedef {{algorithm: string, bug: ?string, error: ?string, steps: Step[], moves: Move[],
- *   suggestion: ?string, invariants: Invariant[], scene: Cluster | Ring | Threads}} View
+ *   suggestion: ?string, end: ?string, invariants: Invariant[],
+ *   scene: Cluster | Ring | Threads}} View
  * @typedef {{name: string, broken_at: ?number, near_miss: ?string}} Invariant
  * @typedef {{name: string, actor: ?number, label: string, says: string}} Move
  * @typedef {{name: string, says: string, actions: string[], rule: string,
  *   difference: ?string}} Step
  *
  * @typedef {{kind: "cluster", noun: string, caption: string, nodes: DrawnNode[],
- *   messages: Message[]}} Cluster
+ *   isolated: number[], messages: Message[]}} Cluster
  * @typedef {{role: string, epoch: string, facts: string[], cells: Cell[]}} DrawnNode
  * @typedef {{head: number, text: string, note: string, tone: number, firm: boolean}} Cell
  * @typedef {{name: string, serial: number, from: number, to: number, kind: string, tag: string,
@@ -33,11 +34,18 @@
  */
 
 /**
- * The possible moves, the name of the one to highlight, and the isolated nodes.
- * @typedef {{moves: Move[], hint: ?string, isolated: number[]}} Offer
+ * The possible moves, and the name of the one to highlight.
+ * @typedef {{moves: Move[], hint: ?string}} Offer
  *
- * A run to which Undo or Redo can return.
- * @typedef {{link: string, isolated: number[]}} Position
+ * A run to which Undo, Redo and the browser's Back button can return.
+ * @typedef {object} Position
+ * @property {string} link
+ * @property {string[]} [guide] The moves of a solution or an earlier run. Step and Run follow them.
+ * @property {string[]} [omitted] The steps of the earlier run that the guide leaves out.
+ * @property {boolean} [isOwn] Whether the reader has played this run, so that a win is stored.
+ */
+
+/**
  *
  * @typedef {Node | string | false | null | undefined} Child
  * @typedef {Record<string, string | number | boolean | null | undefined>} Attributes

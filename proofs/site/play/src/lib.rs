@@ -6,7 +6,8 @@
 //! next move to the link. `puzzles.toml` has the goals of the puzzles and their solutions.
 //!
 //! In Raft and Paxos, a link may also name the shortcuts `quiet`, `drop-outdated` and `isolate-N`.
-//! The view lists the ordinary steps that they stand for, and the page's address gets only those.
+//! The view lists the ordinary steps that they stand for. The page's address gets those steps, and
+//! then `isolate-N` for each node that is still isolated.
 //!
 //! The puzzles are in `puzzles.toml`. Each seeded edit of Raft, Paxos or the ring that can break an
 //! invariant has one. A test checks that each solution breaks its invariant with the bug, and none
@@ -59,13 +60,19 @@ pub fn view(link: &str) -> Value {
         let (broken_at, near_miss) = (broken_at.get(name), game.near_miss(name));
         json!({ "name": name, "broken_at": broken_at, "near_miss": near_miss })
     };
+    let moves = if steps.len() < MAX_MOVES { game.moves() } else { Vec::new() };
+    let end = moves.is_empty().then(|| match steps.len() {
+        MAX_MOVES => too_long(),
+        _ => "The run has ended, because no thread can step. Undo some steps, or reset.".to_owned(),
+    });
     json!({
         "algorithm": algorithm,
         "bug": bug,
         "error": error,
         "steps": steps,
-        "moves": game.moves(),
-        "suggestion": game.suggestion(steps.len()),
+        "moves": moves,
+        "suggestion": game.suggestion(steps.len()).filter(|_| end.is_none()),
+        "end": end,
         "invariants": game.invariants().into_iter().map(invariant).collect::<Value>(),
         "scene": game.scene(),
     })
@@ -95,7 +102,7 @@ impl Replay {
     fn step(&mut self, name: &str) -> Result<(), String> {
         let number = self.steps.len() + 1;
         if number > MAX_MOVES {
-            return Err(format!("A run ends after {MAX_MOVES} steps. Undo some, or reset."));
+            return Err(too_long());
         }
         let impossible = || damaged(&format!("step {number} cannot be"), name);
         self.steps.push(self.game.play(name).ok_or_else(impossible)?);
@@ -117,6 +124,10 @@ fn start(algorithm: &str, bug: Option<&str>) -> Option<Box<dyn Game>> {
         "thread-pool" => threads::pool::start(bug),
         _ => None,
     }
+}
+
+fn too_long() -> String {
+    format!("A run ends after {MAX_MOVES} steps. Undo some, or reset.")
 }
 
 fn damaged(fault: &str, text: &str) -> String {

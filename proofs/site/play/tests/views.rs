@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bisim_play::view;
 use bisim_small_proofs::edits::{PAXOS, RAFT, RING};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 const ALGORITHMS: [&str; 6] = ["raft", "paxos", "hash-ring", "mutex", "counter", "thread-pool"];
 
@@ -173,8 +173,16 @@ fn a_shortcut_is_a_sequence_of_ordinary_steps() {
             "timeout-0 timeout-0 rv-0-1 drop-requestvote-0-1",
         ),
     ] {
-        assert_eq!(play(&format!("raft/{shortcuts}")), play(&format!("raft/{steps}")));
+        let isolation = if shortcuts.contains("isolate-2") { "isolate-2" } else { "" };
+        assert_eq!(play(&format!("raft/{shortcuts}")), play(&format!("raft/{steps} {isolation}")));
     }
+}
+
+#[test]
+fn only_a_link_that_names_an_isolation_has_one() {
+    let steps = "raft/timeout-0 drop-requestvote-0-2";
+    assert_eq!(play(steps)["scene"]["isolated"], json!([]));
+    assert_eq!(play(&format!("{steps} isolate-2 isolate-2"))["scene"]["isolated"], json!([2]));
 }
 
 #[test]
@@ -190,8 +198,8 @@ fn paxos_says_when_a_majority_has_voted() {
 }
 
 /// Returns the link and the view after some suggested moves.
-fn follow_suggestions(algorithm: &str, moves: usize) -> (String, Value) {
-    let mut link = format!("{algorithm}/");
+fn follow_suggestions(start: &str, moves: usize) -> (String, Value) {
+    let mut link = start.to_owned();
     for _ in 0..moves {
         let Some(name) = view(&link)["suggestion"].as_str().map(str::to_owned) else { break };
         link += &format!("{name},");
@@ -204,17 +212,39 @@ fn follow_suggestions(algorithm: &str, moves: usize) -> (String, Value) {
 
 #[test]
 fn the_suggested_moves_make_progress() {
-    assert_eq!(follow_suggestions("raft", 4).1["scene"]["nodes"][0]["role"], "leader");
-    let (link, raft) = follow_suggestions("raft", 100);
+    assert_eq!(follow_suggestions("raft/", 4).1["scene"]["nodes"][0]["role"], "leader");
+    let (link, raft) = follow_suggestions("raft/", 100);
     for node in list(&raft["scene"], "nodes") {
         assert_eq!(list(node, "cells").iter().filter(|it| it["firm"] == true).count(), 6, "{link}");
     }
-    let (link, paxos) = follow_suggestions("paxos", 100);
+    let (link, paxos) = follow_suggestions("paxos/", 100);
     assert!(list(&paxos["scene"], "nodes").iter().all(|node| node["role"] == "decided"), "{link}");
-    let (link, _) = follow_suggestions("mutex", 20);
+    let (link, _) = follow_suggestions("mutex/", 20);
     assert!(link.contains("sleep-") && link.contains("wake-"), "{link}");
-    let (link, pool) = follow_suggestions("thread-pool", 100);
+    let (link, pool) = follow_suggestions("thread-pool/", 100);
     assert!(list(&pool, "moves").is_empty(), "{link}");
+    assert!(pool["end"].to_string().contains("no thread can step"), "{link}");
+}
+
+#[test]
+fn the_suggested_moves_go_on_without_an_isolated_node() {
+    for start in ["raft/isolate-0,", "raft/timeout-0,quiet,isolate-0,", "paxos/isolate-0,"] {
+        let (link, end) = follow_suggestions(start, 100);
+        assert_eq!(end["suggestion"], Value::Null, "{link}");
+        let has_decided = |node| list(node, "cells").iter().any(|cell| cell["firm"] == true);
+        let decided: Vec<_> = list(&end["scene"], "nodes").iter().map(has_decided).collect();
+        assert_eq!(decided, [false, true, true], "{link}");
+    }
+    assert_eq!(play("raft/isolate-0 isolate-1")["suggestion"], Value::Null);
+}
+
+#[test]
+fn the_last_step_of_the_longest_run_says_so() {
+    let after = |steps| play(&format!("raft/{}", "restart-0,".repeat(steps)));
+    assert_eq!(after(499)["end"], Value::Null);
+    let end = after(500);
+    assert!(end["end"].to_string().contains("ends after 500 steps"));
+    assert!(list(&end, "moves").is_empty() && end["suggestion"].is_null());
 }
 
 /// Appends random moves to a link, and returns the last view. Each move and step must have a text.

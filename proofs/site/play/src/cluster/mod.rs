@@ -4,7 +4,9 @@ pub(crate) mod paxos;
 pub(crate) mod raft;
 mod raft_history;
 
-use bisim_small_proofs::cluster::{Algorithm, Cluster, Code, Event, Route, Run};
+use std::collections::BTreeSet;
+
+use bisim_small_proofs::cluster::{Algorithm, Code, Event, Route, Run};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -28,8 +30,8 @@ trait Drawn: Algorithm {
     /// Returns whether a message's receiver has moved on to a later term or ballot.
     fn is_outdated(message: &Self::Message, receiver: &Self::Node) -> bool;
 
-    /// Returns the event that makes progress when no message is in flight.
-    fn when_quiet(cluster: &Cluster<Self>) -> Option<Event>;
+    /// Returns the event that lets the connected nodes make progress when no message is in flight.
+    fn when_quiet(nodes: &[&Self::Node]) -> Option<Event>;
 
     /// Returns each invariant's name, and whether the last step and the earlier ones keep it.
     fn invariants_of_run(run: &Run<Self>) -> Vec<(&'static str, bool)> {
@@ -77,12 +79,12 @@ struct Nodes<A: Algorithm> {
     /// The number of messages so far.
     sent: usize,
     /// The network drops each message between one of these nodes and any other node.
-    isolated: Vec<usize>,
+    isolated: BTreeSet<usize>,
 }
 
 fn start<A: Drawn>(code: Code<A>) -> Box<dyn Game> {
     let run = Run::new(code, NODES);
-    Box::new(Nodes { run, serials: Vec::new(), sent: 0, isolated: Vec::new() })
+    Box::new(Nodes { run, serials: Vec::new(), sent: 0, isolated: BTreeSet::new() })
 }
 
 impl<A: Drawn> Game for Nodes<A> {
@@ -152,7 +154,10 @@ impl<A: Drawn> Game for Nodes<A> {
     fn suggestion(&self, _: usize) -> Option<String> {
         let cluster = self.run.cluster();
         let oldest = cluster.message_names().first().copied().map(Event::Deliver);
-        let event = oldest.or_else(|| A::when_quiet(cluster))?;
+        let connected = (0..NODES).filter(|id| !self.isolated.contains(id));
+        let connected: Vec<_> = connected.map(|id| &cluster.nodes()[id]).collect();
+        // A minority can make no progress.
+        let event = oldest.or(A::when_quiet(&connected).filter(|_| connected.len() > NODES / 2))?;
         cluster.events().contains(&event).then(|| event.to_string())
     }
 
@@ -187,6 +192,7 @@ impl<A: Drawn> Game for Nodes<A> {
             "noun": A::NODE,
             "caption": A::CELLS,
             "nodes": nodes,
+            "isolated": self.isolated,
             "messages": messages,
         })
     }

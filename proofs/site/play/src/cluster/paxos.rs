@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::slice;
 
 use bisim_small::paxos::{Ballot, Body};
-use bisim_small_proofs::cluster::{Algorithm, Cluster, Event, Played, Run, Value, letter};
+use bisim_small_proofs::cluster::{Algorithm, Event, Played, Run, Value, letter};
 use bisim_small_proofs::paxos::{Message, Node, Paxos};
 use bisim_small_proofs::{paxos_copies, paxos_mutants};
 
@@ -55,8 +55,8 @@ impl Drawn for Paxos {
         is_request && message.ballot < receiver.durable.promised
     }
 
-    fn when_quiet(cluster: &Cluster<Self>) -> Option<Event> {
-        cluster.nodes().iter().find(|node| node.chosen.is_none()).map(|it| Event::Propose(it.id))
+    fn when_quiet(nodes: &[&Node]) -> Option<Event> {
+        nodes.iter().find(|node| node.chosen.is_none()).map(|it| Event::Propose(it.id))
     }
 
     fn near_miss(run: &Run<Self>, invariant: &str) -> Option<String> {

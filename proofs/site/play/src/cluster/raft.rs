@@ -1,7 +1,7 @@
 //! The picture of Raft: each server's role, term, vote and log.
 
 use bisim_small::raft::{Body, Role};
-use bisim_small_proofs::cluster::{Algorithm, Cluster, Event, Run, letter};
+use bisim_small_proofs::cluster::{Algorithm, Event, Run, letter};
 use bisim_small_proofs::raft::{Message, Node, Raft, leads};
 use bisim_small_proofs::{raft_copies, raft_mutants};
 
@@ -10,7 +10,7 @@ use crate::game::Game;
 
 raft_copies!(raft_mutants);
 
-/// A run without faults ends when all servers have committed this many commands.
+/// A run without faults ends when the connected servers have committed this many commands.
 const COMMANDS: usize = 6;
 
 pub(crate) fn start(bug: Option<&str>) -> Option<Box<dyn Game>> {
@@ -68,19 +68,19 @@ impl Drawn for Raft {
         message.term < receiver.durable.term
     }
 
-    fn when_quiet(cluster: &Cluster<Self>) -> Option<Event> {
-        let nodes = cluster.nodes();
-        let Some(leader) = nodes.iter().filter(|it| leads(it)).max_by_key(|it| it.durable.term)
+    fn when_quiet(nodes: &[&Node]) -> Option<Event> {
+        let nodes = nodes.iter().copied();
+        let Some(leader) = nodes.clone().filter(|it| leads(it)).max_by_key(|it| it.durable.term)
         else {
             // The server with the most up-to-date log can win. Of equal ones, this takes the first.
             let last_entry =
                 |it: &&Node| (it.durable.log.last().map(|entry| entry.term), it.durable.log.len());
-            return nodes.iter().rev().max_by_key(last_entry).map(|it| Event::Timeout(it.id));
+            return nodes.rev().max_by_key(last_entry).map(|it| Event::Timeout(it.id));
         };
         let lags = |it: &Node| {
             it.durable.term != leader.durable.term || it.commit_index < leader.commit_index
         };
-        if nodes.iter().any(lags) {
+        if nodes.clone().any(lags) {
             Some(Event::Heartbeat(leader.id))
         } else {
             (leader.durable.log.len() < COMMANDS).then_some(Event::Propose(leader.id))
