@@ -226,7 +226,7 @@ function run() {
 function demonstrate(start) {
   go(start);
   byId("run").focus({ preventScroll: true });
-  document.querySelector("#omitted:not([hidden]), #picture :is(svg, .program)")
+  document.querySelector("#omitted:not([hidden]), #picture svg, .columns:has(.program)")
     ?.scrollIntoView({ block: "nearest" });
   run();
 }
