@@ -75,17 +75,19 @@ impl Etcd {
     pub(crate) async fn check_endpoints(&self) -> Result<(), Error> {
         let (current, others) = self.shared.transport.split();
         let (current, mut checks) = (Self::over(current), JoinSet::new());
+        // The caller's runtime may be unable to run tasks, as under `Handle::block_on`.
+        let runtime = runtime::handle().map_err(Error::Refused)?;
         for other in others {
             let (current, other) = (current.clone(), Self::over(other));
-            checks.spawn(async move {
+            let check = async move {
                 let is_done = compare_endpoint(&current, &other.patient(SOON)).await;
                 (!is_done).then_some(other)
-            });
+            };
+            checks.spawn_on(check, &runtime);
         }
         let unchecked = checks.join_all().await.into_iter().flatten();
         self.check_history()?;
 
-        let runtime = runtime::handle().map_err(Error::Refused)?;
         for other in unchecked {
             runtime.spawn(compare_later(Arc::downgrade(&self.shared), current.clone(), other));
         }

@@ -61,6 +61,8 @@ async fn a_watch_skips_no_delete_at_the_revision_of_a_compaction() {
     }
     server.etcdctl("compact 3 --physical").await;
     let mut watch = etcd.watch(&"key".into(), Revision(3)).await.unwrap();
+    // One stream looks for a proxy. A third one would make etcd send the past changes twice.
+    assert_eq!(server.metric("grpc_server_started_total{grpc_method=\"Watch\""), 2.0);
     match soon(watch.next()).await {
         Ok(change) => assert!(matches!(change, Event::Delete { .. }), "{change:?}"),
         Err(why) => assert!(is_compacted(&why), "{why}"),
