@@ -1,5 +1,6 @@
 //! The thread that writes a member's folder, so that a slow disk does not block the engine.
 
+use std::fs::File;
 use std::sync::mpsc;
 use std::time::Duration;
 
@@ -30,6 +31,7 @@ pub(super) struct Disk<H> {
 /// Performs each write, until the engine ends or a write fails.
 pub(super) fn write_all<H: Serialize>(
     store: &mut Store,
+    record: &File,
     writing: &Activity,
     snapshot_bytes: u64,
     writes: &mpsc::Receiver<Write<H>>,
@@ -41,7 +43,7 @@ pub(super) fn write_all<H: Serialize>(
                 writing.during(|| store.append(&group))?;
                 _ = report.send(Ok(()));
             }
-            Ok(Write::State(record)) => writing.during(|| store.set_state_record(record))?,
+            Ok(Write::State(state)) => writing.during(|| store.set_state_record(record, state))?,
             Err(mpsc::RecvTimeoutError::Timeout) => writing.during(|| store.delete_obsolete())?,
             Err(mpsc::RecvTimeoutError::Disconnected) => return Ok(()),
         }
