@@ -29,6 +29,10 @@ async fn clusters_with_one_id_are_told_apart() {
     let flags = ["--name=a", "--initial-advertise-peer-urls", &peer, "--initial-cluster", &cluster];
     let start = || Server::with(&flags, Options::new());
     let ((own, _), (mut twin, _)) = tokio::join!(start(), start());
+    // The lease of the check must be gone at once, not only after its time to live.
+    Etcd::connect([&own.endpoint; 2]).await.unwrap();
+    assert_eq!(leases(&own), 0.0);
+
     let endpoints = [own.endpoint.clone(), twin.endpoint.clone()];
     // On a busy machine, the twin may be silent for so long that `connect` leaves it for later.
     until(async || Etcd::connect(&endpoints).await.is_err_and(is_mixed)).await;
@@ -45,8 +49,9 @@ async fn clusters_with_one_id_are_told_apart() {
 
 async fn a_failover_to_another_cluster_stops_the_connection() {
     for has_password in [false, true] {
-        let root = Options::new().with_user("root", "root");
-        let start = || Server::with(&["--bcrypt-cost=4"], root.clone());
+        // This user may read no key, so only the response to the login has the cluster's id.
+        let user = Options::new().with_user("anna", "secret");
+        let start = || Server::with(&["--bcrypt-cost=4"], user.clone());
         let ((own, direct), (mut foreign, stranger)) = tokio::join!(start(), start());
         // Without a password, the foreign revision is the higher one. With one, the token holds a
         // log index for which the foreign server would wait.
@@ -55,10 +60,11 @@ async fn a_failover_to_another_cluster_stops_the_connection() {
         }
         for server in [&own, &foreign].into_iter().filter(|_| has_password) {
             server.etcdctl("user add root:root").await;
+            server.etcdctl("user add anna:secret").await;
             server.etcdctl("auth enable").await;
         }
         foreign.kill();
-        let etcd = Etcd::connect_with([&own.endpoint, &foreign.endpoint], root).await.unwrap();
+        let etcd = Etcd::connect_with([&own.endpoint, &foreign.endpoint], user).await.unwrap();
         drop(own);
         foreign.restart();
         let read = Request::from(Range::of(&"key".into()));
