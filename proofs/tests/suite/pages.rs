@@ -116,5 +116,5 @@ fn a_long_lesson_leaves_room_for_the_diagram() {
         "document.body.append('has room: ' + ($('picture').offsetTop < .6 * innerHeight))";
     std::fs::write(&page, format!("{text}<script>{measure}</script>")).expect("written");
     let text = shown(&page, "1.0");
-    assert!(text.contains("has room: true") && text.contains("options: servers="), "{text}");
+    assert!(text.contains("has room: true") && text.contains("Options: servers="), "{text}");
 }

@@ -70,8 +70,8 @@ function drawLogs(parent, state) {
     add(svg, "text", { x: 0, y: y + 21 }, `${cut(log.name, 11)}${log.leads ? " ★" : ""}`);
     if (end < first && first > 1) note(`ends at index ${end}`);
     if (log.first > first) {
-      add(svg, "rect", { x: NAMES, y, width: x(log.first) - NAMES, height: BOX, fill: "#eee",
-                         stroke: "#111" });
+      add(svg, "rect", { x: NAMES, y, width: x(log.first) - NAMES, height: BOX, fill: "#8883",
+                         stroke: "currentColor" });
       note(log.first - first > 1 ? "snapshot" : "…");
     }
     log.entries.forEach((entry, offset) => {
@@ -80,7 +80,7 @@ function drawLogs(parent, state) {
       const [box, value] = [add(svg, "g"), entry.value === undefined ? "" : brief(entry.value)];
       add(box, "title", {}, `index ${index}, term ${entry.term}${value && `: ${value}`}`);
       add(box, "rect", { x: x(index), y, width: BOX, height: BOX, fill: termColour(entry.term),
-                         stroke: "#111", "stroke-width": index <= log.decided ? 2.5 : 0.6 });
+                         stroke: "currentColor", "stroke-width": index <= log.decided ? 3 : 0.6 });
       centred(box, index, y + (value ? 15 : 21), entry.term, "font-weight:700");
       centred(box, index, y + 29, cut(value, 5), "font-size:10px");
     });

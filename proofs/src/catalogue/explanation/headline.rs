@@ -7,15 +7,18 @@ use crate::report::{Change, brief, changes, from_debug};
 /// Rewords "divergence: THREAD did STEP: MESSAGE", where the step has this `number`. Returns any
 /// other text unchanged.
 pub(super) fn of_divergence(text: &str, number: usize) -> String {
-    let Some(message) = text.strip_prefix("divergence: ").and_then(after_step) else {
-        return text.to_owned();
-    };
-    let difference = match message.split_once(", in the model ") {
+    let Some(difference) = difference(text) else { return text.to_owned() };
+    format!("code and model differ at step {number}: {difference}")
+}
+
+/// Rewords the MESSAGE of a divergence. Returns `None` for any other text.
+pub(super) fn difference(text: &str) -> Option<String> {
+    let message = text.strip_prefix("divergence: ").and_then(after_step)?;
+    Some(match message.split_once(", in the model ") {
         Some((code, model)) => differing_fields(code, model)
             .unwrap_or_else(|| format!("{code} in the code, but {model} in the model")),
         None => message.to_owned(),
-    };
-    format!("code and model differ at step {number}: {difference}")
+    })
 }
 
 /// Returns the text after the first colon outside parentheses, because a call may have fields.

@@ -20,7 +20,7 @@ pub(super) fn run(target: &str, trace: &Trace, annotations: &[Annotation], mark:
 
     let (mut text, mut before) = (String::new(), &trace.initial);
     for (index, step) in trace.stem.iter().enumerate() {
-        let event = without_defaults(event(step, &trace.lanes).unwrap_or_else(|| step.title()));
+        let event = sentence(step, &trace.lanes);
         let mark = if index + 1 == trace.len() { mark } else { "" };
         text += &(fold(format!("{:>4}  {event}  {mark}", index + 1).trim_end(), 10) + "\n");
         if let Some(annotation) = annotations.get(index).filter(|it| !it.model.is_empty()) {
@@ -33,6 +33,11 @@ pub(super) fn run(target: &str, trace: &Trace, annotations: &[Annotation], mark:
         before = &step.state;
     }
     text
+}
+
+/// Describes a step of a cluster, or returns its raw action if it is no event of a node.
+pub(super) fn sentence(step: &TraceStep, lanes: &[String]) -> String {
+    without_defaults(event(step, lanes).unwrap_or_else(|| step.title()))
 }
 
 /// Describes an action of a cluster. Its message, request or timer keeps the raw form.

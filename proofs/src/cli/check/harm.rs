@@ -117,8 +117,8 @@ impl<'t> Harm<'t> {
     }
 
     pub(super) fn lesson(&self, target: &'t Target) -> Lesson<'_> {
-        let PropertyReport { info: property, trace, .. } = self.property();
-        let (trace, remark) = (trace.as_ref(), self.remark.clone());
+        let PropertyReport { info, trace, .. } = self.property();
+        let (property, trace, remark) = (info.name, trace.as_ref(), self.remark.clone());
         Lesson { target, bug: self.bug, params: &self.report.params, property, trace, remark }
     }
 

@@ -115,7 +115,7 @@ fn lesson<'a>(subject: &'a Subject<'_>, report: &'a WalkReport) -> Option<Lesson
         target: subject.target,
         bug,
         params: &subject.params,
-        property: &found.info,
+        property: found.info.name,
         trace: Some(found.trace.as_ref()?),
         remark: missed
             .map(|name| format!("the bug also breaks \"{name}\", but the walks end here")),

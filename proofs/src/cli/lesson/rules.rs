@@ -33,9 +33,13 @@ impl Rule {
     }
 }
 
-/// Returns the rules of `target` that the bug named `slug` breaks.
+/// Returns the rules of `target` that the bug named `slug` breaks, or else those of other targets.
 pub(super) fn against(target: &str, slug: &str) -> impl Iterator<Item = Rule> {
-    let texts = FILES.iter().filter(move |(name, _)| *name == target);
+    let quoted = format!("{slug:?}");
+    let is_own = FILES.iter().any(|(name, text)| *name == target && text.contains(&quoted));
+    let texts = FILES
+        .iter()
+        .filter(move |(name, text)| if is_own { *name == target } else { text.contains(&quoted) });
     let files = texts.filter_map(|(_, text)| toml::from_str::<File>(text).ok());
     files.flat_map(|file| file.rule).filter(move |rule| rule.bugs.iter().any(|it| it == slug))
 }

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use bisim_proofs::evidence::Evidence;
 use bisim_proofs::targets::targets;
 use serde_json::Value;
 
@@ -216,6 +217,51 @@ fn json_has_both_violations_and_the_book_has_the_same_counterexample() {
     after(&page, &["Violated: mutual exclusion", "Violated: flags"]);
     let replay = format!("replay {}", checked["harm"]["file"].as_str().unwrap());
     assert_eq!(exit(&bisim(&folder, &replay)), 2);
+}
+
+/// Returns the runs on the page that a command writes.
+fn runs_on_page(name: &str, args: &str) -> Value {
+    let folder = folder(name);
+    bisim(&folder, &format!("{args} --html page.html"));
+    let page = fs::read_to_string(folder.join("page.html")).unwrap();
+    let data = after(&page, &["id=\"data\">"]).split("</script>").next().unwrap();
+    serde_json::from_str::<Value>(data).unwrap()["runs"].take()
+}
+
+#[test]
+fn the_page_of_a_bug_begins_with_the_explanation_of_check() {
+    let checked = runs_on_page("harm-of-check", "check --bug lock/late-sleeper");
+    let seeded = runs_on_page("harm-of-bugs", "bugs lock/late-sleeper --preset quick");
+    assert_eq!(
+        (&seeded[0]["steps"], &seeded[0]["end"]),
+        (&checked[0]["steps"], &checked[0]["end"])
+    );
+    let marked = seeded[0]["steps"][5]["title"].as_str().unwrap();
+    assert_eq!(marked, "▶ thread 1 goes to sleep although the lock is free");
+    after(&seeded[0]["text"].to_string(), &["Wrong step: step 6", "Harm: ", "Rule: "]);
+}
+
+#[test]
+fn a_run_of_code_says_what_the_correct_algorithm_does_and_what_harm_follows() {
+    for (slug, run, parts) in [
+        ("lock/relaxed-unlock", 0, ["in step 3 (▶)", "has release ordering", "a data race"]),
+        ("counter/looks-at-value", 1, ["(▶)", "refuses it, because the node has no", "Harm: "]),
+    ] {
+        let runs = runs_on_page("harm-of-code", &format!("bugs {slug} --preset quick"));
+        after(runs[run]["end"].as_str().unwrap(), &parts);
+    }
+}
+
+#[test]
+fn each_bug_with_counterexamples_only_in_code_has_a_note() {
+    let notes: toml::Table = include_str!("../../../src/cli/lesson/code.toml").parse().unwrap();
+    let bugs: Vec<_> = targets().into_iter().flat_map(|target| target.bugs).collect();
+    for bug in bugs.iter().filter(|bug| bug.model().is_none()) {
+        let has_trace = bug.mutants.iter().any(|mutant| mutant.evidence != Evidence::Simulated);
+        let cure = "proofs/src/cli/lesson/code.toml explains exactly the bugs with such a trace";
+        assert_eq!(notes.contains_key(bug.slug), has_trace, "{}: {cure}", bug.slug);
+    }
+    assert!(notes.keys().all(|slug| bugs.iter().any(|bug| bug.slug == slug)));
 }
 
 #[test]

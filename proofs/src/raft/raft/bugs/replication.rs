@@ -37,7 +37,7 @@ pub(super) fn commits_old_term() -> Bug {
             model(&bug, "StateMachineSafety", FIGURE_8_C),
             controlled(schedules(code, WrongEnd)),
         ])
-        .note("The model starts in Figure 8 (c), some forty steps from the initial state.")
+        .note("The explored runs start in Figure 8 (c). The sampled runs of the code do not.")
 }
 
 /// Raises `leader_commit` in `message` to the last index that a majority stores. That exceeds the
