@@ -10,3 +10,16 @@ pub(crate) fn escape(text: &str) -> String {
 pub(crate) fn to_root(path: &str) -> String {
     "../".repeat(path.matches('/').count())
 }
+
+/// Returns the id that mdBook gives to a heading.
+pub(crate) fn anchor(heading: &str) -> String {
+    let is_dropped = |c: char| !c.is_alphanumeric() && !"-_".contains(c);
+    heading.to_lowercase().replace(' ', "-").replace(is_dropped, "")
+}
+
+/// Gives the reader's theme to a page that mdBook has not made. Without a stored theme, and in a
+/// frame, the browser passes the colour scheme on by itself.
+pub(crate) const THEME: &str = r#"<script>try {
+  const theme = self === top && localStorage.getItem("mdbook-theme");
+  if (theme) document.documentElement.style.colorScheme = /light|rust/.test(theme) ? "light" : "dark";
+} catch {}</script>"#;

@@ -11,10 +11,15 @@ pub(crate) fn slug(line: &str) -> Option<&str> {
     Some(line.strip_prefix("- [")?.split_once(']')?.0)
 }
 
-/// Returns the page with the details of each bug below its line. `runs` must have every listed bug.
+/// Returns the page, in which each bug has an anchor, a link to the line of its record, and its
+/// details. `runs` must have every listed bug.
 pub(crate) fn with_details(page: &str, runs: &Runs) -> String {
     let expand = |line: &str| match slug(line) {
-        Some(slug) => format!("{line}<br>{}\n", details(slug, &runs[slug])),
+        Some(slug) => {
+            let number = runs[slug].record.split(':').nth(1).unwrap_or_default();
+            let item = line["- ".len()..].replacen(')', &format!("#L{number})"), 1);
+            format!("- <a id=\"{slug}\"></a>{item}<br>{}\n", details(slug, &runs[slug]))
+        }
         None => format!("{line}\n"),
     };
     page.lines().map(expand).collect()

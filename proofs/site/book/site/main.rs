@@ -49,6 +49,7 @@ fn build() -> Result<PathBuf> {
     let bugs = of_rules.chain(bug_list.lines().filter_map(known_bugs::slug));
     let runs = traces::run(&bisim, &work.join("traces"), bugs)?;
     let mut chapters = book.chapters(&|rule| panes::below(rule, &runs))?;
+    let counterexamples = traces::pages(&runs, &chapters)?;
     let text = known_bugs::with_details(&bug_list, &runs);
     chapters.push(Chapter { path: known_bugs::PAGE.to_owned(), text, targets: Vec::new() });
     let markdown = work.join("src");
@@ -59,11 +60,12 @@ fn build() -> Result<PathBuf> {
     let linked = pages::write(&root, chapters, &markdown, has_playground)?;
     write(&work.join("book.toml"), include_str!("book.toml"))?;
     write(&work.join("book.css"), include_str!("book.css"))?;
+    write(&work.join("panes.js"), include_str!("panes.js"))?;
     write(&work.join("search.js"), include_str!("search.js"))?;
     MDBook::load(&work)?.build()?;
 
     source::write(&root, &linked, &site)?;
-    traces::copy(&runs, &site)?;
+    counterexamples.iter().try_for_each(|(path, page)| write(&site.join(path), page))?;
     if has_playground {
         let target_folder = profile.parent().ok_or("the profile has no folder")?;
         write(&site.join(playground::PAGE), playground::build(&root, target_folder, true)?)?;

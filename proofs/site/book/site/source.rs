@@ -7,7 +7,7 @@ use std::path::Path;
 use bisim_book::files;
 
 use crate::Result;
-use crate::html::{escape, to_root};
+use crate::html::{THEME, escape, to_root};
 
 /// Returns the page of a file or folder, from the root of the site. No part of it begins with a
 /// dot, because many servers hide such files.
@@ -42,19 +42,26 @@ pub(crate) fn write(root: &Path, paths: &BTreeSet<String>, site: &Path) -> Resul
         let title = escape(&path);
         let head = r#"<!doctype html><html lang="en"><meta charset="utf-8">"#;
         let viewport = r#"<meta name="viewport" content="width=device-width">"#;
-        let heading = format!(r#"<p><a href="{up}index.html">Bisim</a> · {title}</p>"#);
-        let text = format!("{head}{viewport}<title>{title}</title>{STYLE}{heading}{body}");
+        let back = "if (history.length > 1) { history.back(); return false }";
+        let home = format!(r#"<a href="{up}index.html""#);
+        let heading = format!(r#"<nav>{home} onclick="{back}">← Back</a> · {home}>Bisim</a>"#);
+        let head = format!("{head}{viewport}<title>{title}</title>{STYLE}{THEME}");
+        let text = format!("{head}{heading} · {title}</nav>{body}");
         crate::write(&site.join(page(&path)), text)?;
     }
     Ok(())
 }
 
-const STYLE: &str = "<style>body { font-family: system-ui, sans-serif; overflow-wrap: anywhere } \
+const STYLE: &str = "<style>:root { color-scheme: light dark } \
+    body { font-family: system-ui, sans-serif; overflow-wrap: anywhere; margin-top: 0 } \
+    nav { position: sticky; top: 0; z-index: 1; padding: .6em 0; background: Canvas } \
     pre { position: relative; padding-left: 6ch; white-space: pre-wrap } \
     main { font-size: min(1em, 3vw) } \
-    pre .hljs { padding: 0; background: none; overflow: visible } \
-    pre a { position: absolute; inset-inline: 0; z-index: -1; color: #777; scroll-margin: 4em } \
-    pre a::before { content: attr(data-line) } pre a:target { background: #fe9 }</style>";
+    pre .hljs { padding: 0; background: none; overflow: visible; color: inherit } \
+    pre .hljs span[class] { -webkit-text-fill-color: \
+        light-dark(currentColor, color-mix(in oklab, currentColor 45%, white)) } \
+    pre a { position: absolute; inset-inline: 0; z-index: -1; color: #777; scroll-margin: 8em } \
+    pre a::before { content: attr(data-line) } pre a:target { background: #fc05 }</style>";
 
 /// Returns a file's text. Each line begins with an anchor, which shows its number.
 fn listing(up: &str, path: &str, text: &str) -> String {

@@ -6,9 +6,11 @@ use std::process::{Command, Stdio};
 use std::sync::Mutex;
 use std::{fs, thread};
 
+use bisim_book::Chapter;
 use serde::Deserialize;
 
-use crate::{Result, write};
+use crate::html::{THEME, anchor, escape, to_root};
+use crate::{Result, known_bugs, write};
 
 /// The run of each bug, by its slug.
 pub(crate) type Runs = BTreeMap<String, Run>;
@@ -20,6 +22,8 @@ pub(crate) struct Run {
     pub(crate) row: String,
     pub(crate) title: String,
     pub(crate) note: String,
+    /// The place of the bug's record, as `FILE:LINE:COLUMN`.
+    pub(crate) record: String,
     pub(crate) model_only: bool,
     pub(crate) mutants: Vec<Mutant>,
     /// The page that plays its counterexamples.
@@ -33,7 +37,6 @@ pub(crate) struct Mutant {
     pub(crate) check: String,
     /// The length of the counterexample, if there is one.
     pub(crate) steps: Option<usize>,
-    pub(crate) evidence: String,
     killed: bool,
 }
 
@@ -107,7 +110,24 @@ impl Run {
     }
 }
 
-/// Copies the players into the site.
-pub(crate) fn copy(runs: &Runs, site: &Path) -> Result<()> {
-    runs.iter().try_for_each(|(slug, run)| write(&site.join(page(slug)), fs::read(&run.player)?))
+/// Returns the path and the text of each bug's page, which links back to the places that show it.
+pub(crate) fn pages(runs: &Runs, chapters: &[Chapter]) -> Result<Vec<(String, String)>> {
+    let page_of = |(slug, run): (&String, &Run)| {
+        let (path, mut links) = (page(slug), String::new());
+        let mut link = |markdown: &str, anchor: &str, text: &str| {
+            let address =
+                format!("{}{}#{anchor}", to_root(&path), markdown.replace(".md", ".html"));
+            links += &format!(r#"<a href="{address}" target="_top">← {}</a> &emsp;"#, escape(text));
+        };
+        for chapter in chapters {
+            let sections = chapter.text.split("\n### ").filter(|section| section.contains(&path));
+            for title in sections.filter_map(|section| section.lines().next()) {
+                link(&chapter.path, &anchor(title), &title.replace('`', ""));
+            }
+        }
+        link(known_bugs::PAGE, slug, "Known bugs");
+        let header = format!("{THEME}<header><p id=\"links\">{links}</p>");
+        Ok((path, fs::read_to_string(&run.player)?.replacen("<header>", &header, 1)))
+    };
+    runs.iter().map(page_of).collect()
 }

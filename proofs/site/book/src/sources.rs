@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::ops::RangeInclusive;
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use walkdir::{DirEntry, WalkDir};
 
 use crate::items::{self, Item, Kind};
 
@@ -41,13 +42,15 @@ impl Excerpt {
 /// Returns the files at or below a path, as sorted paths from the root. It leaves out symbolic
 /// links, hidden files and the folders `target` of builds.
 pub fn files(root: &Path, path: &str) -> Vec<String> {
-    let Ok(entries) = fs::read_dir(root.join(path)) else {
-        return root.join(path).is_file().then(|| path.to_owned()).into_iter().collect();
+    let is_left_out = |name: &str| name.starts_with('.') || name == "target";
+    let entries = WalkDir::new(root.join(path)).into_iter().filter_entry(|entry| {
+        entry.depth() == 0 || !entry.file_name().to_str().is_none_or(is_left_out)
+    });
+    let relative = |entry: DirEntry| {
+        Some(entry.path().strip_prefix(root).ok()?.to_str()?.replace(MAIN_SEPARATOR, "/"))
     };
-    let entries = entries.flatten().filter(|entry| !entry.path().is_symlink());
-    let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
-    let names = names.filter(|name| !name.starts_with('.') && name != "target");
-    let mut found: Vec<_> = names.flat_map(|name| files(root, &format!("{path}/{name}"))).collect();
+    let files = entries.flatten().filter(|entry| entry.file_type().is_file());
+    let mut found: Vec<_> = files.filter_map(relative).collect();
     found.sort();
     found
 }

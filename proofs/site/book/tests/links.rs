@@ -2,22 +2,10 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use libtest_mimic::Failed;
-
-/// Adds the pages and styles below a folder, each with its text.
-fn read(folder: &Path, found: &mut BTreeMap<PathBuf, String>) -> Result<(), Failed> {
-    for entry in fs::read_dir(folder)? {
-        let path = entry?.path();
-        if path.is_dir() {
-            read(&path, found)?;
-        } else if path.extension().is_some_and(|ending| ending == "html" || ending == "css") {
-            found.insert(path.clone(), fs::read_to_string(path)?);
-        }
-    }
-    Ok(())
-}
+use walkdir::WalkDir;
 
 /// Returns each address that a page or a style names, and whether it is a link for the reader.
 fn addresses(text: &str, is_style: bool) -> Vec<(&str, bool)> {
@@ -38,7 +26,12 @@ fn addresses(text: &str, is_style: bool) -> Vec<(&str, bool)> {
 pub(crate) fn lead_to_files_of_the_site() -> Result<(), Failed> {
     let site = crate::built("html").canonicalize()?;
     let mut texts = BTreeMap::new();
-    read(&site, &mut texts)?;
+    for entry in WalkDir::new(&site) {
+        let path = entry?.into_path();
+        if path.extension().is_some_and(|ending| ending == "html" || ending == "css") {
+            texts.insert(path.clone(), fs::read_to_string(path)?);
+        }
+    }
     let (mut checked, mut dead) = (0, Vec::new());
     for (page, text) in &texts {
         for (address, is_link) in addresses(text, page.extension().is_some_and(|it| it == "css")) {

@@ -1,6 +1,7 @@
 //! The checks of the site that `cargo book` has built.
 
 mod browser;
+mod counterexamples;
 mod links;
 
 use std::path::{Path, PathBuf};
@@ -16,7 +17,10 @@ fn built(path: &str) -> PathBuf {
 }
 
 fn main() -> ExitCode {
-    let mut trials = vec![Trial::test("site::links", links::lead_to_files_of_the_site)];
+    let mut trials = vec![
+        Trial::test("site::links", links::lead_to_files_of_the_site),
+        Trial::test("site::counterexamples", counterexamples::explain_themselves),
+    ];
     for width in [400, 1_400] {
         // The narrow browser is a visitor of a hosted site, and the wide one opens it from disk.
         for (name, reader) in browser::READERS {

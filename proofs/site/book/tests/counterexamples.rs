@@ -1,0 +1,53 @@
+//! Each counterexample of the site explains itself, and leads back to the book.
+
+use std::fs;
+
+use libtest_mimic::Failed;
+use serde_json::Value;
+use walkdir::WalkDir;
+
+/// The terms of the checks, which mean nothing to a reader of the book.
+const JARGON: [&str; 8] = [
+    "disabled step",
+    "wrong end",
+    "silent change",
+    "missing action",
+    "divergence",
+    "maps to",
+    "is not enabled",
+    "dead state",
+];
+
+/// Returns the first part that a page with these runs lacks.
+fn lack(page: &str, runs: &[Value]) -> Option<&'static str> {
+    let ends: Vec<_> = runs.iter().map(|run| run["end"].as_str().unwrap_or_default()).collect();
+    let is_marked = runs[0]["steps"].to_string().contains("\"title\":\"▶ ");
+    let has_rule = runs[0]["text"].to_string().contains("\"Rule: ");
+    let is_plain = |end: &&str| !JARGON.iter().any(|term| end.contains(term));
+    let parts = [
+        ("a wrong or a missing step", is_marked || ends[0].contains("Cause: ")),
+        ("a rule, or the correct step", has_rule || ends[0].contains("Correct: ")),
+        ("the harm of each run", ends.iter().all(|end| end.contains("Harm: "))),
+        ("an end in plain words", ends.iter().all(is_plain)),
+        ("a link to its rule", page.contains("/docs/algorithms/") == has_rule),
+        ("a link to the known bugs", page.contains("/docs/known-bugs.html#")),
+    ];
+    parts.into_iter().find(|(_, is_there)| !is_there).map(|(part, _)| part)
+}
+
+pub(crate) fn explain_themselves() -> Result<(), Failed> {
+    let (mut checked, mut faults) = (0, Vec::new());
+    for entry in WalkDir::new(crate::built("html/counterexamples")).min_depth(2) {
+        let path = entry?.into_path();
+        let page = fs::read_to_string(&path)?;
+        let (head, data) = page.split_once("id=\"data\">").ok_or("a page has no data")?;
+        let data: Value = serde_json::from_str(data.split("</script>").next().unwrap_or_default())?;
+        // A bug without a trace has an empty page, to which nothing links.
+        if let Some(runs) = data["runs"].as_array().filter(|runs| !runs.is_empty()) {
+            checked += 1;
+            faults.extend(lack(head, runs).map(|part| format!("{} lacks {part}", path.display())));
+        }
+    }
+    assert!(checked > 300, "the test finds only {checked} counterexamples");
+    if faults.is_empty() { Ok(()) } else { Err(faults.join("\n").into()) }
+}
