@@ -11,6 +11,10 @@ use crate::synthetic::Random;
 /// Returns the ways to spell the result of an operation that got a response.
 fn spellings(op: &Op) -> Vec<Value> {
     let (answer, is_ok) = (&op.answer, op.kind == "ok");
+    let flags = |names: &[&str]| -> Vec<Value> {
+        let places = |&flag: &&str| [json!({ flag: is_ok }), json!({ "output": { flag: is_ok } })];
+        names.iter().flat_map(places).collect()
+    };
     let mut all = match op.f {
         "read" | "get" | "dequeue" => vec![
             json!({ "value": answer }),
@@ -20,11 +24,8 @@ fn spellings(op: &Op) -> Vec<Value> {
             json!({ "output": { "value": answer } }),
             json!({ "result": { "Val": answer } }),
         ],
-        "cas" => ["swapped", "swapped?", "ok", "Success", "applied", "result"]
-            .into_iter()
-            .flat_map(|flag| [json!({ flag: is_ok }), json!({ "output": { flag: is_ok } })])
-            .collect(),
-        "acquire" => vec![json!({ "acquired": is_ok }), json!({ "result": { "locked": is_ok } })],
+        "cas" => flags(&["swapped", "swapped?", "ok", "Success", "applied", "result"]),
+        "acquire" => flags(&["acquired", "granted", "locked"]),
         "txn" => vec![json!({ "result": answer }), json!({ "output": { "value": answer } })],
         _ => vec![json!({}), json!({ "ok": true }), json!({ "output": {} })],
     };
