@@ -29,7 +29,7 @@ fn sections(heading: &str) -> impl Iterator<Item = String> {
     texts.into_iter().map(move |text| {
         let missing = format!("the chapter {:?} lacks {heading:?}", until(&text, "\n"));
         let (_, below) = text.split_once(&format!("\n### {heading}\n")).expect(&missing);
-        until(below, "\n#").to_owned()
+        until(until(below, "\n## "), "\n### ").to_owned()
     })
 }
 
