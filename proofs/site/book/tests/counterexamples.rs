@@ -7,7 +7,7 @@ use serde_json::Value;
 use walkdir::WalkDir;
 
 /// The terms of the checks, which mean nothing to a reader of the book.
-const JARGON: [&str; 8] = [
+const JARGON: [&str; 9] = [
     "disabled step",
     "wrong end",
     "silent change",
@@ -16,6 +16,7 @@ const JARGON: [&str; 8] = [
     "maps to",
     "is not enabled",
     "dead state",
+    "local invariant",
 ];
 
 /// Returns the first part that a page with these runs lacks.

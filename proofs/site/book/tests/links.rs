@@ -57,6 +57,10 @@ pub(crate) fn lead_to_files_of_the_site() -> Result<(), Failed> {
             }
         }
     }
+    // Only rustdoc's links, which name modules, lead to these pages.
+    for page in ["proofs/checker/guide/identity.html", "proofs/history/src/formats.html"] {
+        assert!(texts.contains_key(&site.join(page)), "the site lacks {page}");
+    }
     assert!(checked > 3_000, "the test finds only {checked} addresses");
     if dead.is_empty() { Ok(()) } else { Err(dead.join("\n").into()) }
 }

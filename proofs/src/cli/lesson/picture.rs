@@ -104,6 +104,10 @@ fn instead_of_last_step(why: &str) -> Option<String> {
         format!("from the model's result to this run's, {fields}")
     } else if let Some(fields) = after("(a stutter), but it changes ") {
         format!("the correct model changes nothing here, but this run changes {fields}")
+    } else if why.ends_with("the writes lead from the disk to the memory") {
+        "a correct node stores all that it must remember, and this one does not".to_owned()
+    } else if let Some(invariant) = after("violates the local invariant: ") {
+        format!("after a correct step, {invariant}")
     } else if let Some((reply, _)) = why.split_once(" with the steps ") {
         format!("{reply}, and the correct model does not")
     } else if why.ends_with(" is not enabled") && why.starts_with("divergence") {
