@@ -17,9 +17,12 @@ pub(crate) fn anchor(heading: &str) -> String {
     heading.to_lowercase().replace(' ', "-").replace(is_dropped, "")
 }
 
-/// Gives the reader's theme to a page that mdBook has not made. Without a stored theme, and in a
-/// frame, the browser passes the colour scheme on by itself.
+/// Gives the theme that the reader has chosen to a page that mdBook has not made. The browser may
+/// deny storage, and then its own colour scheme applies.
 pub(crate) const THEME: &str = r#"<script>try {
-  const theme = self === top && localStorage.getItem("mdbook-theme");
-  if (theme) document.documentElement.style.colorScheme = /light|rust/.test(theme) ? "light" : "dark";
+  const follow = () => document.documentElement.style.colorScheme =
+    { light: "light", rust: "light", coal: "dark", navy: "dark", ayu: "dark" }
+      [localStorage.getItem("mdbook-theme")] ?? "";
+  addEventListener("storage", follow);
+  follow();
 } catch {}</script>"#;
