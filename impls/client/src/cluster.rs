@@ -117,7 +117,8 @@ async fn compare_endpoint(known: &Etcd, other: &Etcd) -> bool {
     is_done
 }
 
-/// Stops the connection if `other` is another cluster than `known`. Returns false if it cannot tell.
+/// Stops the connection if `other` is another cluster than `known`. Returns false if it cannot
+/// tell.
 async fn compare(known: &Etcd, other: &Etcd) -> bool {
     // The read compares the ids. An endpoint that refuses the client serves it no foreign data.
     if let Err(why) = other.probe().await {
@@ -134,12 +135,13 @@ async fn compare(known: &Etcd, other: &Etcd) -> bool {
         return true;
     }
 
-    // Revocations are linearizable, so in one cluster none succeeds after another has found no lease.
+    // Revocations are linearizable, so in one cluster none succeeds after another has found no
+    // lease.
     let has_outlived = matches!(known.execute(&revoke).await, Ok(Ok(_)));
     let is_foreign = has_outlived && at_other == Ok(Err(store::Error::LeaseNotFound));
     if is_foreign {
-        let why = "the endpoints belong to different clusters, since one lacks a lease that another \
-                   has granted; list only the members of one cluster, and reconnect";
+        let why = "the endpoints belong to different clusters, since one lacks a lease that \
+                   another has granted; list only the members of one cluster, and reconnect";
         known.shared.transport.cluster.fault.send_replace(Some(why.into()));
     }
     is_foreign

@@ -165,8 +165,8 @@ fn schedules_check_a_lease_under_an_assumed_order_of_timers() {
     }
 }
 
-/// The cache in virtual time. The server's timer runs for 500 ms, and a holder's for 400 ms. A holder
-/// also trusts its clock for only `TRUSTED` microseconds.
+/// The cache in virtual time. The server's timer runs for 500 ms, and a holder's for 400 ms. A
+/// holder also trusts its clock for only `TRUSTED` microseconds.
 #[derive(Clone)]
 struct Cache<const TRUSTED: Micros>;
 

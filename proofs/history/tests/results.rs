@@ -83,7 +83,8 @@ proptest! {
             // A file of numbers may mix the spellings. The last one of a read is left out then,
             // because it shows that the whole file leaves the field `value` unused.
             let is_mixed = object == Object::Register && seed % 2 == 0;
-            let choose = || if is_mixed { [0, 1, 2, 3, 4, 5, 6, 7, 9, 11][random.below(10) as usize] } else { spelling };
+            let mixed = [0, 1, 2, 3, 4, 5, 6, 7, 9, 11];
+            let choose = || if is_mixed { mixed[random.below(10) as usize] } else { spelling };
             for form in both_forms(&ops, choose) {
                 let text = lines(&form, Value::to_string);
                 let outcome = check(text.as_bytes(), &options).map(|report| report.outcome());

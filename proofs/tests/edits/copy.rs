@@ -37,7 +37,8 @@ pub(crate) fn update(root: &Path, copy: &Path, edited: &BTreeMap<String, String>
     }
 }
 
-/// Returns the files and links below `root`, relative to it, without the results of builds and runs.
+/// Returns the files and links below `root`, relative to it, without the results of builds and
+/// runs.
 fn paths(root: &Path) -> BTreeSet<PathBuf> {
     let logs = root.join(LOGS);
     let is_ignored =

@@ -37,8 +37,8 @@ impl SwapFlags {
             || successes().all(|entry| entry.value == Datum::Bool(true))
             || entries.iter().any(|entry| is_cas(entry, Kind::Fail) && !entry.has_error);
         let why = format!(
-            "the field `{}` is true for only some cas of the type ok, and the verdict may depend on \
-             it: set `swapped` to true or false in each, or remove the field",
+            "the field `{}` is true for only some cas of the type ok, and the verdict may depend \
+             on it: set `swapped` to true or false in each, or remove the field",
             name.name()
         );
         (!states_results).then_some(ReadError { line, why })

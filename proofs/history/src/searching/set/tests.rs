@@ -63,7 +63,8 @@ proptest! {
         let key = &plan.subhistories[0];
         let all = &key.operations;
         let set = Observed::new(Object::Set, key.initial.1.as_ref(), all);
-        match (pass(all, set.initial().list(), &|| false), run(&set, all, Rules::default(), Limits::default().into(), |_| 0).answer) {
+        let searched = run(&set, all, Rules::default(), Limits::default().into(), |_| 0);
+        match (pass(all, set.initial().list(), &|| false), searched.answer) {
             (Ok(order), Answer::Yes(_)) => prop_assert!(explains(&set, all, &order)),
             (Err(suspect), Answer::No(end)) if suspect == end => {
                 let read = all.iter().find(|one| one.end == Some(end)).unwrap();
