@@ -49,7 +49,8 @@ fn shown(page: &Path, at: &str) -> String {
     // The data of the page say nothing about what it shows.
     let (before, after) = text.split_once("<script type=").expect("the page has data");
     let (_, after) = after.split_once("</script>").expect("the data end");
-    format!("{before}{after}")
+    // A label, such as "Violated:", is bold.
+    format!("{before}{after}").replace("</b>", "")
 }
 
 /// Lets each command write its page. `look` gets the page, a run and a step in it, and a text that
