@@ -223,9 +223,9 @@ fn json_has_both_violations_and_the_book_has_the_same_counterexample() {
 fn runs_on_page(name: &str, args: &str) -> Value {
     let folder = folder(name);
     bisim(&folder, &format!("{args} --html page.html"));
-    let page = fs::read_to_string(folder.join("page.html")).unwrap();
-    let data = after(&page, &["id=\"data\">"]).split("</script>").next().unwrap();
-    serde_json::from_str::<Value>(data).unwrap()["runs"].take()
+    let page = fs::read_to_string(folder.join("page.html")).expect("the command writes the page");
+    let data = after(&page, &["id=\"data\">"]).split("</script>").next().unwrap_or_default();
+    serde_json::from_str::<Value>(data).expect("the page holds JSON")["runs"].take()
 }
 
 #[test]
