@@ -52,7 +52,7 @@ fn both_forms(ops: &[Op], mut choose: impl FnMut() -> usize) -> [Vec<Value>; 2] 
             (events[*end]["value"], record["input"]) = (input.clone(), input.clone());
         }
         let all = spellings(op);
-        let fields = all[choose() % all.len()].as_object().unwrap();
+        let fields = all[choose() % all.len()].as_object().expect("a spelling is an object");
         for (name, value) in fields.iter().filter(|_| has_result) {
             (events[*end][name], record[name]) = (value.clone(), value.clone());
         }
