@@ -211,8 +211,8 @@ fn walks_that_miss_a_goal_fail_a_test() {
 }
 
 #[test]
-fn the_readme_names_the_version_of_stateright() {
-    let page = include_str!("../../README.md");
+fn the_guide_names_the_version_of_stateright() {
+    let page = include_str!("../../guide/stateright.md");
     let manifest = include_str!("../../../../Cargo.toml");
     let line = manifest.lines().find(|line| line.starts_with("stateright = ")).unwrap();
     let version = line.split_once(" #").map_or(line, |(dependency, _reason)| dependency);

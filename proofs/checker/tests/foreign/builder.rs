@@ -249,8 +249,8 @@ fn a_depth_first_search_reports_no_depth() {
 }
 
 #[test]
-fn the_readme_lists_the_changes_for_an_actor_of_an_older_stateright() {
-    let page = include_str!("../../README.md");
+fn the_guide_lists_the_changes_for_an_actor_of_an_older_stateright() {
+    let page = include_str!("../../guide/stateright.md");
     let recipe = page.split("\n\n").find(|it| it.contains("Stateright 0.30")).unwrap();
     for word in ["Random", "Storage", "on_start", "`Ord`"] {
         assert!(recipe.contains(word), "{word}");

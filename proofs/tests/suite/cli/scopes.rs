@@ -5,7 +5,7 @@ use bisim_proofs::cli::Baseline;
 use bisim_proofs::targets::{scoped, targets};
 use serde_json::Value;
 
-use super::{bisim, exit, folder, stderr, stdout, traces};
+use super::{bisim, exit, folder, is_refused, stderr, stdout, traces};
 
 /// The JSON of a check that must end with this code.
 fn checked(test: &str, args: &str, code: i32) -> Value {
@@ -99,7 +99,7 @@ fn walks_that_miss_a_bug_are_vacuous() {
 }
 
 #[test]
-fn wrong_arguments_get_one_line() {
+fn wrong_arguments_get_one_error() {
     let folder = folder("scope-usage");
     for (args, cure) in [
         ("raft --scope thre", "did you mean three"),
@@ -112,10 +112,7 @@ fn wrong_arguments_get_one_line() {
         ("raft --scope long --max-states 5", "leave out --max-states"),
         ("raft --walks 1 --max-depth 100001", "at most 100000"),
     ] {
-        let output = bisim(&folder, &format!("check {args}"));
-        let said = stderr(&output);
-        assert_eq!((exit(&output), said.lines().count()), (1, 1), "{args}: {said}");
-        assert!(said.contains(cure), "{args}: {said}");
+        is_refused(&folder, &format!("check {args}"), cure);
     }
 }
 
