@@ -25,7 +25,12 @@ fn lack(page: &str, runs: &[Value]) -> Option<&'static str> {
     let is_marked = runs[0]["steps"].to_string().contains("\"title\":\"▶ ");
     let has_rule = runs[0]["text"].to_string().contains("\"Rule: ");
     let is_plain = |end: &&str| !JARGON.iter().any(|term| end.contains(term));
+    let steps = runs.iter().filter_map(|run| run["steps"].as_array()).flatten();
+    let mut titles =
+        steps.filter_map(|step| Some(step["title"].as_str()?.trim_start_matches("▶ ")));
+    let is_worded = titles.all(|title| title.starts_with(char::is_lowercase));
     let parts = [
+        ("a step's sentence in proofs/src/cli/lesson/steps.toml", is_worded),
         ("a wrong or a missing step", is_marked || ends[0].contains("Cause: ")),
         ("a rule, or the correct step", has_rule || ends[0].contains("Correct: ")),
         ("the harm of each run", ends.iter().all(|end| end.contains("Harm: "))),

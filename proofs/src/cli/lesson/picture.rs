@@ -3,7 +3,7 @@
 use bisim_models::common::Preset;
 
 use super::notes::{self, CodeNote};
-use super::{Lesson, Paragraph, introduction, rules, violates};
+use super::{Lesson, Paragraph, introduction, rules, steps, violates};
 use crate::cli::select;
 use crate::evidence::{Bug, Evidence, Fate, Mutant, Target};
 use crate::report::{Picture, Trace};
@@ -22,7 +22,7 @@ impl Lesson<'_> {
         let end = format!("Violated: {property}\n{}", lines(&explanation).join("\n"));
         let mut picture = Picture::new(name, text, trace, Some(end));
         if !verbose {
-            reword(&mut picture, target, trace);
+            reword(&mut picture, target, self.bug.slug, trace);
         }
         mark(&mut picture, wrong.map(|step| step.number), notes::hint(self.bug.slug));
         picture
@@ -49,7 +49,7 @@ pub(in crate::cli) fn of_mutants(
             return Picture { name, ..lesson.picture(false) };
         }
         let mut picture = Picture::new(name, Vec::new(), trace, None);
-        reword(&mut picture, target.name(), trace);
+        reword(&mut picture, target.name(), bug.slug, trace);
         let note = notes::of_code(bug.slug).filter(|_| index == 0);
         let (wrong, mut explanation) = match note {
             Some(note) => noted_step(note, &picture),
@@ -65,8 +65,8 @@ pub(in crate::cli) fn of_mutants(
 
 /// Returns the number of the step that `note` describes, and that description.
 fn noted_step(note: &CodeNote, picture: &Picture) -> (Option<usize>, Vec<Paragraph>) {
-    let number = picture.steps.iter().rposition(|step| step.title.contains(&note.at));
-    let number = number.map(|index| index + 1);
+    let mut steps = (1..).zip(&picture.steps).filter(|(_, step)| step.title.contains(&note.at));
+    let number = if note.first { steps.next() } else { steps.last() }.map(|(number, _)| number);
     let text = number.map(|number| ("mark", format!("in step {number} (▶), {}", note.wrong)));
     (number, Vec::from_iter(text))
 }
@@ -145,13 +145,15 @@ fn lines(paragraphs: &[Paragraph]) -> Vec<String> {
 }
 
 /// Replaces the raw actions in the picture of `trace` by sentences, and describes its start.
-fn reword(picture: &mut Picture, target: &str, trace: &Trace) {
+fn reword(picture: &mut Picture, target: &str, slug: &str, trace: &Trace) {
     let start =
         in_words(target, trace).and_then(|it| Some(format!("Start: {}", it.initial.as_str()?)));
     let is_generated = trace.initial.get("node").is_some();
     let generated = "Start: one node in a generated state, which the page shows before step 1";
     picture.text.extend(start.or(is_generated.then(|| generated.to_owned())));
     for (drawn, sentence) in picture.steps.iter_mut().zip(Explanation::steps(target, trace)) {
+        let (event, rest) = sentence.split_at(sentence.find(';').unwrap_or(sentence.len()));
+        let sentence = steps::sentence(target, slug, event).unwrap_or(event.to_owned()) + rest;
         if sentence != drawn.title {
             // The column of a step names its subject.
             let lane = drawn.lane.and_then(|lane| trace.lanes.get(lane)).map_or("", String::as_str);

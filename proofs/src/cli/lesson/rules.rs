@@ -20,7 +20,7 @@ pub(super) struct Rule {
 }
 
 impl Rule {
-    /// Returns the title and the wording as one paragraph, with each Markdown link as its text.
+    /// Returns the title and the wording as one paragraph, without Markdown's links and emphasis.
     pub(super) fn plain_text(&self) -> String {
         let mut text = format!("{}. {}", self.title, self.says.trim().replace('\n', " "));
         while let Some((left, right)) = text.split_once("](")
@@ -29,19 +29,18 @@ impl Rule {
         {
             text = [before, label, after].concat();
         }
-        text
+        text.replace('*', "")
     }
 }
 
 /// Returns the rules of `target` that the bug named `slug` breaks, or else those of other targets.
-pub(super) fn against(target: &str, slug: &str) -> impl Iterator<Item = Rule> {
-    let quoted = format!("{slug:?}");
-    let is_own = FILES.iter().any(|(name, text)| *name == target && text.contains(&quoted));
-    let texts = FILES
-        .iter()
-        .filter(move |(name, text)| if is_own { *name == target } else { text.contains(&quoted) });
-    let files = texts.filter_map(|(_, text)| toml::from_str::<File>(text).ok());
-    files.flat_map(|file| file.rule).filter(move |rule| rule.bugs.iter().any(|it| it == slug))
+pub(super) fn against(target: &str, slug: &str) -> Vec<Rule> {
+    let broken = |&(_, text): &(&str, &str)| {
+        let rules = toml::from_str::<File>(text).into_iter().flat_map(|file| file.rule);
+        Vec::from_iter(rules.filter(|rule| rule.bugs.iter().any(|it| it == slug)))
+    };
+    let own = Vec::from_iter(FILES.iter().filter(|(name, _)| *name == target).flat_map(broken));
+    if own.is_empty() { FILES.iter().flat_map(broken).collect() } else { own }
 }
 
 /// Returns the path of the chapter that explains `target`.

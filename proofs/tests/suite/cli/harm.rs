@@ -98,7 +98,8 @@ fn each_bug_shows_its_harm(name: &str, is_slow: bool) {
             let chapter = fs::read_to_string(path).expect(&cure);
             assert!(chapter.contains(bug.slug), "the chapter lacks the bug: {text}");
             assert!(!text.ends_with("(outside the boundary)"), "{text}");
-            assert!(!text.contains("]("), "a Markdown link is left: {text}");
+            let rule = after(&text, &[" rule "]);
+            assert!(!text.contains("](") && !rule.contains('*'), "Markdown is left: {text}");
             let raw = raw_word(&text);
             assert_eq!(raw.is_some(), has_run && !has_code(target), "{raw:?} in {text}");
             let only_lists = text.contains("at the end, server 0 is ");
@@ -249,6 +250,22 @@ fn a_run_of_code_says_what_the_correct_algorithm_does_and_what_harm_follows() {
     ] {
         let runs = runs_on_page("harm-of-code", &format!("bugs {slug} --preset quick"));
         after(runs[run]["end"].as_str().unwrap(), &parts);
+    }
+}
+
+#[test]
+fn a_page_has_sentences_for_the_steps_that_the_terminal_prints_raw() {
+    for (slug, step, sentence) in [
+        ("classics/without-turn", 1, "process 0 raises its flag"),
+        ("classics/turn-before-flag", 1, "▶ process 0 gives the turn away"),
+        ("classics/no-choosing", 2, "process 0 reads the number of process 1"),
+        ("classics/no-choosing", 3, "process 0 has read all other numbers"),
+        ("counter/refusal-resets", 1, "▶ the caller subtracts "),
+        ("hash_ring/keeps-old-weight", 1, "▶ bin 0 gets weight 1"),
+    ] {
+        let runs = runs_on_page("harm-sentences", &format!("bugs {slug} --preset quick"));
+        let title = runs[0]["steps"][step]["title"].as_str().unwrap();
+        assert!(title.starts_with(sentence), "{slug}: {title}");
     }
 }
 
