@@ -155,9 +155,10 @@ fn reword(picture: &mut Picture, target: &str, slug: &str, trace: &Trace) {
         let (event, rest) = sentence.split_at(sentence.find(';').unwrap_or(sentence.len()));
         let sentence = steps::sentence(target, slug, event).unwrap_or(event.to_owned()) + rest;
         if sentence != drawn.title {
-            // The column of a step names its subject.
+            // The column of a step names its subject, and a lone subject needs no name.
             let lane = drawn.lane.and_then(|lane| trace.lanes.get(lane)).map_or("", String::as_str);
-            let prefixes = [&format!("{lane}: "), "in the model, ", &format!("{lane} ")];
+            let (header, subject) = (format!("{lane}: "), format!("{lane} "));
+            let prefixes = [&header, "in the model, ", &subject, "the caller ", "the node "];
             let rest = prefixes.iter().fold(&*sentence, |it, prefix| it.trim_start_matches(prefix));
             drawn.label = first_words(rest);
             drawn.title = sentence;
@@ -177,7 +178,8 @@ fn mark(picture: &mut Picture, number: Option<usize>, hint: Option<&str>) {
 /// Returns as many words of the first clause of `sentence` as fit into a box of the page.
 fn first_words(sentence: &str) -> String {
     const ROOM_IN_BYTES: usize = 27;
-    let clause = sentence.split([',', ';', '(']).next().unwrap_or_default().trim_end();
+    let clause = sentence.split_once(", ").map_or(sentence, |(first, _)| first);
+    let clause = clause.split([';', '(']).next().unwrap_or_default().trim_end();
     let cut = clause.get(..=ROOM_IN_BYTES).and_then(|start| start.rsplit_once(' '));
     cut.map_or_else(|| clause.to_owned(), |(words, _)| format!("{words}…"))
 }
