@@ -54,7 +54,10 @@ fn joined_files_get_their_true_verdict_or_a_refusal() {
             match outcome(object, &joined) {
                 Ok(found) => assert_eq!(found, checked(object, &ops).outcome(), "{joined:?}"),
                 Err(why) => {
-                    assert!(why.contains(&format!("`{field}`")) && why.contains("sort"), "{why}");
+                    assert!(
+                        why.contains(&format!("`{field}`")) && why.contains("one record"),
+                        "{why}"
+                    );
                     refused += 1;
                 }
             }
@@ -79,19 +82,70 @@ fn recorders_that_race_get_their_verdict() {
     }
 }
 
+/// Returns the two events of an operation that runs from `time` to `time + 1`.
+fn operation(process: u8, f: &str, value: &str, time: u8) -> String {
+    let event = |kind, time| {
+        format!("{{:process {process} :type :{kind} :f :{f} :value {value} :time {time}}}\n")
+    };
+    event("invoke", time) + &event("ok", time + 1)
+}
+
 #[test]
 fn a_pass_must_hold_in_the_order_of_the_times_too() {
-    let operation = |process, f, value, time: u8| {
-        let event = |kind, time| {
-            format!("{{:process {process} :type :{kind} :f :{f} :value {value} :time {time}}}\n")
-        };
-        event("invoke", time) + &event("ok", time + 1)
-    };
     let lost = operation(0, "read", "nil", 8) + &operation(1, "write", "1", 1);
     assert_says(&lost, |_| {}, "line 4: by the field `time`, this operation ends before a line");
     let skewed = operation(0, "read", "nil", 8) + &operation(1, "read", "nil", 1);
     assert_says(&skewed, |_| {}, YES);
     assert_says(&skewed, |_| {}, "although the field `time` decreases in line 3");
+}
+
+#[test]
+fn a_pass_stands_if_each_client_has_its_own_clock() {
+    // Process 1 reads after the write of process 0, although its clock says otherwise.
+    let history = |read, last: u8| {
+        let operations = [(0, "write", "1", 8), (1, "read", read, 1), (0, "read", "1", last)];
+        operations.map(|(process, f, value, time)| operation(process, f, value, time)).concat()
+    };
+    assert_says(&history("1", 10), |_| {}, YES);
+    assert_says(&history("nil", 10), |_| {}, "remove the field if the lines are in real-time");
+    assert_says(&history("1", 7), |_| {}, "by the field `time`");
+}
+
+#[test]
+fn a_process_that_begins_and_ends_the_file_hides_no_seam() {
+    let history = operation(0, "write", "0", 1)
+        + &operation(1, "read", "0", 50)
+        + &operation(2, "write", "1", 10)
+        + &operation(0, "read", "1", 90);
+    assert_says(&history, |_| {}, "line 6: by the field `time`");
+}
+
+#[test]
+fn a_log_of_jepsen_has_no_seam() {
+    let events = ["0 :invoke :write 1", "0 :ok :write 1", "1 :invoke :read nil", "1 :ok :read nil"];
+    let log = events.map(|event| format!("INFO  jepsen.util - {event}\n")).concat();
+    let report = check(log.as_bytes(), &Options::default()).unwrap();
+    assert_eq!(report.outcome(), Outcome::NotLinearizable);
+    assert!(!report.to_string().contains("joined"), "{report}");
+}
+
+#[test]
+fn a_violation_across_a_seam_names_it() {
+    let (write, lost) = ((0, "write", "1"), (1, "read", "nil"));
+    for (operations, is_timed, is_named) in [
+        (&[write, lost][..], false, true),
+        (&[(1, "read", "1"), write], false, true),
+        (&[write, lost], true, false),
+        (&[write, lost, (0, "read", "1")], false, false),
+        (&[(0, "read", "nil"), (1, "write", "1"), lost], false, false),
+    ] {
+        let timed = operations.iter().zip((0..).step_by(2));
+        let text: String = timed.map(|(it, time)| operation(it.0, it.1, it.2, time)).collect();
+        let text = if is_timed { text } else { text.replace(":time", ":other") };
+        let report = check(text.as_bytes(), &Options::default()).unwrap();
+        assert_eq!(report.outcome(), Outcome::NotLinearizable);
+        assert_eq!(report.to_string().contains("no process above line 3"), is_named, "{report}");
+    }
 }
 
 #[test]

@@ -130,13 +130,13 @@ fn the_other_fields_of_an_event_are_read_or_refused_by_name() {
         ("acquire; acquire > :acquired false", YES),
         ("acquire; acquire > :result false", YES),
         ("acquire > :value {:acquired false}; release", NO),
-        ("acquire > :result 2; acquire > :result 1", "fencing tokens"),
-        ("acquire; release > :released false", "contradicts released false"),
-        ("write 1 > :value {:ok false}; read > :value 1", "contradicts ok false"),
-        ("write 1 > :status :fail; read > :value 1", "contradicts status \"fail\""),
-        ("write 1 > :error :timeout; read > :value 1", "line 2 also has the field error"),
-        ("write 1 > :error :timeout; read > :value nil", "line 2: write has the type ok but"),
-        ("write 1; read > :value nil :status 503", "line 4: read has the type ok but"),
+        ("acquire > :value 2; acquire > :value 1", "fencing tokens"),
+        ("acquire > :result 1; release > :result 1; acquire > :result 1", YES),
+        ("acquire > :result 7; acquire > :result 8", NO),
+        ("acquire > :result 1; acquire > :result 0", "line 4: acquire has the type ok but"),
+        ("acquire > :result 200; acquire > :result 409", "line 4: acquire has the type ok but"),
+        ("acquire; acquire > :ok false", "field ok false, and the verdict may depend"),
+        ("acquire; release > :released false", "field released false, and the verdict may"),
         ("write 1; cas [1 2] > :matched true; cas [1 3] > :matched false", "line 4: the field `ma"),
         ("write 1; cas [1 2] > :swapped true; cas [1 3]", "`swapped` is true for only some cas"),
         ("write 1; cas [1 2] > :retried true; cas [2 3]", YES),
@@ -145,6 +145,94 @@ fn the_other_fields_of_an_event_are_read_or_refused_by_name() {
         ("write 1; cas [1 2] > :retried true :value true; cas [1 3] > :swapped true", NO),
     ] {
         assert_says(&events(operations), |_| {}, says);
+    }
+}
+
+#[test]
+fn the_type_of_an_event_decides_its_outcome() {
+    for field in [":status \"200 OK\"", ":status 404", ":error :n1", ":failed true"] {
+        let history = |read| events(&format!("write 1 > {field}; read > :value {read} {field}"));
+        assert_says(&history("1"), |_| {}, YES);
+        assert_says(&history("nil"), |_| {}, NO);
+        assert_says(&history("nil"), |_| {}, "although line 2 also has the field");
+    }
+    let lost = events("write 1 > :error :n1; write 2 > :error :n2; read > :value nil");
+    assert_says(&lost, |_| {}, "line 4 also has the field error \"n2\"");
+}
+
+#[test]
+fn a_violation_is_refused_if_a_cas_or_an_acquire_may_have_been() {
+    const REFUSED: &str = "use the type fail where the operation took no effect, and otherwise";
+    for (first, second, says) in [
+        ("", ":status 412", REFUSED),
+        ("", ":code 412", REFUSED),
+        ("", ":failed true", REFUSED),
+        ("", ":error :mismatch", REFUSED),
+        (":status \"200 OK\"", ":status \"409 Conflict\"", REFUSED),
+        (":error :n1", ":error :n1 :status 412", "field status 412, and"),
+        (":error :ZOK", ":error :ZBADVERSION", REFUSED),
+        (":error :n1", ":error :n1", NO),
+        (":status \"200 OK\"", ":status \"200 OK\"", NO),
+    ] {
+        for call in ["cas [nil 1]", "acquire"] {
+            assert_says(&events(&format!("{call} > {first}; {call} > {second}")), |_| {}, says);
+        }
+    }
+    let refused = "cas [nil 1]; cas [nil 2] > :swapped false :status 412; read > :value";
+    assert_says(&events(&format!("{refused} 1")), |_| {}, YES);
+    assert_says(&events(&format!("{refused} 2")), |_| {}, NO);
+}
+
+#[test]
+fn the_only_cas_of_a_file_may_have_been_refused() {
+    for field in [":status 412", ":error :mismatch"] {
+        let history = events(&format!("write 1; cas [5 3] > {field}; read > :value 1"));
+        assert_says(&history, |_| {}, "line 4: cas has the type ok but");
+    }
+}
+
+#[test]
+fn errors_that_name_the_node_of_each_process_leave_a_violation() {
+    for (first, second, says) in [
+        ("acquire > :error :n1", "acquire > :error :n2", NO),
+        ("acquire > :error :n1", "acquire > :error :n1; release", NO),
+        ("write 1; cas [1 2] > :error :n1; cas [2 3] > :error :n1", "cas [1 4] > :error :n2", NO),
+        ("acquire > :error :ErrLocked", "acquire > :error :ErrNone; release", "the type ok but"),
+        ("write 1 > :error :ZOK; cas [2 3] > :error :ZBADVERSION", "write 2", "the type ok but"),
+    ] {
+        let history = events(first) + &events(second).replace(":process 0", ":process 1");
+        assert_says(&history, |_| {}, says);
+    }
+}
+
+#[test]
+fn the_value_in_the_output_of_an_acquire_is_a_token() {
+    for (second, says) in [(1002, NO), (1007, YES)] {
+        let acquire = |token| format!("acquire > :output {{:value {token}}}");
+        let history = events(&format!("{}; release; {}", acquire(1005), acquire(second)));
+        assert_says(&history, |_| {}, says);
+    }
+}
+
+#[test]
+fn a_violation_is_refused_if_a_flag_says_that_its_read_failed() {
+    for (reads, says) in [
+        (":value nil :ok false", "line 4: read has the type ok but also the field ok false"),
+        (":value nil :ok false :found false", NO),
+        (":value 2 :ok false", NO),
+        (":value 1 :ok false", YES),
+    ] {
+        assert_says(&events(&format!("write 1; read > {reads}")), |_| {}, says);
+    }
+    // Before the first write, the flag shows whether it means that a read found no value.
+    for (first, last, says) in [
+        (":ok false", ":value nil :ok false", NO),
+        (":ok true", ":value nil :ok false", "set `found` to false"),
+        (":ok false; read > :value nil", ":value nil :ok false", "set `found` to false"),
+        (":ok false; read > :value nil", ":value 2", NO),
+    ] {
+        let history = events(&format!("read > :value nil {first}; write 1; read > {last}"));
+        assert_says(&history, |_| {}, says);
     }
 }
 

@@ -2,7 +2,8 @@
 //! impossible value must then cause a violation.
 
 use bisim_history::{
-    Call, Function, Limits, Object, Operation, Outcome, Output, Specification, Value, search,
+    Call, Function, Limits, Object, Observed, Operation, Outcome, Output, Specification, Value,
+    search,
 };
 
 const HISTORIES: u64 = 10_000;
@@ -113,6 +114,27 @@ fn an_exponential_search_stops_at_its_limits() {
     assert_eq!(search(&Object::Counter, &history, limits).outcome(), Outcome::Unknown);
     let limits = Limits { stop: &|| true, ..Limits::default() };
     assert_eq!(search(&Object::Counter, &history, limits).outcome(), Outcome::Unknown);
+}
+
+/// Unfinished writes that only an unfinished `cas` expects must cost the search nothing, unless a
+/// read observes that `cas`.
+#[test]
+fn a_chain_of_unfinished_updates_counts_only_if_its_end_is_read() {
+    let unfinished = |function, input: Value| Call { function, input, output: Output::Unknown };
+    let cas = |old: i64| unfinished(Function::Cas, vec![old.into(), (old + 1).into()].into());
+    let chain =
+        |at: i64| [unfinished(Function::Write, (10 * at).into()), cas(10 * at), cas(10 * at + 1)];
+    for (seen, outcome) in [(392, Outcome::Linearizable), (393, Outcome::NotLinearizable)] {
+        let calls = (0..40).flat_map(chain).zip(0..);
+        let mut history: Vec<_> =
+            calls.map(|(call, begin)| Operation { call, begin, end: None }).collect();
+        let call =
+            Call { output: Output::Value(seen.into()), ..unfinished(Function::Read, Value::Nil) };
+        history.push(Operation { call, begin: 200, end: Some(201) });
+        let register = Observed::new(Object::Register, None, &history);
+        let limits = Limits { memory: 10, ..Limits::default() };
+        assert_eq!(search(&register, &history, limits).outcome(), outcome);
+    }
 }
 
 #[test]

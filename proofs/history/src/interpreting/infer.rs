@@ -20,6 +20,9 @@ pub(crate) fn objects(
         object(requests, conventions)
     });
     let own = own.collect::<Result<Vec<_>, _>>()?;
+    if own.contains(&Object::Tokens) {
+        refuse_status_as_token(keys)?;
+    }
     let [counters, sets, stores] =
         [Object::Counter, Object::Set, Object::KeyValue].map(|object| own.contains(&object));
     let settle = |(requests, own): (&Vec<Request>, Object)| {
@@ -39,6 +42,21 @@ pub(crate) fn objects(
         }
     };
     Ok(keys.iter().zip(own).map(settle).collect())
+}
+
+/// Fails if every `acquire` in a file of records returns the same number, and some key has two of
+/// them. The number is then a status, or else a fencing token that never increases.
+fn refuse_status_as_token(keys: &[Vec<Request>]) -> Result<(), ReadError> {
+    let is_grant = |it: &&Request| it.function() == Function::Acquire && it.answer.is_some();
+    let second = keys.iter().find_map(|requests| requests.iter().filter(is_grant).nth(1));
+    let Some(second) = second.filter(|request| request.record.is_some()) else { return Ok(()) };
+    if keys.iter().flatten().filter(is_grant).any(|other| other.answer != second.answer) {
+        return Ok(());
+    }
+    Err(second.wrong_answer(
+        "every acquire returns this number: remove the field if it is a status, or pass --object \
+         tokens if it is a fencing token",
+    ))
 }
 
 /// Infers the object of one key from all its operations. If no object supports them all, tries

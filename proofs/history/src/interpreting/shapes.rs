@@ -193,7 +193,7 @@ impl Shapes {
             (Txn, _) => self.transaction(input, answer),
             (Acquire, Datum::Int(token)) => Ok(Output::Value(Value::Int(*token))),
             (Acquire, _) if self.object == Tokens => {
-                Err("expected an integer as the fencing token")
+                Err("expected an integer as the fencing token, which an event has in `value`")
             }
             (Cas, Datum::Bool(false)) => Ok(Output::Failed),
             (Cas, _) if !says_done && !input.members().contains(answer) => {

@@ -4,6 +4,7 @@ pub(crate) mod clock;
 mod comments;
 mod completions;
 mod context;
+pub(crate) mod doubts;
 pub(crate) mod edn;
 mod ending;
 pub(crate) mod entry;

@@ -9,7 +9,7 @@ use crate::reading::fields::{Field, Fields, Names, is_set};
 use crate::reading::ignored::Hint;
 use crate::reading::status::{
     APPLIED, CODES, Claim, ERRORS, FOUND, RESULTS, STATUS, SUCCESS, SWAPPED, Status, claims, code,
-    flag, is_duration, is_none, own_flags,
+    flag, is_duration, is_none, is_not_found, own_flags,
 };
 
 const VALUE: Names = &["value", "val"];
@@ -133,19 +133,33 @@ impl Reply {
         size_of::<Self>() + fields.chain(values).chain(hints).sum::<usize>()
     }
 
-    /// Describes the error of a read or a dequeue, which may mean that it found no value. Returns
-    /// `None` for a flag, and for a word such as `timeout`, which cannot mean that.
-    pub(crate) fn error_of_read(&self) -> Option<String> {
+    /// Returns the error of a read or a dequeue, which may mean that it found no value. Returns
+    /// `None` for a flag, for a word such as `timeout`, and beside the status `info`, which cannot
+    /// mean that. A code such as 503 takes precedence over the text of the error.
+    pub(crate) fn error_of_read(&self) -> Option<&Field> {
         let in_result = self.result.iter().filter(|it| Status::of_result(&it.value).is_some());
         let claims = self.claims.iter().filter(|claim| claim.status == Status::Unknown);
-        let mut errors = claims.map(|claim| &claim.field).chain(in_result);
+        let errors = claims.map(|claim| &claim.field).chain(in_result);
         let is_specific = |field: &&Field| {
             let is_word = field.value.text().and_then(Status::of_word).is_some();
             !(is_word || flag(&field.value).is_some() || is_time_limit(field))
         };
         let function = self.verb.function();
         let may_find_none = function.reads() || function == Function::Dequeue;
-        may_find_none.then(|| errors.find(is_specific))?.map(Field::to_string)
+        let is_info = matches!(self.kind, Some((Kind::Info, _)));
+        let errors = errors.filter(|field| may_find_none && !is_info && is_specific(field));
+        let is_failure = |field: &Field| is_code(field) && code(&field.value).is_some();
+        errors.min_by_key(|field| (!is_failure(field), !is_not_found(&field.value)))
+    }
+
+    /// Returns whether the record says that its operation failed or has an unknown outcome.
+    pub(crate) fn reports_trouble(&self) -> bool {
+        match self.kind {
+            Some((kind, _)) => kind != Kind::Ok,
+            None => {
+                self.claims.iter().any(|it| it.status.is_trouble() && !is_time_limit(&it.field))
+            }
+        }
     }
 
     /// Removes the unknown fields that may state the outcome.
@@ -185,37 +199,49 @@ impl Reply {
 
     /// Determines the result of an event of the type `ok`.
     ///
-    /// Also returns a field that reports an error beside that type, as `"status": 404` does. Such
-    /// an operation counts as a success, which can cause a violation but cannot hide one. An update
-    /// that may have failed could hide one, so it is refused.
+    /// The type decides the outcome, unless a flag says that an update took no effect. Also returns
+    /// the other fields that put the success in doubt, as `"status": 404` does.
     pub(crate) fn resolve_event(
         mut self,
         argument: &Datum,
         context: &Context,
-    ) -> Result<(Ending, Option<Field>), String> {
-        self.classify_result(argument, context);
-        self.drop_false_alarms(context);
+    ) -> Result<(Ending, Vec<Claim>), String> {
         let function = self.verb.function();
-        let is_doubt = |claim: &mut Claim| match function.answers() {
-            true => claim.status.is_trouble(),
-            false => claim.status == Status::Unknown,
+        // A try-lock may report a refusal as 0, or as a status code.
+        let is_refusal = |code| code == 0 || (code >= 400 && context.results_are_codes());
+        let refusal = self.result.take_if(|result| {
+            function == Function::Acquire && code(&result.value).is_some_and(is_refusal)
+        });
+        self.claims.extend(refusal.map(|field| Claim { status: Status::Unclear, field }));
+        // Only `value` holds a fencing token. A number in `result` may be a status or a revision.
+        let is_bare = function == Function::Acquire && self.result.is_some();
+        self.classify_result(argument, context);
+        self.value.take_if(|value| is_bare && matches!(value, Datum::Int(_)));
+        self.drop_false_alarms(context);
+
+        let is_doubt = |Claim { status, field }: &mut Claim| match function {
+            Function::Cas if is_success_flag(field) => false,
+            Function::Acquire if is_success_flag(field) && !field.is(RESULTS) => false,
+            Function::Cas | Function::Acquire if *status == Status::Unrecognized => true,
+            _ => status.is_trouble() && !field.is(own_flags(function)),
         };
-        let doubts: Vec<_> = self.claims.extract_if(.., is_doubt).map(|it| it.field).collect();
+        let mut doubts: Vec<_> = self.claims.extract_if(.., is_doubt).collect();
         // `found` shows that a read got a response, whatever a flag such as `ok` says.
-        let doubt = doubts.into_iter().find(|field| !(self.found.is_some() && field.is(SUCCESS)));
+        doubts.retain(|it| !(function.answers() && self.found.is_some() && it.field.is(SUCCESS)));
+        if let Some(flag) = self.says(Status::Unclear)
+            && function != Function::Cas
+            && !self.is_refused_acquire()
+        {
+            return Err(may_have_failed(self.verb, flag));
+        }
+
         let is_result = |value: &Datum| !value.is_nil() || context.has_results_in_value;
         if self.flat_value.as_ref().is_some_and(is_result) {
             self.unread = None;
         }
         let (_, field) = self.kind.take().expect("an event has a type");
-        if let Some(unclear) = self.says(Status::Unclear)
-            && function != Function::Cas
-            && !self.is_refused_acquire()
-        {
-            return Err(conflict(&field, unclear));
-        }
         self.claims.push(Claim { status: Status::Ok, field });
-        Ok((self.conclude(context)?, doubt))
+        Ok((self.conclude(context)?, doubts))
     }
 
     /// Returns whether this is an `acquire` with a flag that says that it did not get the lock.
@@ -344,11 +370,7 @@ impl Reply {
     /// Returns the outcome of a `cas`. If the record has no flag `swapped`, a success flag such as
     /// `ok`, or a boolean result, says whether it swapped.
     fn comparison(mut self) -> Result<Ending, String> {
-        let is_flag = |Claim { field, .. }: &mut Claim| {
-            (field.is(SUCCESS) || field.is(APPLIED) || field.is(RESULTS))
-                && flag(&field.value).is_some()
-        };
-        let flags: Vec<_> = self.claims.extract_if(.., is_flag).collect();
+        let flags: Vec<_> = self.claims.extract_if(.., |it| is_success_flag(&it.field)).collect();
         if let (None, [first, rest @ ..]) = (self.swapped, &flags[..]) {
             if let Some(other) = rest.iter().find(|other| other.status != first.status) {
                 return Err(conflict(&first.field, &other.field)
@@ -388,6 +410,9 @@ impl Reply {
             // reads too. `found` shows that this read got a response, so ignore that flag.
             self.claims.retain(|it| !(it.field.is(SUCCESS) && it.status == Status::Unclear));
         }
+        if self.found == Some(false) {
+            self.claims.retain(|it| !(is_code(&it.field) && code(&it.field.value) == Some(404)));
+        }
         self.refuse_ambiguity()?;
         let has_status = self.says(Status::Ok).or(self.says(Status::Returned)).is_some();
         let is_unused = self.unread.is_some() || context.has_unused_values;
@@ -407,6 +432,24 @@ impl Reply {
             (None, None) => Ending::NoResponse,
         })
     }
+}
+
+/// Returns the error for an event of the type `ok` whose `field` may say that it took no effect.
+pub(crate) fn may_have_failed(verb: Verb, field: &Field) -> String {
+    let cure = match verb.function().answers() {
+        true => "set `found` to false where it found no value, and otherwise use the type fail",
+        false => {
+            "use the type fail where the operation took no effect, and otherwise remove the field"
+        }
+    };
+    format!(
+        "{verb} has the type ok but also the field {field}, and the verdict may depend on its \
+         outcome: {cure}"
+    )
+}
+
+fn is_success_flag(field: &Field) -> bool {
+    (field.is(SUCCESS) || field.is(APPLIED) || field.is(RESULTS)) && flag(&field.value).is_some()
 }
 
 fn is_time_limit(field: &Field) -> bool {

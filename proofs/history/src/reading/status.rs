@@ -249,6 +249,14 @@ pub(crate) fn is_no_error(value: &Datum) -> bool {
     }
 }
 
+/// Returns whether the whole of `error` says that a key has no value. A part is not enough, as
+/// `leader not found` shows.
+pub(crate) fn is_not_found(error: &Datum) -> bool {
+    const WORDS: Names = &["nokey", "nosuchkey", "notfound", "keynotfound", "redis:nil"];
+    let error = normalize(error.text().unwrap_or_default());
+    WORDS.contains(&error.trim_start_matches("err"))
+}
+
 /// Returns the integer in `value`, which may be written as a string.
 pub(crate) fn code(value: &Datum) -> Option<i64> {
     match value {
