@@ -44,6 +44,8 @@ pub(crate) struct Driver<B: Binding> {
     /// One task for each request in flight. Each task retries its own request.
     tasks: JoinSet<Answered>,
     calls: BTreeMap<CallId, AbortHandle>,
+    /// The latest request for a lease.
+    grant: Option<CallId>,
     /// The time to live in the last grant or keep-alive response, capped at [`Driver::ttl`].
     answered_ttl: Option<Duration>,
     timers: BTreeMap<Timer<B>, Armed>,
@@ -85,6 +87,7 @@ impl<B: Binding> Driver<B> {
             is_lost: watch::Sender::default(),
             tasks: JoinSet::new(),
             calls: BTreeMap::new(),
+            grant: None,
             answered_ttl: None,
             timers: BTreeMap::new(),
             alarm: None,
@@ -126,7 +129,10 @@ impl<B: Binding> Driver<B> {
     }
 
     async fn leave(&mut self) -> Result<(), Error> {
-        while B::must_finish(&self.client) && !self.calls.is_empty() {
+        // A revocation that overtook the grant would fail, and leave the lease behind.
+        while self.grant.is_some_and(|id| self.calls.contains_key(&id))
+            || (B::must_finish(&self.client) && !self.calls.is_empty())
+        {
             self.step().await?;
         }
         self.binding.before_leaving(&mut self.client);
@@ -249,6 +255,9 @@ impl<B: Binding> Driver<B> {
         let (binding, etcd) = (self.binding.clone(), self.connection());
         let is_operation = matches!(request, store::Request::Operation(_));
         let name = B::name(&self.client);
+        if matches!(request, store::Request::LeaseGrant { .. }) {
+            self.grant = Some(id);
+        }
         self.calls.entry(id).or_insert_with(|| {
             self.tasks.spawn(async move {
                 let (outcome, lease_ttl) = if is_operation {

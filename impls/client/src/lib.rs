@@ -8,6 +8,7 @@ extern crate self as bisim_client;
 mod backoff;
 mod binding;
 mod cluster;
+mod connect;
 mod convert;
 mod counter;
 mod dialer;

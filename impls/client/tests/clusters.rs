@@ -18,11 +18,6 @@ fn is_mixed(error: Error) -> bool {
     matches!(error, Error::Refused(why) if why.contains("different clusters"))
 }
 
-fn leases(server: &Server) -> f64 {
-    let count = |what| server.metric(&format!("etcd_debugging_lease_{what}_total"));
-    count("granted") - count("revoked")
-}
-
 async fn clusters_with_one_id_are_told_apart() {
     let peer = format!("http://{}", free_address());
     let cluster = format!("a={peer}");
@@ -31,12 +26,12 @@ async fn clusters_with_one_id_are_told_apart() {
     let ((own, _), (mut twin, _)) = tokio::join!(start(), start());
     // The lease of the check must be gone at once, not only after its time to live.
     Etcd::connect([&own.endpoint; 2]).await.unwrap();
-    assert_eq!(leases(&own), 0.0);
+    assert_eq!(own.leases(), 0.0);
 
     let endpoints = [own.endpoint.clone(), twin.endpoint.clone()];
     // On a busy machine, the twin may be silent for so long that `connect` leaves it for later.
     until(async || Etcd::connect(&endpoints).await.is_err_and(is_mixed)).await;
-    until(async || leases(&own) + leases(&twin) == 0.0).await;
+    until(async || own.leases() + twin.leases() == 0.0).await;
 
     twin.kill();
     let etcd = Etcd::connect(&endpoints).await.unwrap();
@@ -78,7 +73,7 @@ async fn one_cluster_is_accepted_under_any_names_and_keeps_no_lease() {
     let mut endpoints = Vec::from_iter(servers.iter().map(|server| server.endpoint.clone()));
     endpoints.extend([endpoints[0].replace("127.0.0.1", "localhost"), proxied]);
     Etcd::connect(&endpoints).await.unwrap();
-    until(async || leases(&servers[0]) == 0.0).await;
+    until(async || servers[0].leases() == 0.0).await;
     assert!(servers[0].metric("etcd_debugging_lease_granted_total") > 0.0);
 
     // The first attempts may fail while the others elect a leader.

@@ -18,7 +18,7 @@ tests! {
 }
 
 fn is_compacted(error: &Error) -> bool {
-    matches!(error, Error::Refused(why) if why.contains("compacted the changes"))
+    matches!(error, Error::Refused(why) if why.ends_with("from the revision after that read"))
 }
 
 async fn a_slow_watch_skips_no_change() {
@@ -67,4 +67,10 @@ async fn a_watch_skips_no_delete_at_the_revision_of_a_compaction() {
         Ok(change) => assert!(matches!(change, Event::Delete { .. }), "{change:?}"),
         Err(why) => assert!(is_compacted(&why), "{why}"),
     }
+
+    // The error's advice works even if the read has the very revision of a compaction.
+    server.etcdctl("compact 4 --physical").await;
+    let mut watch = etcd.watch(&"key".into(), Revision(5)).await.unwrap();
+    write(&etcd, filled("key", 1)).await;
+    assert!(matches!(soon(watch.next()).await, Ok(Event::Put(kv)) if kv.version == 2));
 }

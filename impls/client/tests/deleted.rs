@@ -1,5 +1,7 @@
 //! Tasks that an operator deletes from etcd while workers run.
 
+use std::time::Duration;
+
 use bisim::store::{Keys, Operation};
 use bisim_client::{Etcd, Job, Queue, Status, Worker};
 
@@ -112,7 +114,7 @@ async fn a_task_that_replaces_a_deleted_one_does_not_wait_for_its_worker() {
 async fn the_claim_of_a_deleted_task_ends_with_its_attempt() {
     let (_server, etcd) = Server::start().await;
     let queue = Queue::new(&etcd, "jobs", TTL, 2);
-    let mut worker = queue.worker();
+    let mut worker = queue.worker().with_backoff(Duration::ZERO, Duration::ZERO);
     for completes in [true, false] {
         queue.submit("a", "").await.unwrap();
         let job = soon(worker.next()).await.unwrap();

@@ -172,6 +172,12 @@ impl Server {
         values.reduce(|sum, value| sum + value).expect(prefix)
     }
 
+    /// Returns the number of leases that exist.
+    pub(crate) fn leases(&self) -> f64 {
+        let count = |what| self.metric(&format!("etcd_debugging_lease_{what}_total"));
+        count("granted") - count("revoked")
+    }
+
     /// Sends the server a signal. `STOP` freezes it with its connections open, until `CONT`.
     pub(crate) fn signal(&self, name: &str) {
         self.process.signal(name);

@@ -12,8 +12,9 @@ use tokio::time::timeout;
 
 use super::tests::{delay_lookups, name_for, silent};
 use super::*;
+use crate::link::DEADLINE;
 use crate::{Etcd, Guard, Lock};
-use server::{Server, free_address};
+use server::{Server, free_address, until};
 
 /// Returns another address of `server`. Each connection is silent during its `handshake`, and while
 /// the relay `is_paused`.
@@ -111,4 +112,20 @@ async fn deep_a_lock_is_kept_if_a_read_times_out_while_lookups_hang() {
     delay_lookups(&name, Duration::from_secs(5));
     time_out_one_read(&etcd, &is_paused).await;
     assert_kept(guard).await;
+}
+
+#[tokio::test]
+#[ignore = "runs in real time"]
+async fn deep_only_a_frozen_address_is_compared_again() {
+    let (server, _) = Server::start().await;
+    let [is_frozen, never] = [true, false].map(watch::Sender::new);
+    let address = |is_paused| relay(&server, Duration::ZERO, is_paused);
+    let refusing = free_address().parse().unwrap();
+    let all = [address(&never).await, address(&is_frozen).await, refusing, address(&never).await];
+    let _etcd = Etcd::connect([name_for(&all)]).await.unwrap();
+    is_frozen.send_replace(false);
+    let grants = || server.metric("etcd_debugging_lease_granted_total");
+    until(async || grants() >= 3.0).await;
+    sleep(DEADLINE * 3 / 2).await;
+    assert_eq!(grants(), 3.0);
 }
