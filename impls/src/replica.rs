@@ -204,7 +204,9 @@ impl<C, M: Snapshot> Replica<C, M> {
     /// Takes a snapshot after so many commands, and keeps the last `kept` commands before it for
     /// nodes that are a little behind. The log holds no more than `every + kept` applied commands.
     /// If the state takes more than `every` commands, or a multiple of 8 MiB, both numbers grow in
-    /// proportion: a large snapshot is taken rarely, and a follower has the time to receive it.
+    /// proportion, so a large snapshot is taken rarely. A follower catches up only if it receives a
+    /// snapshot before the leader has discarded the commands after it. Heavy load on a distant link
+    /// can prevent that for as long as the load lasts.
     ///
     /// Each of the two parts of the log is also bounded in bytes, by the greatest of 128 MiB, the
     /// size of the last snapshot, and 8 KiB times its number as given here.

@@ -99,7 +99,7 @@ pub struct Part<T> {
 pub struct Status {
     /// Its configuration.
     pub configuration: u64,
-    /// Its core has discarded the entries up to this index. A member that lacks any fetches them.
+    /// Its core supplies no entry up to this index. A member that lacks any fetches them.
     pub floor: u64,
     /// The index up to which the sender would recover after a crash.
     pub stored: u64,

@@ -21,10 +21,16 @@ use crate::service::peer::Peer;
 use crate::service::{Body, Change, Core, Entry, Ignored, Machine, Message, Part, Step, Timer};
 
 impl<C: Core, M: Machine> Server<C, M> {
-    /// Returns the index up to which the core has discarded its log.
+    /// Returns the index that a peer must have applied before the core may send to it. The core has
+    /// discarded its log up to there, unless [`Member::with_history_floor`] has raised the index.
     #[inline]
     pub(super) fn floor(&self) -> u64 {
-        self.state.base + self.core.as_ref().map_or(0, |core| core.snapshot().0)
+        let compacted = self.state.base + self.core.as_ref().map_or(0, |core| core.snapshot().0);
+        if self.pace.has_history_floor {
+            compacted.max(self.history.discarded())
+        } else {
+            compacted
+        }
     }
 
     pub(super) fn is_in_step(&self, id: NodeId) -> bool {

@@ -17,6 +17,9 @@ pub(super) struct Pace {
     /// True if the member sends its snapshots to no peer.
     #[serde(default)]
     pub(super) withholds_snapshots: bool,
+    /// True if the core sends nothing to a peer that lacks an entry from before the history.
+    #[serde(default)]
+    pub(super) has_history_floor: bool,
 }
 
 impl Pace {
@@ -42,6 +45,17 @@ impl<C: Core, M: Machine> Member<C, M> {
     #[must_use]
     pub fn with_manual_snapshots(mut self) -> Self {
         self.0.pace.has_manual_snapshots = true;
+        self
+    }
+
+    /// Makes the member send no entry from behind a snapshot that it has recovered or fetched, to a
+    /// peer that has yet to apply it. That peer fetches a snapshot instead.
+    ///
+    /// By default the core keeps some of those entries for a voter that lags, and may send them.
+    /// Call this method if a restart may change what the machine does with a command.
+    #[must_use]
+    pub fn with_history_floor(mut self) -> Self {
+        self.0.pace.has_history_floor = true;
         self
     }
 
