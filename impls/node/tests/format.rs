@@ -8,6 +8,8 @@
 //!
 //! The folders `56434129-*` come from a run of release 0.1.18 without a second member. Each has a
 //! snapshot, a log after it, and no record of its state. `recorded` is such a folder with a record.
+//! So are the folders `eed5d30a-*` of release 0.2.0, whose snapshots `Node::stop` took at N = 10.
+//! The folder `version-1` has another machine, and belongs to `src/tests/deployments.rs`.
 //!
 //! `kv backup --folder` of release 0.1.2 wrote `a4f660c.backup` from the folder `raft`. That of
 //! release 0.1.3 wrote `format-2/06bfe1f9.backup` from the folder `zab`.
@@ -22,7 +24,7 @@ use crate::ports::free_address;
 use crate::store::{Command, Query, Store};
 
 /// The stored folders, each with its algorithm and the number of its configuration.
-const FOLDERS: [(&str, Algorithm, u64); 7] = [
+const FOLDERS: [(&str, Algorithm, u64); 10] = [
     ("raft", Algorithm::Raft, 3),
     ("zab", Algorithm::Zab, 3),
     ("multi-paxos", Algorithm::MultiPaxos, 3),
@@ -30,6 +32,9 @@ const FOLDERS: [(&str, Algorithm, u64); 7] = [
     ("56434129-raft", Algorithm::Raft, 1),
     ("56434129-zab", Algorithm::Zab, 1),
     ("56434129-multi-paxos", Algorithm::MultiPaxos, 1),
+    ("eed5d30a-raft", Algorithm::Raft, 1),
+    ("eed5d30a-zab", Algorithm::Zab, 1),
+    ("eed5d30a-multi-paxos", Algorithm::MultiPaxos, 1),
 ];
 
 fn copy_of(name: &str) -> TempDir {
@@ -62,7 +67,7 @@ async fn folders_of_format_1_open() {
 
 #[tokio::test]
 async fn only_the_first_stop_of_a_folder_without_a_record_keeps_its_log() {
-    for (name, first) in [("56434129-zab", true), ("recorded", false)] {
+    for (name, first) in [("56434129-zab", true), ("recorded", false), ("eed5d30a-raft", false)] {
         let copy = copy_of(name);
         for keeps_log in [first, false] {
             let (member, address) = serve(&copy).await;

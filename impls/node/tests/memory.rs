@@ -58,6 +58,10 @@ macro_rules! version {
             fn digest(&self) -> Option<u64> {
                 None
             }
+
+            fn version() -> u64 {
+                0
+            }
         }
     };
 }

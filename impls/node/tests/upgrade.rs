@@ -70,7 +70,7 @@ async fn ask_as_old_client(cluster: &Cluster, old: &Path) {
 #[tokio::test]
 #[ignore = "deep: .ci/deep runs it"]
 async fn deep_a_released_cluster_is_upgraded_under_load() {
-    let old = released("56434129").await;
+    let old = released("eed5d30a").await;
     for algorithm in Algorithm::ALL {
         upgrade(*algorithm, &old).await;
     }

@@ -82,4 +82,8 @@ impl StateMachine for Store {
     fn digest(&self) -> Option<u64> {
         Some(digest_of(&(self.sum, self.counter)))
     }
+
+    fn version() -> u64 {
+        0
+    }
 }

@@ -43,8 +43,8 @@ pub struct Peer {
     /// reporting member has received none since it started.
     pub silence: Option<Duration>,
     /// The log index at which the two members last compared state
-    /// [digests](crate::StateMachine::digest), if those differed. `None` if they matched or were
-    /// never compared.
+    /// [digests](crate::StateMachine::digest), if those differed. `None` if they matched, or were
+    /// not compared since the peer last started.
     pub mismatch: Option<u64>,
 }
 

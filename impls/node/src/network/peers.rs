@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use tokio::task::JoinHandle;
 
-use super::wire::Hello;
+use super::wire::{Hello, Process};
 use super::{Hub, Outbox, dial};
 use crate::NodeId;
 
@@ -21,6 +21,8 @@ pub(crate) struct Peers {
     /// The open connections, oldest first, each with the time at which it opened.
     connections: Vec<(Outbox, Instant)>,
     dialers: HashMap<NodeId, JoinHandle<()>>,
+    /// The process at the end of each peer's latest route.
+    processes: HashMap<NodeId, Process>,
 }
 
 impl Peers {
@@ -30,6 +32,13 @@ impl Peers {
 
     pub(crate) fn close(&mut self, connection: &Outbox) {
         self.connections.retain(|(open, _)| open.id() != connection.id());
+    }
+
+    /// Returns whether the route to `peer` leads to another process than at the last call. A closed
+    /// connection alone does not show that, because the peer may only hang or be cut off.
+    pub(crate) fn has_restarted(&mut self, peer: NodeId) -> bool {
+        let Some(process) = self.route(peer).map(Outbox::process) else { return false };
+        self.processes.insert(peer, process).is_some_and(|earlier| earlier != process)
     }
 
     pub(crate) fn route(&self, to: NodeId) -> Option<&Outbox> {

@@ -4,14 +4,14 @@
 //! A joiner adopts the origin of the first peer whose handshake it accepts, and stores it before it
 //! handles a message. Otherwise it could carry the state of one cluster into another.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::folder::{Folder, damaged, failed, private};
+use super::folder::{Folder, damaged, failed, private, sync_folder};
 use crate::Error;
 use crate::encoding::compact;
 
@@ -62,5 +62,5 @@ pub(super) fn store(folder: &Path, hash: u64) -> io::Result<()> {
     let mut file = private().create(true).truncate(true).open(folder.join(FILE))?;
     file.write_all(&compact::encode(&(hash, !hash)))?;
     file.sync_all()?;
-    if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
+    sync_folder(folder)
 }

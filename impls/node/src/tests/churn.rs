@@ -69,6 +69,10 @@ impl<N: Default + Serialize + serde::de::DeserializeOwned + 'static> StateMachin
     fn digest(&self) -> Option<u64> {
         Some(digest_of(&(&self.points, &self.commands, &self.newer)))
     }
+
+    fn version() -> u64 {
+        0
+    }
 }
 
 struct Churn {

@@ -191,6 +191,10 @@ impl StateMachine for SlowLookup {
     fn digest(&self) -> Option<u64> {
         None
     }
+
+    fn version() -> u64 {
+        0
+    }
 }
 
 #[tokio::test]

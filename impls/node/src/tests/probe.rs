@@ -1,6 +1,5 @@
 //! Test helpers: a state machine with slow or large steps, in-process clusters, and log capture.
 
-use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::{Mutex, Once};
 use std::time::Instant;
@@ -19,16 +18,10 @@ static LOG: Mutex<Vec<u8>> = Mutex::new(Vec::new());
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Probe {
     count: u64,
-    bonus: u64,
     ballast: Vec<Bytes>,
     /// The time that encoding the state takes.
     #[serde(serialize_with = "slowly")]
     encoding_millis: u64,
-    /// Whether the machine supplies a digest.
-    has_digest: bool,
-    /// True if this member simulates a newer program, in which `Add` also increments `bonus`.
-    #[serde(skip)]
-    is_upgraded: Cell<bool>,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -42,7 +35,6 @@ pub(super) enum Change {
     Add(Add),
     Load(Bytes),
     Unload,
-    SupplyDigest,
     EncodeIn(u64),
 }
 
@@ -53,8 +45,6 @@ pub(super) struct Look {
     pub(super) name: String,
     pub(super) answer_bytes: usize,
     pub(super) millis: u64,
-    /// If true, the query sets `Probe::is_upgraded` on the member that runs it.
-    pub(super) upgrades: bool,
 }
 
 impl StateMachine for Probe {
@@ -68,13 +58,11 @@ impl StateMachine for Probe {
             Change::Add(Add { output_bytes, millis }) => {
                 thread::sleep(Duration::from_millis(millis));
                 self.count += 1;
-                self.bonus += u64::from(self.is_upgraded.get());
                 return (self.count, vec![7; output_bytes].into());
             }
             Change::Load(bytes) => self.ballast.push(bytes),
             Change::Unload => self.ballast.clear(),
             Change::EncodeIn(millis) => self.encoding_millis = millis,
-            Change::SupplyDigest => self.has_digest = true,
         }
         (self.count, Bytes::new())
     }
@@ -82,12 +70,15 @@ impl StateMachine for Probe {
     fn query(&self, look: Look) -> (u64, Bytes) {
         *RUNS.lock().unwrap().entry(look.name).or_default() += 1;
         thread::sleep(Duration::from_millis(look.millis));
-        self.is_upgraded.set(self.is_upgraded.get() || look.upgrades);
         (self.count, vec![7; look.answer_bytes].into())
     }
 
     fn digest(&self) -> Option<u64> {
-        self.has_digest.then_some(self.count << 32 | self.bonus)
+        None
+    }
+
+    fn version() -> u64 {
+        0
     }
 }
 

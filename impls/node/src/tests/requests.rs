@@ -24,6 +24,10 @@ impl StateMachine for Other {
     fn digest(&self) -> Option<u64> {
         None
     }
+
+    fn version() -> u64 {
+        0
+    }
 }
 
 /// Returns a command whose encoded size is `bytes`, which must be at least 20 kB.
@@ -205,6 +209,10 @@ async fn a_member_does_not_start_if_its_initial_state_cannot_be_decoded() {
 
         fn digest(&self) -> Option<u64> {
             None
+        }
+
+        fn version() -> u64 {
+            0
         }
     }
 

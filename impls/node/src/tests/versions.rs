@@ -42,6 +42,10 @@ impl<F: Fields> StateMachine for Shop<F> {
     fn digest(&self) -> Option<u64> {
         Some(self.total)
     }
+
+    fn version() -> u64 {
+        0
+    }
 }
 
 #[derive(Default, Serialize, Deserialize)]
