@@ -6,7 +6,7 @@ use std::hash::Hash;
 
 use fastrand::Rng;
 
-use super::neighbours::{is_ambiguous, large_numbers};
+use super::neighbours::{Inspector, Sets, large_numbers};
 use super::{fingerprint, with_sets};
 
 #[expect(clippy::disallowed_types, reason = "other people's models use it")]
@@ -56,7 +56,7 @@ random_collection!(Map<K, V>, (K, V), K: Random, V: Random);
 random_collection!(BTreeMap<K, V>, (K, V), K: Random + Ord, V: Random);
 
 /// Checks, on 3,000 random states, that `with_sets` gives two states the same key exactly if they
-/// are equal, and that `is_ambiguous` flags unequal states that share a plain hash.
+/// are equal, and that an `Inspector` flags unequal states that share a plain hash.
 fn assert_exact<T: Random>() {
     let (mut keys, mut by_key, mut by_hash) = (HashMap::new(), HashMap::new(), HashMap::new());
     for seed in 0..3_000 {
@@ -65,10 +65,18 @@ fn assert_exact<T: Random>() {
         assert_eq!(*by_key.entry(key).or_insert_with(|| state.clone()), state, "seed {seed}");
         assert_eq!(*keys.entry(state.clone()).or_insert(key), key, "seed {seed}: {state:?}");
         let first = &*by_hash.entry(fingerprint(&state)).or_insert_with(|| state.clone());
-        let is_noticed = |state: &T| is_ambiguous(state, large_numbers(state));
+        let is_noticed = |state: &T| matches!(Inspector::default().inspect(state), Sets::Adjacent);
         assert!(*first == state || is_noticed(first) && is_noticed(&state), "{first:?} {state:?}");
     }
     assert!(by_hash.len() < by_key.len(), "the plain hash must confuse some of the states");
+}
+
+#[test]
+fn a_known_timestamp_hides_no_adjacent_sets() {
+    let mut inspector = Inspector::default();
+    let state = |members: &[u8]| (1_u64 << 40, Set::from_iter(members.to_vec()), Set::<u8>::new());
+    assert!(matches!(inspector.inspect(&state(&[])), Sets::Absent));
+    assert!(matches!(inspector.inspect(&state(&[1])), Sets::Adjacent));
 }
 
 #[test]

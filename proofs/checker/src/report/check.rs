@@ -37,7 +37,7 @@ pub struct PropertyReport {
     /// The counterexample, or the path that reaches a `sometimes` property, if the search found
     /// one. For a temporal property it is an infinite trace.
     pub trace: Option<Trace>,
-    /// The value of [`trace`](Self::trace) in the file format that `bisim replay` reads.
+    /// The value of [`trace`](Self::trace) as a trace file.
     pub file: Option<TraceFile>,
     /// Whether the state that violates or reaches the property is outside the model's
     /// `within_boundary`. Stateright ignores such states, and so does a check with

@@ -119,7 +119,8 @@ impl TraceFile {
     }
 }
 
-/// Writes `text` to `path` atomically, by renaming a temporary file. Creates missing folders.
+/// Writes `text` to `path` atomically, by renaming a temporary file. Creates missing folders,
+/// and keeps the permissions of a file that it replaces.
 ///
 /// # Errors
 /// If a folder cannot be created or the file cannot be written.
@@ -128,7 +129,9 @@ pub fn write_whole(path: &Path, text: &str) -> io::Result<()> {
         fs::create_dir_all(folder)?;
     }
     let (temporary, mut file) = create_temporary(path)?;
-    let written = file.write_all(text.as_bytes());
+    let keep_mode =
+        fs::metadata(path).map_or(Ok(()), |old| file.set_permissions(old.permissions()));
+    let written = keep_mode.and_then(|()| file.write_all(text.as_bytes()));
     drop(file);
     written.and_then(|()| fs::rename(&temporary, path)).inspect_err(|_| {
         // Ignore a failed cleanup, because the original error matters more.

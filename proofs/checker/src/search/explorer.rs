@@ -2,11 +2,12 @@
 //! of liveness, refinement and coverage are built on it.
 
 use std::collections::HashMap;
+use std::fmt::Debug;
 use std::hash::Hash;
 
 use stateright::Model;
 
-use crate::{ByFingerprint, Path, fingerprint};
+use crate::{ByFingerprint, Path, fingerprint_with_sets};
 
 /// The number of a state. States are numbered from 0, in the order in which they were found.
 pub type Id = u32;
@@ -92,13 +93,13 @@ impl<S> Explorer<S> {
     }
 
     /// Returns a shortest path from an initial state to the state `to`, by running `model` again
-    /// along the stored parents.
+    /// along the stored parents. The states must have been visited by [`fingerprint_with_sets`].
     pub fn path<M: Model<State = S>>(&self, model: &M, to: Id) -> Path<S, M::Action>
     where
-        S: Hash,
+        S: Debug + Hash,
         M::Action: Clone,
     {
-        walk(model, self.ancestors(to), &fingerprint)
+        walk(model, self.ancestors(to), &fingerprint_with_sets)
     }
 
     /// Returns the fingerprints on a shortest path from an initial state to the state `to`.

@@ -89,7 +89,7 @@ pub struct WalkedProperty {
     /// The shortened counterexample, or the [example](WalkOptions::examples) that reaches a
     /// `sometimes` property, if there is one.
     pub trace: Option<Trace>,
-    /// The value of [`trace`](Self::trace) in the file format that `bisim replay` reads.
+    /// The value of [`trace`](Self::trace) as a trace file.
     #[serde(skip)]
     pub file: Option<TraceFile>,
     /// Whether the last state of [`trace`](Self::trace) is outside the model's `within_boundary`.

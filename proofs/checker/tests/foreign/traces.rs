@@ -18,6 +18,13 @@ fn a_search_that_goes_on_prints_every_counterexample_once() {
 }
 
 #[test]
+fn a_counterexample_ends_with_its_whole_last_state() {
+    let model = Small::new((0, vec![5, 7]), |(count, rest), _| Some((count + 1, rest.clone())));
+    let text = Check::of(model.always(|_, state| state.0 < 2)).run().to_string();
+    assert!(text.contains("\n  last state: [2,[5,7]]\n"), "{text}");
+}
+
+#[test]
 fn a_step_shows_its_whole_change() {
     let model = Small::new((vec![5, 7, 7], None), |_, _| Some((vec![7, 9], Some(None::<u8>))));
     let text = Check::of(model.always(|_, state| state.1.is_none())).run().to_string();

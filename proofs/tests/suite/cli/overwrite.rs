@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{bisim, folder, is_refused, stderr, stdout, traces};
+use super::{bisim, exit, folder, is_refused, stderr, stdout, traces};
 
 const HISTORY: &str = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read}\n";
 
@@ -44,6 +44,52 @@ fn a_page_replaces_only_an_empty_file_or_a_page() {
         assert_ne!(fs::read_to_string(folder.join("page")).unwrap(), before, "{command}");
     }
     assert_eq!(fs::read_to_string(folder.join("page.0.tmp")).unwrap(), "mine");
+}
+
+#[test]
+fn a_page_stays_if_an_error_leaves_nothing_to_show() {
+    let folder = folder("overwrite-error");
+    fs::write(folder.join("history.edn"), HISTORY).unwrap();
+    bisim(&folder, "history history.edn --html page");
+    let page = fs::read_to_string(folder.join("page")).unwrap();
+
+    for command in ["history typo.edn", "conform mutex --log typo"] {
+        assert_eq!(exit(&bisim(&folder, &format!("{command} --html page"))), 1, "{command}");
+        assert!(fs::read_to_string(folder.join("page")).unwrap() == page, "{command}");
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn a_page_keeps_its_mode() {
+    use std::os::unix::fs::PermissionsExt as _;
+
+    let folder = folder("overwrite-mode");
+    fs::write(folder.join("history.edn"), HISTORY).unwrap();
+    fs::write(folder.join("page"), "").unwrap();
+    fs::set_permissions(folder.join("page"), fs::Permissions::from_mode(0o600)).unwrap();
+
+    bisim(&folder, "history history.edn --html page");
+    let page = fs::metadata(folder.join("page")).unwrap();
+    assert_eq!((page.len() > 0, page.permissions().mode() & 0o777), (true, 0o600));
+}
+
+#[test]
+fn a_page_that_cannot_be_written_hides_no_violation() {
+    let folder = folder("overwrite-unwritable");
+    fs::write(folder.join("history.edn"), HISTORY).unwrap();
+    fs::write(folder.join("log"), r#"{"action": {"Release": {"thread": 0}}}"#).unwrap();
+
+    for (command, code) in [
+        ("history history.edn", 1),
+        ("history history.edn --initial 1 --strict-nil true", 2),
+        ("check counter --bug counter/no-wait-group --workers 1", 2),
+        ("conform mutex --log log", 2),
+    ] {
+        let output = bisim(&folder, &format!("{command} --html missing/"));
+        assert!(stderr(&output).contains("error: --html"), "{command}: {}", stderr(&output));
+        assert_eq!(exit(&output), code, "{command}");
+    }
 }
 
 #[test]
