@@ -9,8 +9,11 @@ mod operations;
 mod panics;
 mod protocols;
 mod recovery;
+mod sets;
 mod shrinking;
 mod sizes;
+#[cfg(feature = "stand-ins")]
+mod threads;
 mod traces;
 mod vacuity;
 
@@ -21,6 +24,10 @@ mod data_structure_template;
 #[expect(unreachable_pub, reason = "a template is the root of a crate")]
 #[path = "../templates/protocol/src/lib.rs"]
 mod protocol_template;
+#[cfg(feature = "stand-ins")]
+#[expect(unreachable_pub, reason = "a template is the root of a crate")]
+#[path = "../templates/threads/src/lib.rs"]
+mod threads_template;
 
 use std::process::Command;
 use std::{env, thread};

@@ -1,10 +1,14 @@
 //! Tests of `Test::operations`: failures shrink and replay, and a vacuous test does not pass.
 
 use std::cell::Cell;
-use std::env;
+use std::io::{self, BufRead as _};
+use std::process::{Command, Stdio};
+use std::time::Duration;
+use std::{env, thread};
 
 use bisim_conformance::Verdict::{Holds, Vacuous, Violated};
 use bisim_conformance::{Report, Step, Test};
+use bisim_test_support::Process;
 use stateright::{Model, Property};
 
 use super::ends;
@@ -127,4 +131,32 @@ fn a_test_that_shows_nothing_is_vacuous() {
     }
     let empty = Stack { initial: Vec::new(), depth: 3 };
     ends(&Test::new().operations(&empty, |_| (), |(), _| {}), Vacuous, "init_states");
+}
+
+#[test]
+#[ignore = "long: .ci/run runs it"]
+fn long_a_blocked_step_is_named_and_may_still_pass() {
+    const CHILD: &str = "BISIM_TEST_BLOCKS";
+    if env::var_os(CHILD).is_some() {
+        // The third step blocks until the parent closes the input.
+        let stack = Stack { initial: vec![Vec::new()], depth: 9 };
+        let apply = |steps: &mut u32, _: Step<'_, Stack>| {
+            *steps += 1;
+            if *steps == 3 {
+                io::read_to_string(io::stdin()).unwrap();
+            }
+        };
+        return Test::new().operations(&stack, |_| 0, apply).assert_holds();
+    }
+    let (log, writer) = io::pipe().unwrap();
+    let mut test = Command::new(env::current_exe().unwrap());
+    test.args(["--ignored", "--exact", thread::current().name().unwrap()]);
+    test.env(CHILD, "1").env("BISIM_SEED", "42").env_remove("BISIM_VERBOSE");
+    let mut child = Process::spawn(test.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(writer));
+    let line = thread::spawn(|| io::BufReader::new(log).lines().next());
+    child.wait_until(Duration::from_secs(60), |_| line.is_finished());
+
+    let line = line.join().unwrap().unwrap().unwrap();
+    assert!(line.contains("step 3 of the case BISIM_SEED=42 has not ended"), "{line}");
+    assert!(child.ends_within(Duration::from_secs(60)).status.success());
 }

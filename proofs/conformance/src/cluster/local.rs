@@ -9,10 +9,10 @@ use super::{
     Before, Checked, Cluster, ClusterAction, Envelope, Move, Network, Pending, Shared, Site,
     handle, write,
 };
-use crate::checker::fingerprint;
+use crate::checker::fingerprint_with_sets;
 
 /// An event at one site, which is a node with its disk and timers.
-#[derive(Hash)]
+#[derive(Debug, Hash)]
 pub(super) enum Local<'a, P: Checked> {
     /// A message arrives.
     Arrives { from: NodeId, message: &'a P::Message },
@@ -94,7 +94,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
     ) -> Option<Arc<Outcome<P>>> {
         match &self.memo {
             None => self.happens(id, site, what).map(Arc::new),
-            Some(memo) => memo.recall(fingerprint(&(id, site, what)), || {
+            Some(memo) => memo.recall(fingerprint_with_sets(&(id, site, what)), || {
                 self.happens(id, site, what).map(Arc::new)
             }),
         }

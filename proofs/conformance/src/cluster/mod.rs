@@ -275,7 +275,7 @@ impl<P: Checked, N: Network<P::Message>> Cluster<P, N> {
 
     /// Caches the result of each event in each state of a node, to speed up an exhaustive search.
     /// Like the search, the cache compares states by
-    /// [`fingerprint`](crate::checker::fingerprint()).
+    /// [fingerprint](crate::checker::fingerprint_with_sets).
     #[must_use]
     pub fn memoized(mut self) -> Self {
         self.memo = Some(Memo::default());

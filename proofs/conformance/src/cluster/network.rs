@@ -1,5 +1,8 @@
 //! Models of networks, which decide whether a sent message is delivered, duplicated or lost.
 
+use std::fmt::Debug;
+use std::hash::{Hash, Hasher};
+
 use bisim::protocol::NodeId;
 use bisim_models::common::Value;
 use serde::{Deserialize, Serialize};
@@ -83,9 +86,15 @@ pub struct NoSuchMessage;
 
 /// A network that is the set of all messages ever sent, as in Paxos.tla. Each may arrive any number
 /// of times, or never, which covers loss, duplication, delay and reordering.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct SentSet<M>(Shared<Vec<Envelope<M>>>);
+
+impl<M: Debug + Hash> Hash for SentSet<M> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.hash(state);
+    }
+}
 
 impl<M> Default for SentSet<M> {
     fn default() -> Self {
@@ -193,10 +202,17 @@ impl<M: Value + Ord> Network<M> for Bag<M> {
 
 /// A [`Bag`] network that also records all messages ever sent, for refinement mappings and
 /// properties. It duplicates messages only with [`Move::Duplicate`], never with [`Move::Copy`].
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RememberedBag<M> {
     under_way: Bag<M>,
     sent: SentSet<M>,
+}
+
+impl<M: Debug + Hash> Hash for RememberedBag<M> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let Self { under_way, sent } = self;
+        (under_way, sent).hash(state);
+    }
 }
 
 impl<M> Default for RememberedBag<M> {

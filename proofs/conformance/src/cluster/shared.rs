@@ -7,13 +7,13 @@ use std::sync::{Arc, OnceLock};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::checker::fingerprint;
+use crate::checker::fingerprint_with_sets;
 
 /// A reference-counted, copy-on-write value that caches its hash, so that many states can share it
 /// cheaply.
 ///
-/// It hashes as the value's [`fingerprint`], which is the same in every run. Equality compares the
-/// values themselves.
+/// It hashes as the value's [fingerprint](fingerprint_with_sets), which is the same in every run.
+/// Equality compares the values themselves.
 pub struct Shared<T>(Arc<Inner<T>>);
 
 struct Inner<T> {
@@ -77,10 +77,11 @@ impl<T: PartialEq> PartialEq for Shared<T> {
 
 impl<T: Eq> Eq for Shared<T> {}
 
-impl<T: Hash> Hash for Shared<T> {
+impl<T: fmt::Debug + Hash> Hash for Shared<T> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        let digest = self.0.digest.get_or_init(|| fingerprint(&self.0.value));
-        state.write_u64(*digest);
+        let digest = self.0.digest.get_or_init(|| fingerprint_with_sets(&self.0.value));
+        // A large `u64` would pass for a member of a set, and have the enclosing state formatted.
+        state.write_i64(digest.cast_signed());
     }
 }
 
@@ -98,7 +99,8 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Shared<T> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Shared, fingerprint};
+    use super::Shared;
+    use crate::checker::fingerprint;
 
     #[test]
     fn a_change_is_seen_in_the_hash_and_nowhere_else() {

@@ -8,7 +8,7 @@ use stateright::{Expectation, Model};
 
 use super::calm::{Calm, Stuck};
 use super::runs::{Action, Runs};
-use crate::checker::fingerprint;
+use crate::checker::fingerprint_with_sets;
 use crate::cluster::{Checked, ClusterState, Network};
 use crate::explorer::{Explorer, Visit};
 use crate::heartbeat;
@@ -90,7 +90,7 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
             return Err(Vec::new());
         }
         let crashes = start.crashes_left;
-        states.visit(fingerprint(&start), start, None);
+        states.visit(fingerprint_with_sets(&start), start, None);
         // For each state, its parent and the action that leads from there.
         let mut origins = vec![None];
         let (mut depth, mut level) = (0, states.next_level());
@@ -98,7 +98,7 @@ impl<P: Checked, N: Network<P::Message>> Runs<'_, P, N> {
             for (parent, state) in level {
                 let steps = guarded(|| self.orderly(&state, crashes));
                 for (action, next) in steps.map_err(|_| run_to(parent as usize, &origins))? {
-                    match states.visit(fingerprint(&next), next.clone(), Some(parent)) {
+                    match states.visit(fingerprint_with_sets(&next), next.clone(), Some(parent)) {
                         _ if interrupt.load(Ordering::Relaxed) => return Ok(depth),
                         Visit::Full => return Ok(depth),
                         Visit::Known(_) => continue,

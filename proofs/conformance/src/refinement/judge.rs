@@ -9,7 +9,7 @@ use super::search::Search;
 use super::{
     ConcreteAction, ConcreteState, Divergence, Failure, Mismatch, RefinedPath, Refinement,
 };
-use crate::checker::fingerprint;
+use crate::checker::fingerprint_with_sets;
 use crate::explorer::{Id, step_to};
 
 impl<R: Refinement> Search<'_, R> {
@@ -101,7 +101,13 @@ impl<R: Refinement> Search<'_, R> {
             let concrete = self.refinement.concrete();
             let silent =
                 |action: &_, next: &_| self.refinement.label(from, action, next).is_empty();
-            let step = step_to(concrete, from, self.states.fingerprint(to), &fingerprint, silent);
+            let step = step_to(
+                concrete,
+                from,
+                self.states.fingerprint(to),
+                &fingerprint_with_sets,
+                silent,
+            );
             cycle.push(step.expect("the search took this stutter"));
         }
         self.answer.divergences += 1;

@@ -13,7 +13,7 @@ use super::{
     AbstractAction, ConcreteAction, ConcreteState, Divergence, Failure, Refined, RefinedOf,
     Refinement,
 };
-use crate::checker::{Cut, Options, fingerprint};
+use crate::checker::{Cut, Options, fingerprint_with_sets};
 use crate::explorer::{Explorer, Id, Visit};
 use crate::progress;
 use crate::report::count;
@@ -128,7 +128,7 @@ impl<'r, R: Refinement> Search<'r, R> {
         let initial = self.refinement.specification().init_states();
         for state in self.refinement.concrete().init_states() {
             let allowed = initial.contains(&self.refinement.map(&state));
-            let id = self.visit(fingerprint(&state), state, None);
+            let id = self.visit(fingerprint_with_sets(&state), state, None);
             if let (false, Some(id)) = (allowed, id) {
                 let why = "the initial state maps to no initial state of the model".to_owned();
                 self.diverge(id, None, Failure::Initial, why);
@@ -152,7 +152,9 @@ impl<'r, R: Refinement> Search<'r, R> {
                     let Some(target) = self.visit(place, after, Some(id)) else { continue };
                     (Some(target), self.mapped[target as usize])
                 }
-                Target::Outside(after) => (None, fingerprint(&self.refinement.map(&after))),
+                Target::Outside(after) => {
+                    (None, fingerprint_with_sets(&self.refinement.map(&after)))
+                }
             };
             self.count(&label);
             if end == Some(after) {
@@ -193,7 +195,7 @@ impl<'r, R: Refinement> Search<'r, R> {
         if let known @ Some(_) = self.states.id(place) {
             return known;
         }
-        let image = fingerprint(&self.refinement.map(&state));
+        let image = fingerprint_with_sets(&self.refinement.map(&state));
         match self.states.visit(place, state, parent) {
             Visit::New(id) => {
                 self.mapped.push(image);

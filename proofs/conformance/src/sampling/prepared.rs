@@ -10,7 +10,7 @@ use stateright::Model;
 use super::evidence::FULL;
 use super::walk::divergence;
 use super::{Scheduled, Walk};
-use crate::checker::{Verdict, fingerprint};
+use crate::checker::{Verdict, fingerprint_with_sets};
 use crate::cluster::{Checked, ClusterAction, Move, NodeMutation, Scope};
 use crate::evidence::{ConformOptions, ConformReport, Conformance, Evidence};
 use crate::explorer::{Explorer, Id, Visit};
@@ -186,7 +186,7 @@ impl<I: Scheduled> Prepared<I> {
         let script = walk.actions().to_vec();
         let start = (walk.state().clone(), (0..self.events.len()).collect::<Vec<_>>());
         let mut states = Explorer::new(MOST_STATES);
-        states.visit(fingerprint(&start), start, None);
+        states.visit(fingerprint_with_sets(&start), start, None);
         // For each state, its parent and the action that leads from there.
         let mut origins: Vec<Option<(Id, ConcreteAction<I>)>> = vec![None];
         while counts.states < states.count() as u64 {
@@ -209,7 +209,7 @@ impl<I: Scheduled> Prepared<I> {
                     counts.edges += u64::from(changed);
                     if changed && nodes.concrete().within_boundary(walk.state()) {
                         let next = (walk.state().clone(), left);
-                        match states.visit(fingerprint(&next), next, Some(id)) {
+                        match states.visit(fingerprint_with_sets(&next), next, Some(id)) {
                             Visit::New(_) => origins.push(Some((id, action))),
                             Visit::Known(_) => {}
                             Visit::Full => return Err(Stop::Cut),
@@ -284,7 +284,7 @@ impl<I: Scheduled> Cue<I> {
         let action = I::cluster_action(own);
         match self {
             Self::Take(wanted) => action == Some(wanted),
-            Self::TakeOwn(wanted) => fingerprint(own) == fingerprint(wanted),
+            Self::TakeOwn(wanted) => fingerprint_with_sets(own) == fingerprint_with_sets(wanted),
             Self::Settle(nodes) => action
                 .and_then(progress)
                 .is_some_and(|ends| ends.iter().all(|end| nodes.contains(end))),

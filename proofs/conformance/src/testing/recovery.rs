@@ -3,7 +3,7 @@
 use std::sync::atomic::AtomicBool;
 
 use super::panics::caught;
-use super::{Report, Test};
+use super::{DEFAULT_CASES, Report, Test};
 use crate::checker::Verdict;
 use crate::cluster::{Checked, Network};
 use crate::recovery::{Counts, Recovery, Runs};
@@ -42,7 +42,7 @@ impl Test {
         let skipped = claim.unevaluated_properties();
         report.notes.extend(skipped.map(|name| format!("this check does not evaluate {name:?}")));
         let mut missed = counts.missed();
-        if most <= 1 && (self.case_count() == 0 || self.max_steps == 0) {
+        if most <= 1 && (self.case_count(DEFAULT_CASES) == 0 || self.max_steps == 0) {
             missed.push("only the initial state is checked".to_owned());
         }
         report.unless_vacuous(missed)

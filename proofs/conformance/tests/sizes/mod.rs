@@ -28,8 +28,7 @@
 //! removing the leader for up to 20 ms, and replacing all three members for about 260 ms.
 //!
 //! The tests also run a plain `Replica`, and `replica.rs` lists the cases that it fails. Its bounds
-//! are wider: it may pause for a second while a follower catches up, and hold 256 MiB of log. Under
-//! Multi-Paxos it needs up to 18 s to catch up.
+//! are wider: it may pause for a second while a follower catches up, and hold 256 MiB of log.
 
 mod blobs;
 mod cluster;

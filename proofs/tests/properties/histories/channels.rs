@@ -1,17 +1,16 @@
 //! Two bounded channels, and selects over both.
 
 use std::collections::VecDeque;
-use std::mem::replace;
 use std::time::Duration;
 
 use bisim_shuttle::channel::{self, Receiver, RecvTimeoutError, Select, SendTimeoutError, Sender};
 
-use crate::check::{NOW, SOON, System, check};
+use crate::specification::{NOW, SOON, System, check};
 use Call::{Close, IsClosed, IsEmpty, Len, Recv, RecvAny, Send, SendAny, SendOrRecv};
 use Reply::{Drained, Is, Length, NotReady, Received, Rejected, Sent};
 
 /// A call, with the index of its channel and its timeout. Channel 0 is the default.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 enum Call {
     Send(usize, Duration),
     Recv(usize, Duration),
@@ -82,6 +81,22 @@ impl<const CAPACITY: usize> System for Channels<CAPACITY> {
         reply.unwrap_or(NotReady)
     }
 
+    fn replies((values, closed): &Self::State, call: Call) -> Vec<Reply> {
+        let sent = |c| [Sent(c), Rejected(c)];
+        let got = |c: usize| [values[c].front().map_or(Drained(c), |&value| Received(c, value))];
+        match call {
+            Send(c, _) => [&sent(c)[..], &[NotReady]].concat(),
+            Recv(c, _) => [&got(c)[..], &[NotReady]].concat(),
+            SendAny(_) => [&sent(0)[..], &sent(1), &[NotReady]].concat(),
+            RecvAny(_) => [got(0), got(1), [NotReady]].concat(),
+            SendOrRecv => [&sent(0)[..], &got(0), &[NotReady]].concat(),
+            Len => vec![Length(values[0].len())],
+            IsEmpty => vec![Is(values[0].is_empty())],
+            Close => vec![Is(!closed[0])],
+            IsClosed => vec![Is(closed[0])],
+        }
+    }
+
     fn allows((values, closed): &mut Self::State, call: Call, id: u8, reply: &Reply) -> bool {
         let send_waits = |c: usize| !closed[c] && values[c].len() == CAPACITY;
         let recv_waits = |c: usize| !closed[c] && values[c].is_empty();
@@ -98,10 +113,10 @@ impl<const CAPACITY: usize> System for Channels<CAPACITY> {
             (SendAny(_), _) => send_waits(0) && send_waits(1),
             (RecvAny(_), _) => recv_waits(0) && recv_waits(1),
             (SendOrRecv, _) => send_waits(0) && recv_waits(0),
-            (Len, _) => *reply == Length(values[0].len()),
-            (IsEmpty, _) => *reply == Is(values[0].is_empty()),
-            (Close, _) => *reply == Is(!replace(&mut closed[0], true)),
-            (IsClosed, _) => *reply == Is(closed[0]),
+            (Len | IsEmpty | Close | IsClosed, _) => {
+                closed[0] |= call == Close;
+                true
+            }
         }
     }
 }

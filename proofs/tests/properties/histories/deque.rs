@@ -5,7 +5,7 @@ use std::sync::Mutex;
 
 use bisim_shuttle::scheduler::{Deque, Steal, Stealer};
 
-use crate::check::{System, check, locked};
+use crate::specification::{System, check, locked};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Call {
@@ -51,6 +51,10 @@ impl System for Ends {
         }
     }
 
+    fn replies(tasks: &VecDeque<u8>, _: Call) -> Vec<Option<u8>> {
+        vec![None, tasks.front().copied(), tasks.back().copied()]
+    }
+
     fn allows(tasks: &mut VecDeque<u8>, call: Call, id: u8, reply: &Option<u8>) -> bool {
         match call {
             Call::Push => {
@@ -65,5 +69,5 @@ impl System for Ends {
 
 #[test]
 fn deque() {
-    check::<Ends>(10_000, &[Call::Push, Call::Push, Call::Take, Call::Steal]);
+    check::<Ends>(20_000, &[Call::Push, Call::Take, Call::Steal]);
 }

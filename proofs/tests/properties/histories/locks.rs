@@ -1,11 +1,12 @@
 //! Three locks with one specification: an exclusive lock is a read-write lock without readers.
 
+use std::collections::BTreeSet;
 use std::sync::Mutex;
 use std::time::Duration;
 
 use bisim_shuttle::lock::{RawMutex, RawRwLock, RawTicketLock};
 
-use crate::check::{NOW, SOON, System, THREADS, check, locked};
+use crate::specification::{NOW, SOON, System, THREADS, check, locked};
 use Call::{Downgrade, IsLocked, IsWritten, Lock, Read, TryLock, TryRead, Unlock, UnlockRead};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -80,20 +81,17 @@ struct Holders<L> {
 impl<L: RawLock> System for Holders<L> {
     type Call = Call;
     type Reply = bool;
-    /// The number of readers, and whether a writer holds the lock.
-    type State = (u8, bool);
+    /// The number of readers, whether a writer holds the lock, and the ids of the waiting writers.
+    type State = (u8, bool, BTreeSet<u8>);
 
     fn may_call(&self, thread: usize, call: Call) -> bool {
+        let unlock = locked(&self.unlocks)[thread];
         match call {
-            Lock | TryLock(_) | Read | TryRead(_) => self.last_call(thread).is_none(),
-            Unlock | Downgrade => self.last_call(thread) == Some(Unlock),
-            UnlockRead => self.last_call(thread) == Some(UnlockRead),
+            Lock | TryLock(_) | Read | TryRead(_) => unlock.is_none(),
+            Unlock | Downgrade => unlock == Some(Unlock),
+            UnlockRead => unlock == Some(UnlockRead),
             IsLocked | IsWritten => true,
         }
-    }
-
-    fn last_call(&self, thread: usize) -> Option<Call> {
-        locked(&self.unlocks)[thread]
     }
 
     fn call(&self, thread: usize, call: Call, _: u8) -> bool {
@@ -107,21 +105,34 @@ impl<L: RawLock> System for Holders<L> {
         reply
     }
 
-    fn allows(state: &mut Self::State, call: Call, _: u8, &reply: &bool) -> bool {
-        let (readers, is_written) = *state;
+    fn replies((.., writers): &Self::State, call: Call) -> Vec<bool> {
+        match call {
+            Read if !writers.is_empty() => Vec::new(),
+            Lock | Read => vec![true],
+            _ => vec![true, false],
+        }
+    }
+
+    fn arrives((.., writers): &mut Self::State, call: Call, id: u8) -> bool {
+        call == Lock && writers.insert(id)
+    }
+
+    fn allows(state: &mut Self::State, call: Call, id: u8, &reply: &bool) -> bool {
+        let (readers, is_written) = (state.0, state.1);
         let is_free = readers == 0 && !is_written;
         let (expected, next) = match call {
             Lock | TryLock(_) => (is_free, (0, true)),
             Read | TryRead(_) => (!is_written, (readers + 1, false)),
             Unlock => (true, (0, false)),
-            UnlockRead => (true, (readers - 1, false)),
+            UnlockRead => (readers > 0, (readers.saturating_sub(1), false)),
             Downgrade => (true, (1, false)),
-            IsLocked => (!is_free, *state),
-            IsWritten => (is_written, *state),
+            IsLocked => (!is_free, (readers, is_written)),
+            IsWritten => (is_written, (readers, is_written)),
         };
         if reply {
-            *state = next;
+            (state.0, state.1) = next;
         }
+        state.2.remove(&id);
         reply == expected
     }
 }

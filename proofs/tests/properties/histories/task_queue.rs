@@ -5,12 +5,12 @@ use std::sync::{Arc, Mutex};
 use bisim_shuttle::scheduler::Shutdown::{self, Cancel, Drain};
 use bisim_shuttle::scheduler::{SubmitError, TaskQueue};
 
-use crate::check::{System, check, locked};
+use crate::specification::{System, check, locked};
 use Call::{Len, ShutDown, Submit, TrySubmit};
 
 const CAPACITY: usize = 3;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 enum Call {
     Submit,
     TrySubmit,
@@ -28,7 +28,7 @@ enum Reply {
     Ran(Vec<u8>),
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default, Hash, PartialEq)]
 struct State {
     accepted: Vec<u8>,
     /// An upper bound on the queue's length, since the executor may take a task at any time.
@@ -53,11 +53,6 @@ impl System for Queue {
     type Reply = Reply;
     type State = State;
 
-    /// Thread 0 makes the first calls alone, and a shutdown among them would leave no race.
-    fn may_call(&self, thread: usize, call: Call) -> bool {
-        thread > 0 || !matches!(call, ShutDown(_))
-    }
-
     fn call(&self, _: usize, call: Call, id: u8) -> Reply {
         let ran = Arc::clone(&self.ran);
         let task = move || locked(&ran).push(id);
@@ -77,6 +72,16 @@ impl System for Queue {
         }
     }
 
+    fn replies(State { accepted, .. }: &State, call: Call) -> Vec<Reply> {
+        match call {
+            Submit | TrySubmit => vec![Reply::Accepted, Reply::Full, Reply::Closed],
+            Len => (0..=CAPACITY).map(Reply::Length).collect(),
+            ShutDown(_) => {
+                (0..=accepted.len()).map(|it| Reply::Ran(accepted[..it].into())).collect()
+            }
+        }
+    }
+
     fn allows(state: &mut State, call: Call, id: u8, reply: &Reply) -> bool {
         let State { accepted, max_len, min_runs } = state;
         let is_open = min_runs.is_none();
@@ -92,7 +97,7 @@ impl System for Queue {
             Reply::Ran(ran) => {
                 let max_cancelled = if matches!(call, ShutDown(Cancel)) { *max_len } else { 0 };
                 let min_runs = *min_runs.get_or_insert(accepted.len() - max_cancelled);
-                accepted.starts_with(ran) && ran.len() >= min_runs
+                ran.len() >= min_runs
             }
         }
     }

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use bisim_shuttle::scheduler::{Executor, Shutdown, Timer};
 
-use crate::check::{NOW, SOON, System, check};
+use crate::specification::{NOW, SOON, System, check};
 use Call::{CancelDistant, CancelDue, IsDistantFinished, ShutDown, SpawnAfter};
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 enum Call {
     CancelDue,
     CancelDistant,
@@ -19,7 +19,7 @@ enum Call {
     ShutDown(Shutdown),
 }
 
-#[derive(Clone, Default)]
+#[derive(Clone, Debug, Default, Hash, PartialEq)]
 struct State {
     is_shut_down: bool,
     is_distant_cancelled: bool,
@@ -50,11 +50,6 @@ impl System for Timers {
     type Reply = bool;
     type State = State;
 
-    /// Thread 0 makes the first calls alone, and ending a timer among them would leave no race.
-    fn may_call(&self, thread: usize, call: Call) -> bool {
-        thread > 0 || matches!(call, IsDistantFinished | SpawnAfter)
-    }
-
     fn call(&self, _: usize, call: Call, _: u8) -> bool {
         match call {
             CancelDue => self.due.cancel(),
@@ -66,6 +61,10 @@ impl System for Timers {
                 self.has_run.load(Relaxed)
             }
         }
+    }
+
+    fn replies(_: &State, _: Call) -> Vec<bool> {
+        vec![true, false]
     }
 
     fn allows(state: &mut State, call: Call, _: u8, &reply: &bool) -> bool {

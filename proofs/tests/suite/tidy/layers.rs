@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use super::{files, text};
 
 /// The modules of `bisim-conformance`. Each may import only those before it.
-const CONFORMANCE: &str = "progress panics annotations cases rng evidence refinement sequences \
-    threads cluster sampling simulator service simulation target nodes recovery testing one_step";
+const CONFORMANCE: &str = "progress panics annotations cases rng evidence scheduler stand_ins \
+    refinement sequences threads cluster sampling simulator service simulation target nodes \
+    recovery testing one_step";
 
 /// The modules of `bisim-proofs`, likewise. A family stands at the position of `FAMILY`.
 const PROOFS: &str = "evidence exclusion cluster simulation real_threads ties store_clients \
