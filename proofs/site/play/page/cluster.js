@@ -119,7 +119,7 @@ function triangle(scene, offer, lastMove) {
  * Returns a node's state, log and buttons.
  * @param {Cluster} scene @param {number} id @param {Offer} offer
  */
-function nodeCard({ noun, caption, nodes, isolated }, id, offer) {
+function nodeCard({ noun, caption, nodes }, id, offer) {
   const { role, epoch, facts, cells } = nodes[id];
   // All logs get the same number of cells, so that equal indices stand above each other.
   const length = Math.max(6, ...nodes.map((node) => node.cells.length));
@@ -132,15 +132,11 @@ function nodeCard({ noun, caption, nodes, isolated }, id, offer) {
     return html("li", { class: note ? `${toneOf(tone)} ${firm ? "firm" : ""}` : "empty" },
       html("sup", {}, String(head)), html("b", {}, text, firm && "✓"), html("small", {}, note));
   });
-  const isIsolated = isolated.includes(id);
-  const title = `${isIsolated ? "Reconnect" : "Isolate"} this ${noun}`;
-  const isolate = html("button", { "data-isolate": id, title, class: isIsolated && "isolated" },
-    isIsolated ? "Reconnect" : "Isolate");
   return html("div", { class: `card ${role}`, "data-node": id },
     html("h3", {}, `${capital(noun)} ${id} `, html("span", { class: "badge" }, role), ` ${epoch}`),
     html("p", {}, facts.join(" · ")),
     html("ol", { class: "cells", "aria-label": caption }, ...row),
-    buttons(offer, ({ actor }) => actor === id, isolate));
+    buttons(offer, ({ actor }) => actor === id));
 }
 
 /** @param {Cluster} scene @param {Offer} offer @param {?string} lastMove @param {string} legend */

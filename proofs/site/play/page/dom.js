@@ -35,16 +35,13 @@ const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 /** Returns the class that gives a colour. Tone 0 is grey. @param {number} tone */
 const toneOf = (tone) => (tone ? `tone-${tone % 6}` : "");
 
-/**
- * Returns some moves' buttons, and further ones.
- * @param {Offer} offer @param {(move: Move) => boolean} isOwn @param {Child[]} further
- */
-const buttons = ({ moves, hint }, isOwn, ...further) =>
+/** Returns some moves' buttons. @param {Offer} offer @param {(move: Move) => boolean} isOwn */
+const buttons = ({ moves, hint }, isOwn) =>
   html("div", { class: "moves" }, ...moves.filter(isOwn).map(({ name, label, says }) => {
     const described = { title: capital(says), "aria-label": `${label}: ${says}` };
     const attributes = { "data-move": name, class: name === hint && "hint", ...described };
     return html("button", attributes, label);
-  }), ...further);
+  }));
 
 /**
  * Returns a function that restores the focus after the focused button has been redrawn. The focus
@@ -57,7 +54,7 @@ function saveFocus() {
   const top = () => byId("picture").getBoundingClientRect().top;
   const [at, oldTop] = [groups().findIndex((group) => group.contains(old)), top()];
   const preventScroll = !old.matches(":focus-visible");
-  const kindOf = (/** @type {Element} */ it) => it.getAttribute("data-isolate") ?? it.textContent;
+  const kindOf = (/** @type {Element} */ it) => it.textContent.replace("Reconnect", "Isolate");
   return () => {
     if (old.isConnected) return;
     const all = groups();

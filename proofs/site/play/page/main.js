@@ -53,8 +53,6 @@ const guide = () => position.guide ?? [];
 const isGuided = () => guide().length > 0 && isPrefix(played(), guide());
 const hasGuideEnded = () => isGuided() && view.steps.length === guide().length;
 const nextMove = () => (isGuided() && guide()[view.steps.length]) || view.suggestion;
-const isolated = () => (view.scene.kind === "cluster" ? view.scene.isolated : []);
-const isolations = (nodes = isolated()) => nodes.map((id) => `isolate-${id}`);
 
 /** @param {string[]} moves @param {?string} bug */
 const linkOf = (moves, bug = view.bug) =>
@@ -86,7 +84,7 @@ function show(next, lastMove = null, isChosen = false) {
     const error = `The seeded bug “${view.bug}” is no puzzle here. This is the code without it.`;
     view = { ...replay(view.algorithm), error };
   }
-  position = { ...next, link: linkOf([...played(), ...isolations()]) };
+  position = { ...next, link: linkOf(played()) };
   document.querySelector("main")?.removeAttribute("hidden");
   const [content, puzzle] = [CONTENT[view.algorithm], currentPuzzle()];
   const isWon = isSolved(view, puzzle);
@@ -106,19 +104,17 @@ function show(next, lastMove = null, isChosen = false) {
     scene.kind === "cluster" ? drawCluster(scene, offer, lastMove, legend)
     : scene.kind === "ring" ? drawRing(scene, offer, legend)
     : drawThreads(scene, offer, legend)));
-  drawText(lastMove ? before.steps.length : view.steps.length, hint);
+  drawText(lastMove, hint);
   enableButtons();
   showError(view.error);
   restoreFocus();
 }
 
-/** @param {number} old The number of steps before the last click. @param {?string} hint */
-function drawText(old, hint) {
+/** @param {?string} lastMove @param {?string} hint */
+function drawText(lastMove, hint) {
   const [puzzle, hinted] = [currentPuzzle(), view.moves.find(({ name }) => name === hint)];
   const isAtStart = String(played()) === String(opening());
-  // A click is described by its last step, apart from the drops that an isolation has added.
-  const made = view.steps.slice(old).findLast(({ name }) => !name.startsWith("drop-"));
-  const last = made ?? (isAtStart ? undefined : view.steps.at(-1));
+  const last = isAtStart && !lastMove ? undefined : view.steps.at(-1);
   const invitation = hinted ? `Click the highlighted button: ${hinted.says}.`
     : view.steps.length ? `We have played the first ${view.steps.length} steps for you.`
     : "Choose any button.";
@@ -135,7 +131,8 @@ function ending() {
   if (view.end || isSolved(view, currentPuzzle())) return view.end;
   if (hasGuideEnded()) return "The replay has ended. You can play on from here.";
   if (nextMove()) return null;
-  return isolated().length > 1 ? "No majority is connected, so Step and Run have no move."
+  const lacksMajority = view.scene.kind === "cluster" && view.scene.isolated.length > 1;
+  return lacksMajority ? "No majority is connected, so Step and Run have no move."
     : "Step and Run have no move left. You can play on by yourself.";
 }
 
@@ -147,7 +144,7 @@ function enableButtons() {
     run: nextMove(),
     undo: past.length || !isPrefix(played(), opening()),
     redo: future.length,
-    reset: view.steps.length || isolated().length || opening().length,
+    reset: view.steps.length || opening().length,
     quiet: !view.end && (inFlight().length || (!view.bug && view.suggestion)),
     outdated: !view.end && inFlight().some(({ outdated }) => outdated),
   };
@@ -175,33 +172,22 @@ function go(next) {
 }
 
 /**
- * Makes a move or takes a shortcut. With an empty name, it only changes the isolated nodes.
+ * Makes a move or takes a shortcut.
  * @param {?string} move
- * @param {{isChosen?: boolean, nodes?: number[], left?: Position[]}} options Whether the reader has
- *   chosen the move, the nodes to isolate from now on, and the list for the position before it.
+ * @param {{isChosen?: boolean, left?: Position[]}} options Whether the reader has chosen the move,
+ *   and the list for the position before it.
  */
-function make(move, { isChosen = true, nodes = isolated(), left = past } = {}) {
+function make(move, { isChosen = true, left = past } = {}) {
   if (move === null) return;
   future = [];
-  const link = linkOf([...played(), ...isolations(nodes), move]);
   const isOwn = position.isOwn || (!isGuided() && isPrefix(played(), opening()));
-  visit({ ...position, link, isOwn }, left, move, isChosen);
-}
-
-/** Returns the position before the last move, for a run whose clicks are unknown. */
-function beforeLastMove() {
-  const isMove = (/** @type {string} */ name) => !isolated().length || !name.startsWith("drop-");
-  const moves = played().slice(0, played().findLastIndex(isMove));
-  return { ...position, link: linkOf([...moves, ...isolations()]) };
+  visit({ ...position, link: linkOf([...played(), move]), isOwn }, left, move, isChosen);
 }
 
 /** Returns the position after a number of steps. @param {number} count */
 function afterStep(count) {
-  const link = linkOf(played().slice(0, count));
-  // An earlier position knows which nodes were isolated at that step.
-  const earlier = [...past, position].findLast((it) => it.link.split(",isolate-")[0] === link);
   const guided = isGuided() ? position : { isOwn: position.isOwn, guide: played() };
-  return { ...guided, link: earlier?.link ?? link };
+  return { ...guided, link: linkOf(played().slice(0, count)) };
 }
 
 function pause() {
@@ -241,7 +227,7 @@ const COMMANDS = {
     run();
     advance(past);
   },
-  undo: () => visit(past.pop() ?? beforeLastMove(), future),
+  undo: () => visit(past.pop() ?? { ...position, link: linkOf(played().slice(0, -1)) }, future),
   redo: () => visit(/** @type {Position} */ (future.pop()), past),
   // A reset at the prepared position goes on to the very beginning.
   reset: () => go({ link: linkOf(position.link === linkOf(opening()) ? [] : opening()) }),
@@ -273,9 +259,6 @@ function activate(control) {
     make(control.getAttribute("data-move"));
   } else if (control.hasAttribute("data-step")) {
     go(afterStep(Number(control.getAttribute("data-step"))));
-  } else if (control.hasAttribute("data-isolate")) {
-    const [id, old] = [Number(control.getAttribute("data-isolate")), isolated()];
-    make("", { nodes: old.includes(id) ? old.filter((it) => it !== id) : [...old, id] });
   } else if (control.ariaDisabled !== "true" && !isPause) {
     if (LEAPS.includes(control.id)) history.pushState(null, "");
     COMMANDS[control.id]();

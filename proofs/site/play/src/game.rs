@@ -11,13 +11,16 @@ pub(crate) trait Game {
     /// Makes a move. Returns `None`, and changes nothing, if no possible move has this name.
     fn play(&mut self, name: &str) -> Option<Step>;
 
-    /// Starts a shortcut, which stands for several moves. Returns whether one has this name.
-    fn start_shortcut(&mut self, _name: &str) -> bool {
+    /// Drops the messages that an isolation cuts off, and adds their loss to the last step.
+    fn drop_cut_off(&mut self, _step: &mut Step) {}
+
+    /// Returns whether a name is a shortcut, which stands for any number of moves.
+    fn is_shortcut(&self, _name: &str) -> bool {
         false
     }
 
-    /// Returns the next move that a shortcut calls for, given the last name in the link so far.
-    fn follow_up(&self, _name: &str) -> Option<String> {
+    /// Returns the next move of a shortcut, or `None` if the shortcut is complete.
+    fn next_move_of(&self, _shortcut: &str) -> Option<String> {
         None
     }
 
@@ -50,7 +53,7 @@ pub(crate) struct Move {
 }
 
 /// A move that the reader has made.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 pub(crate) struct Step {
     /// The name of the move.
     pub(crate) name: String,

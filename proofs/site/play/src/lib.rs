@@ -5,9 +5,10 @@
 //! all that the page draws. The script in `page/` only draws that view, and appends the reader's
 //! next move to the link. `puzzles.toml` has the goals of the puzzles and their solutions.
 //!
-//! In Raft and Paxos, a link may also name the shortcuts `quiet`, `drop-outdated` and `isolate-N`.
-//! The view lists the ordinary steps that they stand for. The page's address gets those steps, and
-//! then `isolate-N` for each node that is still isolated.
+//! In Raft and Paxos, `isolate-N` and `reconnect-N` are moves too. A step includes the loss of the
+//! messages that an isolation cuts off, so each prefix of a run's steps is a state of that run.
+//! A link may also name the shortcuts `quiet` and `drop-outdated`. The view lists the steps that
+//! they stand for, and the page's address gets those steps.
 //!
 //! The puzzles are in `puzzles.toml`. Each seeded edit of Raft, Paxos or the ring that can break an
 //! invariant has one. A test checks that each solution breaks its invariant with the bug, and none
@@ -62,7 +63,7 @@ pub fn view(link: &str) -> Value {
     };
     let moves = if steps.len() < MAX_MOVES { game.moves() } else { Vec::new() };
     let end = moves.is_empty().then(|| match steps.len() {
-        MAX_MOVES => too_long(),
+        MAX_MOVES.. => too_long(),
         _ => "The run has ended, because no thread can step. Undo some steps, or reset.".to_owned(),
     });
     json!({
@@ -81,19 +82,19 @@ pub fn view(link: &str) -> Value {
 /// A game, and the part of a link that it has played.
 struct Replay {
     game: Box<dyn Game>,
-    /// At most [`MAX_MOVES`] ordinary steps.
+    /// The steps so far, with each shortcut replaced by its moves.
     steps: Vec<Step>,
     /// The step, counted from 1, that first broke each broken invariant. Later steps never undo it.
     broken_at: BTreeMap<&'static str, usize>,
 }
 
 impl Replay {
-    /// Plays a move or a shortcut, and the moves that follow from it.
+    /// Plays a move, or the moves of a shortcut.
     fn play(&mut self, name: &str) -> Result<(), String> {
-        if !self.game.start_shortcut(name) {
-            self.step(name)?;
+        if !self.game.is_shortcut(name) {
+            return self.step(name);
         }
-        while let Some(next) = self.game.follow_up(name) {
+        while let Some(next) = self.game.next_move_of(name) {
             self.step(&next)?;
         }
         Ok(())
@@ -101,14 +102,19 @@ impl Replay {
 
     fn step(&mut self, name: &str) -> Result<(), String> {
         let number = self.steps.len() + 1;
-        if number > MAX_MOVES {
+        // A link of version 0.2.0 may list its isolated nodes after the last possible step.
+        if number > MAX_MOVES && !name.starts_with("isolate-") {
             return Err(too_long());
         }
         let impossible = || damaged(&format!("step {number} cannot be"), name);
-        self.steps.push(self.game.play(name).ok_or_else(impossible)?);
+        let mut step = self.game.play(name).ok_or_else(impossible)?;
+
+        // A message can break an invariant, so this check precedes the drops.
         for (invariant, _) in self.game.invariants().into_iter().filter(|(_, holds)| !holds) {
             self.broken_at.entry(invariant).or_insert(number);
         }
+        self.game.drop_cut_off(&mut step);
+        self.steps.push(step);
         Ok(())
     }
 }

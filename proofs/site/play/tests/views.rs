@@ -163,26 +163,49 @@ fn a_near_miss_says_what_is_missing() {
 #[test]
 fn a_shortcut_is_a_sequence_of_ordinary_steps() {
     for (shortcuts, steps) in [
-        ("timeout-0 isolate-2", "timeout-0 drop-requestvote-0-2"),
-        (
-            "isolate-2 timeout-0 quiet",
-            "timeout-0 drop-requestvote-0-2 rv-0-1 v-1-0 drop-appendentries-0-2 ae-0-1 ack-1-0",
-        ),
+        ("isolate-2 timeout-0 quiet", "isolate-2 timeout-0 rv-0-1 v-1-0 ae-0-1 ack-1-0"),
+        ("isolate-2 timeout-0 isolate-2", "isolate-2 timeout-0"),
         (
             "timeout-0 timeout-0 rv-0-1 drop-outdated",
             "timeout-0 timeout-0 rv-0-1 drop-requestvote-0-1",
         ),
     ] {
-        let isolation = if shortcuts.contains("isolate-2") { "isolate-2" } else { "" };
-        assert_eq!(play(&format!("raft/{shortcuts}")), play(&format!("raft/{steps} {isolation}")));
+        assert_eq!(play(&format!("raft/{shortcuts}")), play(&format!("raft/{steps}")));
     }
 }
 
 #[test]
-fn only_a_link_that_names_an_isolation_has_one() {
-    let steps = "raft/timeout-0 drop-requestvote-0-2";
-    assert_eq!(play(steps)["scene"]["isolated"], json!([]));
-    assert_eq!(play(&format!("{steps} isolate-2 isolate-2"))["scene"]["isolated"], json!([2]));
+fn a_step_includes_the_drops_of_an_isolation() {
+    let end = play("raft/timeout-0 isolate-0 reconnect-0 timeout-0");
+    let steps = list(&end, "steps");
+    assert_eq!(steps[1]["says"], "the network isolates server 0. The isolation drops 2 messages");
+    assert_eq!(list(&steps[1], "actions").len(), 2, "the model loses both messages");
+    assert_eq!(steps[2]["says"], "the network reconnects server 0");
+    assert_eq!((steps.len(), list(&end["scene"], "messages").len()), (4, 2));
+}
+
+#[test]
+fn each_prefix_of_the_steps_replays_a_state_of_the_run() {
+    let mut random = fastrand::Rng::with_seed(1);
+    let mut reconnections = 0;
+    for start in ["raft/", "paxos/", "raft:votes-twice/"].repeat(2) {
+        let (mut link, mut views) = (start.to_owned(), Vec::new());
+        for _ in 0..30 {
+            views.push(play_randomly(&mut link, 1, &mut random));
+            if random.u8(..5) == 0 {
+                link += ",quiet";
+            }
+        }
+
+        let end = play(&link);
+        let names: Vec<_> = list(&end, "steps").iter().flat_map(|it| it["name"].as_str()).collect();
+        reconnections += link.matches("reconnect-").count();
+        for earlier in views {
+            let prefix = names[..list(&earlier, "steps").len()].join(",");
+            assert_eq!(play(&format!("{start}{prefix}")), earlier, "{link}");
+        }
+    }
+    assert!(reconnections >= 5, "the runs have only {reconnections} reconnections");
 }
 
 #[test]
@@ -348,6 +371,28 @@ fn the_winning_links_of_06bfe1f9_still_win() {
     }
 }
 
+/// Returns each node's term or promise with its cells, the isolated nodes, and the messages.
+fn summary(scene: &Value) -> String {
+    let texts = |list: &[Value], key| -> Vec<_> {
+        list.iter().filter_map(|it| it[key].as_str()).map(str::to_owned).collect()
+    };
+    let node = |node: &Value| json!([node["epoch"], texts(list(node, "cells"), "text").concat()]);
+    let nodes: Value = list(scene, "nodes").iter().map(node).collect();
+    json!([nodes, scene["isolated"], texts(list(scene, "messages"), "name")]).to_string()
+}
+
+/// Each line has a link, and the [`summary`] of the state that eed5d30a showed for it.
+#[test]
+fn the_links_of_eed5d30a_open_the_same_state() {
+    for line in include_str!("links-eed5d30a.txt").lines() {
+        let (link, state) = line.split_once(' ').expect(line);
+        assert_eq!(summary(&play(link)["scene"]), state, "{link}");
+    }
+    let longest = play(&format!("raft/{}isolate-0,isolate-2", "restart-0,".repeat(500)));
+    assert_eq!(longest["scene"]["isolated"], json!([0, 2]));
+    assert!(longest["end"].to_string().contains("ends after 500 steps"));
+}
+
 #[test]
 fn a_damaged_link_plays_as_far_as_it_can() {
     for (link, algorithm, steps, fault) in [
@@ -356,6 +401,7 @@ fn a_damaged_link_plays_as_far_as_it_can() {
         ("paxos:gone/propose-0", "paxos", 0, "there is no puzzle “gone”"),
         ("raft/timeout-0,deliver-vote-1-0,timeout-1", "raft", 1, "2 cannot be “deliver-vote-1-0”"),
         ("raft/timeout-0,isolate-3", "raft", 1, "step 2 cannot be “isolate-3”"),
+        ("raft/timeout-0,reconnect-0", "raft", 1, "step 2 cannot be “reconnect-0”"),
         ("mutex/lock-0,lock-7", "mutex", 1, "step 2 cannot be “lock-7”"),
         (
             &format!("hash-ring/{}", "é".repeat(999)),

@@ -6,7 +6,7 @@ mod raft_history;
 
 use std::collections::BTreeSet;
 
-use bisim_small_proofs::cluster::{Algorithm, Code, Event, Route, Run};
+use bisim_small_proofs::cluster::{Algorithm, Code, Event, MessageName, Route, Run};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -87,6 +87,48 @@ fn start<A: Drawn>(code: Code<A>) -> Box<dyn Game> {
     Box::new(Nodes { run, serials: Vec::new(), sent: 0, isolated: BTreeSet::new() })
 }
 
+impl<A: Drawn> Nodes<A> {
+    /// Applies an event, and lets the model follow. Returns `None` if the event cannot happen.
+    fn apply(&mut self, event: Event) -> Option<Step> {
+        if let Event::Deliver(gone) | Event::Drop(gone) = event {
+            let names = self.run.cluster().message_names();
+            self.serials.remove(names.iter().position(|name| *name == gone)?);
+        }
+        let played = self.run.play(event)?;
+        let difference = played.difference.as_ref();
+        let mut step = Step {
+            name: event.to_string(),
+            says: A::describe(&played.step),
+            actions: played.actions.iter().map(|action| format!("{action:?}")).collect(),
+            rule: difference.map_or_else(|| A::rule(&played.step), |difference| difference.rule),
+            difference: difference.map(|difference| difference.what.clone()),
+        };
+        step.says.extend(A::consequence(&self.run));
+        // The network appends new messages.
+        while self.serials.len() < self.run.cluster().network().len() {
+            self.serials.push(self.sent);
+            self.sent += 1;
+        }
+        Some(step)
+    }
+
+    /// Returns the move that isolates a node, or that reconnects it if it is isolated.
+    fn connection_move(&self, id: usize) -> Move {
+        let label = if self.isolated.contains(&id) { "Reconnect" } else { "Isolate" };
+        let verb = label.to_lowercase();
+        let says = format!("the network {verb}s {} {id}", A::NODE);
+        Move { name: format!("{verb}-{id}"), actor: Some(id), label: label.to_owned(), says }
+    }
+
+    /// Returns the oldest message between an isolated node and any other node.
+    fn oldest_cut_off(&self) -> Option<MessageName> {
+        self.run.cluster().message_names().into_iter().find(|name| {
+            let Route { from, to, .. } = name.route;
+            from != to && (self.isolated.contains(&from) || self.isolated.contains(&to))
+        })
+    }
+}
+
 impl<A: Drawn> Game for Nodes<A> {
     fn moves(&self) -> Vec<Move> {
         let cluster = self.run.cluster();
@@ -103,50 +145,48 @@ impl<A: Drawn> Game for Nodes<A> {
             let says = cluster.announce(event)?;
             Some(Move { name: event.to_string(), actor, label: label.to_owned(), says })
         };
-        cluster.events().into_iter().filter_map(offer).collect()
+        let connections = (0..NODES).map(|id| self.connection_move(id));
+        cluster.events().into_iter().filter_map(offer).chain(connections).collect()
     }
 
     fn play(&mut self, name: &str) -> Option<Step> {
-        let event = self.run.cluster().event_named(name)?;
-        if let Event::Deliver(gone) | Event::Drop(gone) = event {
-            let names = self.run.cluster().message_names();
-            self.serials.remove(names.iter().position(|name| *name == gone)?);
-        }
-        let played = self.run.play(event)?;
-        let difference = played.difference.as_ref();
-        let mut step = Step {
-            name: name.to_owned(),
-            says: A::describe(&played.step),
-            actions: played.actions.iter().map(|action| format!("{action:?}")).collect(),
-            rule: difference.map_or_else(|| A::rule(&played.step), |difference| difference.rule),
-            difference: difference.map(|difference| difference.what.clone()),
+        let Some(id) = (0..NODES).find(|&id| self.connection_move(id).name == name) else {
+            return self.apply(self.run.cluster().event_named(name)?);
         };
-        step.says.extend(A::consequence(&self.run));
-        // The network appends new messages.
-        while self.serials.len() < self.run.cluster().network().len() {
-            self.serials.push(self.sent);
-            self.sent += 1;
+        let Move { name, says, .. } = self.connection_move(id);
+        if !self.isolated.remove(&id) {
+            self.isolated.insert(id);
         }
-        Some(step)
+        Some(Step { name, says, ..Step::default() })
     }
 
-    fn start_shortcut(&mut self, name: &str) -> bool {
-        let isolated = (0..NODES).find(|id| name == format!("isolate-{id}"));
-        self.isolated.extend(isolated);
-        isolated.is_some() || ["quiet", "drop-outdated"].contains(&name)
+    fn drop_cut_off(&mut self, step: &mut Step) {
+        let mut count = 0;
+        while let Some(loss) = self.oldest_cut_off().and_then(|it| self.apply(Event::Drop(it))) {
+            step.actions.extend(loss.actions);
+            step.difference = step.difference.take().or(loss.difference);
+            count += 1;
+        }
+        if count > 0 {
+            let noun = if count == 1 { "message" } else { "messages" };
+            step.says += &format!(". The isolation drops {count} {noun}");
+        }
     }
 
-    fn follow_up(&self, name: &str) -> Option<String> {
+    /// A link may isolate a node twice. The second name stands for no move.
+    fn is_shortcut(&self, name: &str) -> bool {
+        let is_repeated = self.isolated.iter().any(|id| name == format!("isolate-{id}"));
+        is_repeated || ["quiet", "drop-outdated"].contains(&name)
+    }
+
+    fn next_move_of(&self, shortcut: &str) -> Option<String> {
         let cluster = self.run.cluster();
-        let is_lost = |message: &A::Message| {
-            let Route { from, to, .. } = A::route(message);
-            let is_cut = from != to && self.isolated.iter().any(|id| [from, to].contains(id));
-            is_cut || name == "drop-outdated" && A::is_outdated(message, &cluster.nodes()[to])
-        };
-        let event = match cluster.network().iter().position(is_lost) {
-            Some(lost) => Event::Drop(cluster.message_names()[lost]),
-            None if name == "quiet" => Event::Deliver(*cluster.message_names().first()?),
-            None => return None,
+        let is_outdated = |it: &_| A::is_outdated(it, &cluster.nodes()[A::route(it).to]);
+        let names = cluster.message_names();
+        let event = match shortcut {
+            "quiet" => Event::Deliver(*names.first()?),
+            "drop-outdated" => Event::Drop(names[cluster.network().iter().position(is_outdated)?]),
+            _ => return None,
         };
         Some(event.to_string())
     }
