@@ -88,10 +88,8 @@ function show(next, lastMove = null, isChosen = false) {
   document.querySelector("main")?.removeAttribute("hidden");
   const [content, puzzle] = [CONTENT[view.algorithm], currentPuzzle()];
   const isWon = isSolved(view, puzzle);
-  if (puzzle && isWon && lastMove && !isSolved(before, puzzle)) {
-    position.isOwn &&= isChosen;
-    if (position.isOwn) rememberSolved(puzzle);
-  }
+  const isOwnWin = isWon && isChosen && position.isOwn && !isSolved(before, puzzle);
+  if (puzzle && isOwnWin) rememberSolved(puzzle);
   const isNew = before?.algorithm !== view.algorithm || before.bug !== view.bug;
   if (isNew) drawVariant(view, content, puzzle);
   if (isNew || isWon !== isSolved(before, puzzle)) drawPuzzles(view, content, puzzle);
@@ -180,7 +178,8 @@ function go(next) {
 function make(move, { isChosen = true, left = past } = {}) {
   if (move === null) return;
   future = [];
-  const isOwn = position.isOwn || (!isGuided() && isPrefix(played(), opening()));
+  const followsGuide = isGuided() && move === guide()[view.steps.length];
+  const isOwn = position.isOwn || (!followsGuide && isPrefix(played(), opening()));
   visit({ ...position, link: linkOf([...played(), move]), isOwn }, left, move, isChosen);
 }
 

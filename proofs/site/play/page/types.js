@@ -42,7 +42,7 @@
  * @property {string} link
  * @property {string[]} [guide] The moves of a solution or an earlier run. Step and Run follow them.
  * @property {string[]} [omitted] The steps of the earlier run that the guide leaves out.
- * @property {boolean} [isOwn] Whether the reader has played this run, so that a win is stored.
+ * @property {boolean} [isOwn] Whether the reader began at the puzzle's start, so a win can count.
  */
 
 /**
