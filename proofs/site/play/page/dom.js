@@ -45,7 +45,8 @@ const buttons = ({ moves, hint }, isOwn) =>
 
 /**
  * Returns a function that restores the focus after the focused button has been redrawn. The focus
- * stays with the same node, thread or row, or goes to the nearest one that has a button.
+ * stays with the same node, thread or row, or goes to the nearest one that has a button. If none
+ * has, it goes to the narrator, where Enter does nothing.
  */
 function saveFocus() {
   const old = document.activeElement ?? document.body;
@@ -62,7 +63,7 @@ function saveFocus() {
       .map((group) => [...group.querySelectorAll("button")]).filter((it) => it.length);
     const button = nearest?.find((it) => kindOf(it) === kindOf(old)) ?? nearest?.[0];
     scrollBy(0, top() - oldTop); // The text above the picture may have changed its height.
-    (button ?? byId("undo")).focus({ preventScroll });
+    (button ?? byId("narrator")).focus({ preventScroll });
   };
 }
 

@@ -220,6 +220,23 @@ fn paxos_says_when_a_majority_has_voted() {
     assert!(is_marked(&end) && matches!(saying[..], [(7, _)]), "{saying:?}");
 }
 
+#[test]
+fn the_counter_says_when_it_refuses_a_call() {
+    for (link, is_refused) in [
+        ("counter/add2-0 add2-1 apply-1 apply-0", true),
+        ("counter/subtract1-0 apply-0", true),
+        ("counter/add1-0 add2-1 apply-1 apply-0", false),
+        ("counter:check-then-add/add2-0 add2-1 apply-1 apply-0", false),
+    ] {
+        let end = play(link);
+        let thread = &end["scene"]["threads"][0];
+        let position = &thread["positions"][thread["at"].as_u64().unwrap() as usize];
+        for text in [position, &list(&end, "steps").last().unwrap()["says"]] {
+            assert_eq!(text.to_string().contains("refused"), is_refused, "{link}: {text}");
+        }
+    }
+}
+
 /// Returns the link and the view after some suggested moves.
 fn follow_suggestions(start: &str, moves: usize) -> (String, Value) {
     let mut link = start.to_owned();

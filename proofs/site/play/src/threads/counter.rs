@@ -9,7 +9,7 @@ use super::{Bug, Drawn, Thread, Words};
 use crate::game::Game;
 
 const LIMIT: u64 = 3;
-const POSITIONS: &[&str] = &["idle", "call has begun", "call took effect"];
+const POSITIONS: &[&str] = &["idle", "call has begun", "call took effect", "call was refused"];
 
 pub(crate) fn start(bug: Option<&str>) -> Option<Box<dyn Game>> {
     let bug: Bug<SharedCounter> = match bug {
@@ -29,14 +29,21 @@ fn code(call: Call) -> String {
 }
 
 impl Drawn for SharedCounter {
-    fn words(_: &State, action: &Action) -> Option<Words> {
+    fn words(_: &State, action: &Action, next: &State) -> Option<Words> {
         Some(match *action {
             Action::Invoke { thread, call } => {
                 let name = code(call).replace(['(', ')'], "");
                 (format!("{name}-{thread}"), code(call), format!("calls {}", code(call)))
             }
             Action::Apply { thread } => {
-                (format!("apply-{thread}"), "Take effect".into(), "applies its call".into())
+                let (label, says) = match next.threads[usize::from(thread)] {
+                    model::Thread::Applied(call, Err(_)) => {
+                        let reason = format!("{} would take the count out of range", code(call));
+                        ("Be refused", format!("is refused, because {reason}"))
+                    }
+                    _ => ("Take effect", "applies its call".into()),
+                };
+                (format!("apply-{thread}"), label.into(), says)
             }
             Action::Return { thread, reply } => {
                 (format!("return-{thread}"), "Return".into(), format!("returns {reply:?}"))
@@ -49,7 +56,9 @@ impl Drawn for SharedCounter {
         let threads = state.threads.iter().enumerate().map(|(id, thread)| {
             let (at, note) = match *thread {
                 model::Thread::Invoked(call) => (1, code(call)),
-                model::Thread::Applied(call, reply) => (2, format!("{} → {reply:?}", code(call))),
+                model::Thread::Applied(call, reply) => {
+                    (if reply.is_ok() { 2 } else { 3 }, format!("{} → {reply:?}", code(call)))
+                }
                 _ => (0, String::new()),
             };
             Thread { name: format!("thread {id}"), positions: POSITIONS, at, note }

@@ -13,8 +13,8 @@ use crate::game::{Game, Move, Step};
 
 /// The parts of the picture that differ between the models.
 trait Drawn: Spec {
-    /// Describes an action, or returns `None` if the page does not offer it.
-    fn words(state: &Self::State, action: &Self::Action) -> Option<Words>;
+    /// Describes an action from `state` to `next`. Returns `None` if the page does not offer it.
+    fn words(state: &Self::State, action: &Self::Action, next: &Self::State) -> Option<Words>;
 
     /// Returns whether a run without faults may take an action.
     fn is_usual(_: &Self::State, _: &Self::Action) -> bool {
@@ -83,8 +83,8 @@ impl<M: Drawn> Threads<M> {
         let (threads, mut actions) = (M::threads(&self.state), Vec::new());
         self.model.candidates(&self.state, &mut actions);
         let offer = |action| {
-            self.next(&action)?;
-            let (name, label, predicate) = M::words(&self.state, &action)?;
+            let (next, _) = self.next(&action)?;
+            let (name, label, predicate) = M::words(&self.state, &action, &next)?;
             let actor = self.model.lane_of(&action)?;
             let says = format!("{} {predicate}", threads[actor].name);
             Some((Move { name, actor: Some(actor), label, says }, action))

@@ -35,7 +35,7 @@ pub(crate) fn start(bug: Option<&str>) -> Option<Box<dyn Game>> {
 
 impl Drawn for Mutex {
     /// Leaves out spinning and the calls that give up, as `lock` in the small file does.
-    fn words(state: &State, action: &Action) -> Option<Words> {
+    fn words(state: &State, action: &Action, _: &State) -> Option<Words> {
         let thread = action.thread();
         let is_idle = state.thread(thread).pc == Pc::Idle;
         let (name, label, says) = match *action {
