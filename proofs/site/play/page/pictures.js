@@ -13,29 +13,29 @@ function drawRing({ positions, names, points, keys }, offer, legend) {
 
   const dots = keys.map(({ name, at, owner, before }) => {
     const hasMoved = owner !== before;
-    const [x, y] = onCircle(at, 127);
+    const [x, y] = onCircle(at, 142);
     return svg("g", { class: `key ${toneOf((owner ?? -1) + 1)} ${hasMoved ? "moved" : ""}` },
       svg("title", {}, `${name} hashes to ${at}, and belongs to ${nameOf(owner)}`),
-      svg("g", { transform: `translate(${onCircle(at, 150)})` },
-        svg("circle", { r: 9.4 }), svg("text", {}, owner === null ? "" : names[owner])),
+      svg("g", { transform: `translate(${onCircle(at, 166)})` },
+        svg("circle", { r: 10.6 }), svg("text", {}, owner === null ? "" : names[owner])),
       hasMoved && svg("text", { class: "was", x, y }, before === null ? "–" : names[before]));
   });
   const pins = points.map(([at, name], index) => {
     // Points that collide stand behind each other.
     const rank = index - points.findIndex(([other]) => other === at);
-    const [[x1, y1], [x2, y2]] = [onCircle(at, 160), onCircle(at, 178 + 21 * rank)];
+    const [[x1, y1], [x2, y2]] = [onCircle(at, 177), onCircle(at, 193 + 23 * rank)];
     return svg("g", { class: `pin ${toneOf(names.indexOf(name) + 1)}` },
       svg("title", {}, `A point of ${name} at ${at}`),
       rank === 0 && svg("line", { x1, y1, x2, y2 }),
-      svg("rect", { x: x2 - 10, y: y2 - 10, width: 20, height: 20, rx: 4 }),
+      svg("rect", { x: x2 - 11, y: y2 - 11, width: 22, height: 22, rx: 4 }),
       svg("text", { x: x2, y: y2 }, name));
   });
   const moved = keys.filter(({ owner, before }) => owner !== before).length;
   const label = "The ring. The cards that follow list each node's points and keys.";
-  const circle = svg("svg", { viewBox: "-220 -220 440 440", role: "img", "aria-label": label },
+  const circle = svg("svg", { viewBox: "-220 -228 440 456", role: "img", "aria-label": label },
     ...pins, ...dots,
     svg("text", { class: "total", y: -10 }, `${moved} of ${keys.length}`),
-    svg("text", { y: 16 }, "keys moved in the run's last step"));
+    svg("text", { class: "caption", y: 18 }, "keys moved in the run's last step"));
 
   const cards = names.map((name, node) => {
     const own = points.filter((point) => point[1] === name).map(([at]) => at);
